@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { annotations, rows } from './panels.mjs'
 
 const columns = 24
-const source = { type: 'prometheus', uid: '${datasource}' }
+const source = { type: 'prometheus', uid: `\${datasource}` }
 
 /** What every query is narrowed down to; a label that a series does not have is the empty text, which `.*` matches. */
 const members = 'namespace=~"$namespace",job=~"$cluster",instance=~"$pod"'

@@ -22,6 +22,11 @@ export class Maintenance implements MaintenancePort {
     this.#versions = versions
   }
 
+  get isLearner(): boolean {
+const { machine, memberId } = this.#parts
+return machine.membership.member(memberId)?.isLearner ?? false
+}
+
   alarms(): readonly Alarm[] {
     return this.#parts.machine.alarms.list()
   }
@@ -49,7 +54,7 @@ export class Maintenance implements MaintenancePort {
       raftIndex: commit,
       raftTerm: term,
       raftAppliedIndex: machine.appliedIndex,
-      isLearner: machine.membership.member(this.#parts.memberId)?.isLearner ?? false,
+      isLearner: this.isLearner,
       errors,
       fastPath: this.fastPath(),
       downgrade: machine.membership.downgrade,

@@ -267,7 +267,7 @@ export class Member implements MemberPort {
   }
 
   get isLearner(): boolean {
-    return this.machine.membership.member(this.memberId)?.isLearner ?? false
+    return this.maintenance.isLearner
   }
 
   get isLeader(): boolean {
@@ -324,7 +324,7 @@ export class Member implements MemberPort {
   /** Resolves when a quorum has said who leads, and all that was committed then is applied here. @throws RequestError */
   confirmLeader(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.consensus.confirmLeader((error) => (error === undefined ? resolve() : reject(error)))
+      this.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
     })
   }
 

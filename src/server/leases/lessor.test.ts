@@ -13,14 +13,13 @@ function setUp({ checkpoints = false } = {}) {
   const leases = new Leases(new Counts())
   const open: { readonly request: CommandRequest; readonly finish: (error: RequestError | undefined) => void }[] = []
   let expired = 0
-  const leadership = { inDoubt: false, confirmLeader: () => Promise.resolve() }
+  const leadership = { confirmLeader: () => Promise.resolve() }
   const lessor = new Lessor({
     clock,
     leases,
     electionTimeoutMs: 1_000,
     checkpoints,
     propose: (request, finish) => open.push({ request, finish }),
-    inDoubt: () => leadership.inDoubt,
     confirmLeader: () => leadership.confirmLeader(),
     onExpired: () => expired++,
   })
@@ -130,25 +129,6 @@ test('renewals ask for a quorum once in an election time-out, and fail if it nam
   assert.equal(rounds, 1)
   clock.advance(1)
   await assert.rejects(lessor.renew(7n), { reason: 'NoLeader' })
-})
-
-test('a primary in doubt promises no time before a quorum has confirmed it', async () => {
-  const { lessor, grant, leadership } = setUp()
-  lessor.onLeader(true)
-  grant(7n, 10)
-  leadership.inDoubt = true
-  leadership.confirmLeader = () => {
-    // The answer is that somebody else leads.
-    lessor.onLeader(false)
-    return Promise.resolve()
-  }
-  await assert.rejects(lessor.renew(7n), { reason: 'NoLeader' })
-  lessor.onLeader(true)
-  leadership.confirmLeader = () => {
-    leadership.inDoubt = false
-    return Promise.resolve()
-  }
-  assert.equal(await lessor.renew(7n), 10)
 })
 
 test('a new primary looks again before it says that there is no such lease', async () => {

@@ -22,8 +22,6 @@ export interface LessorOptions {
   readonly checkpoints: boolean
   /** In this term, or not at all. */
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
-  /** Whether this member may have been succeeded without hearing of it. */
-  readonly inDoubt: () => boolean
   /** Resolves when a quorum has confirmed the leader, and all it had committed is applied. @throws RequestError */
   readonly confirmLeader: () => Promise<void>
   readonly onExpired: () => void
@@ -125,10 +123,9 @@ export class Lessor {
    * @throws RequestError `NoLeader` when this member is not the primary
    */
   async renew(id: bigint): Promise<number> {
-    const { clock, leases, inDoubt } = this.#options
+    const { clock, leases } = this.#options
     const askedMs = clock.monotonicMs()
     for (let looked = false; ; ) {
-      while (this.#expiry.primary && inDoubt()) await this.#quorum.askAnew()
       if (!this.#expiry.primary) throw new Failure('NoLeader')
       if ((leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
         // A new primary would start from the checkpoint, and end a lease early that it did not see renewed.

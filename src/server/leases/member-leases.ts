@@ -34,7 +34,6 @@ export class MemberLeases implements LeasesPort {
       electionTimeoutMs: (parts.regions ?? config).electionTimeoutMs,
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.own),
-      inDoubt: () => consensus.inDoubt,
       confirmLeader,
       onExpired: () => {
         this.expired++

@@ -31,7 +31,6 @@ import { DiskWatch, patienceTicks } from './disk-watch.ts'
 import type { Finish } from './proposals.ts'
 import { Proposer } from './proposer.ts'
 import type { ReadOptions } from './reads.ts'
-import { Standstills } from './standstills.ts'
 import { StorageWork } from './storage-work.ts'
 
 /** Requests for votes, when a cluster is founded. Whatever else may come before a start is sent again. */
@@ -45,7 +44,7 @@ export class Consensus {
   readonly disk: DiskWatch
   readonly #commitTimes: CommitTimes
   readonly #work: StorageWork
-  readonly #standstills: Standstills
+  #lastTickMs: number
   #scheduled = false
   /** What came before `start`. */
   #early: TracedMessage[] | undefined = []
@@ -65,7 +64,7 @@ export class Consensus {
   constructor(options: ConsensusOptions) {
     this.#options = options
     this.#node = options.node
-    this.#standstills = new Standstills(options)
+    this.#lastTickMs = options.nowMs()
     this.disk = new DiskWatch(patienceTicks(options))
     this.#commitTimes = new CommitTimes(options)
     this.proposer = new Proposer(options, {
@@ -132,20 +131,6 @@ export class Consensus {
     this.proposer.propose(request, finish, who, parent)
   }
 
-  /** Whether this member may no longer be the leader it takes itself for, see `Standstills`. `confirmLeader` finds out. */
-  get inDoubt(): boolean {
-    return this.role === 'leader' && this.#standstills.inDoubt(this.#options.nowMs())
-  }
-
-  /** Hears from a quorum, asked now, who leads; then all that was committed is applied here. */
-  confirmLeader(finish: Finish): void {
-    const standstills = this.#standstills.count
-    this.linearize((error) => {
-      if (error === undefined) this.#standstills.confirm(standstills)
-      finish(error, undefined)
-    })
-  }
-
   /** `finish` hears when the state here holds all that was committed now. */
   linearize(finish: Finish, options?: ReadOptions): void {
     const reason = this.#stopped ? 'Stopped' : this.isLeftBehind ? 'DiskStalled' : undefined
@@ -179,7 +164,8 @@ export class Consensus {
     this.#watchDisk()
     this.#node.tick()
     const now = nowMs()
-    const sinceTickMs = this.#standstills.tick(now)
+    const sinceTickMs = now - this.#lastTickMs
+    this.#lastTickMs = now
     if (this.role === 'leader' && sinceTickMs > 2 * this.#options.heartbeatIntervalMs) this.lateHeartbeats++
     this.proposer.tick(now)
     this.#spans?.onTick()
@@ -377,11 +363,9 @@ export class Consensus {
   }
 
   #onSoftState({ leader, role }: { leader: bigint; role: Role }): void {
-    // Just elected is beyond doubt.
     if (role !== this.role) {
       // A member that is alone wins within the step in which it stands.
       if (role === 'candidate' || (role === 'leader' && this.role !== 'candidate')) this.elections++
-      this.#standstills.confirm(this.#standstills.count)
       this.#commitTimes.clear()
     }
     this.role = role
