@@ -405,7 +405,9 @@ test('the fast path is off unless asked for, and its limits are refused by name 
     maxEntryBytes: 1024,
     maxInflight: 16,
     maxPending: 1,
+    minRoundTripMs: 1,
   })
+  assert.equal(run(['--enable-fast-path', '--fast-path-min-round-trip=500us']).fastPath?.minRoundTripMs, 0.5)
   const tooHigh = { window: 257, 'max-entry-bytes': 65_537, 'max-inflight': 257, 'max-pending': 257 }
   for (const [limit, high] of Object.entries(tooHigh)) {
     for (const value of [0, high]) {

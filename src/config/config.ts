@@ -1,7 +1,7 @@
 /**
  * The settings of a member as the rest of the program reads them: parsed, with every default filled in.
  */
-import type { FastPathOptions } from '../raft/fast/options.ts'
+import type { FastPathLimits } from '../raft/fast/options.ts'
 import type { TracingOptions } from '../telemetry/tracing.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
 import { type AutoCompaction, parseAutoCompaction } from './auto-compaction.ts'
@@ -94,7 +94,7 @@ export interface Config {
   readonly valueCacheBytes: number
   readonly writeBehindBytes: number
   /** Undefined: off. */
-  readonly fastPath: Omit<FastPathOptions, 'idOf'> | undefined
+  readonly fastPath: (FastPathLimits & { readonly minRoundTripMs: number }) | undefined
   readonly console: 'auto' | 'on' | 'off' | 'read-only'
   readonly grpcHost: 'native' | 'grpc-js'
   /** Keys over plain HTTP, in the words of these stores; empty: not. */
@@ -334,5 +334,6 @@ function fastPathOf(values: Values): Config['fastPath'] {
     maxEntryBytes: values['fast-path-max-entry-bytes'],
     maxInflight: values['fast-path-max-inflight'],
     maxPending: values['fast-path-max-pending'],
+    minRoundTripMs: values['fast-path-min-round-trip'],
   }
 }

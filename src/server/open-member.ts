@@ -6,7 +6,7 @@ import { hexId } from '../base/bytes.ts'
 import type { Clock } from '../io/clock.ts'
 import type { Entropy } from '../io/entropy.ts'
 import type { Files } from '../io/files.ts'
-import type { FastPathOptions } from '../raft/fast/options.ts'
+import type { FastPathLimits, FastPathOptions } from '../raft/fast/options.ts'
 import type { MemoryStorage } from '../raft/memory-storage.ts'
 import { majoritySize } from '../raft/quorum/majority.ts'
 import { RawNode } from '../raft/raw-node.ts'
@@ -54,7 +54,7 @@ export interface StorageConfig {
   readonly snapshotCatchupEntries: number
   readonly preVote: boolean
   /** Undefined: off. */
-  readonly fastPath?: Omit<FastPathOptions, 'idOf'> | undefined
+  readonly fastPath?: (FastPathLimits & { readonly minRoundTripMs?: number }) | undefined
   readonly unsafeNoFsync: boolean
 }
 
@@ -242,7 +242,7 @@ async function openMachine(
   return machine
 }
 
-function coreConfig({ options, disk }: Assembly, machine: StateMachine): RaftConfig {
+function coreConfig({ options, disk, peers }: Assembly, machine: StateMachine): RaftConfig {
   const { config, entropy, logger } = options
   const { memberId, storage } = disk
   const raftLogger = logger.child('raft/core.ts', { name: 'raft' })
@@ -260,11 +260,20 @@ function coreConfig({ options, disk }: Assembly, machine: StateMachine): RaftCon
     maxInflightBytes: limits.inflightBytes.bound,
     checkQuorum: true,
     preVote: config.preVote,
-    fastPath: config.fastPath && { ...config.fastPath, idOf: proposalIdOf },
+    fastPath: fastPathOptions(options, peers),
     stepDownOnRemoval: true,
     random: (n) => entropy.below(n),
     log: (level, sentence, fields) => raftLogger[level](sentence, readable(fields)),
   }
+}
+
+function fastPathOptions({ config, openRegions }: OpenMemberOptions, peers: PeerLink): FastPathOptions | undefined {
+  if (config.fastPath === undefined) return undefined
+  const { minRoundTripMs = 0, ...bounds } = config.fastPath
+  const isNear = (id: bigint): boolean => peers.roundTripMs(id) < minRoundTripMs
+  // With regions the voters of the fast path are whole regions, which are taken to be far apart.
+  const byDistance = minRoundTripMs > 0 && openRegions === undefined
+  return { ...bounds, idOf: proposalIdOf, isNear: byDistance ? isNear : undefined }
 }
 
 function createTrimmer({ options, disk, running }: Assembly, machine: StateMachine): Trimmer {

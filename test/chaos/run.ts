@@ -109,7 +109,7 @@ export class ChaosRun implements AsyncDisposable {
     const cluster = await TestCluster.create({
       members,
       proxied: true,
-      args: [...memberArgs, `--enable-fast-path=${fastPath}`],
+      args: [...memberArgs, `--enable-fast-path=${fastPath}`, '--fast-path-min-round-trip=0'],
       nodeArgs: memberNodeArgs,
     })
     cluster.setLatency(latencyMs)

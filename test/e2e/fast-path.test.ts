@@ -20,9 +20,9 @@ async function sample({ endpoint }: ClusterMember, name: string): Promise<number
   return defined(samplesOf(await scrape(endpoint)).get(name), name)
 }
 
-async function restart(member: ClusterMember, enabled: boolean): Promise<void> {
+async function restart(member: ClusterMember, enabled: boolean, ...more: string[]): Promise<void> {
   assert.deepEqual(await member.stop(), { code: 0, signal: null })
-  await member.start([`--enable-fast-path=${enabled}`])
+  await member.start([`--enable-fast-path=${enabled}`, ...more])
 }
 
 test('the fast path', async (t) => {
@@ -128,6 +128,15 @@ test('the fast path', async (t) => {
     await writeEverywhere()
     await ctl('downgrade', 'cancel')
     await writeFast()
+  })
+
+  await t.test('stays closed where members are near; status and doctor say so', async () => {
+    await restart(a, true, '--fast-path-min-round-trip=1h')
+    await eventually('the doctor says why', async () => {
+      await untilClosed('members are too near to gain from it (--fast-path-min-round-trip)')
+      assert.match(await ctl('doctor'), /closed: members are too near/)
+      return true
+    })
   })
 
   await t.test('is switched off member by member, and each write has taken effect once', async () => {

@@ -57,7 +57,7 @@ test('the fast path is switched on, follows a scale up and down, and is switched
   await release.rolledOut()
   await writeAtEachMember()
   assert.equal(await total('keelson_fast_open'), 0)
-  await release.upgrade('extraFlags.enable-fast-path=true')
+  await release.upgrade('extraFlags.enable-fast-path=true,extraFlags.fast-path-min-round-trip=0s')
   await commitsFast(3)
   for (const members of [5, 3]) {
     await release.plane.scale(members)

@@ -183,6 +183,17 @@ for (const [reason, cause] of Object.entries<(group: FastGroup) => void>({
   })
 }
 
+test('the gate is closed while a majority that answers is near the leader', () => {
+  const near = new Set([3n])
+  const group = new FastGroup(5, { fastPath: { ...fastOptions, isNear: (id) => near.has(id) } })
+  assert.equal(hopsOfWrite(group), 3)
+  near.add(5n)
+  assert.equal(group.beat(1n).status(1n).reason, 'near')
+  assert.deepEqual(group.propose(2n, 'w').take(fastOnly), [])
+  for (let i = 0; i < 11; i++) group.beat(1n, among(1n, 2n, 3n, 4n))
+  assert.equal(hopsOfWrite(group, 'x'), 3)
+})
+
 test('where votes do not win the gate pauses, twice as long after each failed trial', () => {
   const group = new FastGroup(3)
   const pauseAfter = (writes: number): number => {
@@ -248,6 +259,16 @@ function recovered(...hints: readonly string[]): string {
   }
   return group.elect(2n, [3n, 4n]).deliver().applied(2n).join('')
 }
+
+test('a voter may have committed beyond the log of a candidate it votes for, which then cannot win', () => {
+  const group = new FastGroup(5, { maxSizePerMessage: 1 }).propose(1n, 'v', 'w').elect(5n, [3n, 4n]).drop()
+  group.restart(1n).elect(1n, [3n, 4n]).deliver(among(1n, 3n, 4n))
+  // Member 2 gets the entries of term 1, but not the start of term 3 that committed them.
+  group.deliver(among(1n, 2n), appendsIf(({ index }) => index < 3 || group.member(2n).status.lastIndex < 3))
+  group.restart(5n).elect(5n, [1n, 2n, 3n, 4n])
+  const [voter, candidate] = [group.member(2n).status, group.member(5n).status]
+  assert.deepEqual([voter.vote, voter.commit, candidate.lastIndex, candidate.role], [5n, 3, 2, 'follower'])
+})
 
 test('recovery takes what may have been committed, and nothing else', () => {
   assert.equal(recovered('2/2/w', '2/2/v', '2/2/v'), 'v', 'two votes and two unheard voters are a fast quorum')

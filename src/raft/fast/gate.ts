@@ -4,6 +4,7 @@
 import type { Core, Leading } from '../core.ts'
 import { type MemberId, nobody } from '../entry.ts'
 import type { Message } from '../message.ts'
+import { jointVoteResult } from '../quorum/joint.ts'
 import type { FastCounters, FastPathOptions, GateReason } from './options.ts'
 import { isFastQuorum } from './quorum.ts'
 
@@ -88,8 +89,17 @@ export class Gate {
       voter === id || ticks - (this.#answers.get(voter)?.tick ?? 0) <= settings.electionTicks
     if (transferee !== nobody) return 'transfer'
     if (!isFastQuorum(tracker.config.voters, answers)) return 'quorum'
+    if (this.#hasNearMajority(answers)) return 'near'
     if (log.lastIndex - log.committed > this.#options.maxPending) return 'load'
     return ticks <= this.#pausedUntilTick ? 'contention' : undefined
+  }
+
+  /** Votes save at most the leader's round trip to a majority, however far away the proposer is. */
+  #hasNearMajority(answers: (voter: MemberId) => boolean): boolean {
+    const { id, tracker } = this.#core
+    const { isNear } = this.#options
+    if (isNear === undefined) return false
+    return jointVoteResult(tracker.config.voters, (voter) => voter === id || (answers(voter) && isNear(voter))) === 'won'
   }
 
   #pause(): void {

@@ -18,6 +18,8 @@ export interface FastPathOptions {
    * classic path. Data with an id may be committed twice, and in a later term than it was proposed in.
    */
   readonly idOf: (data: Buffer) => string | undefined
+  /** Whether a hop to this member takes less time than fast votes cost. Without it no member is near. */
+  readonly isNear?: ((id: MemberId) => boolean) | undefined
 }
 
 /** The id of `data` if it may take the fast path. */
@@ -33,6 +35,8 @@ export const fastPathLimits = {
   maxPending: { default: 8, max: 256 },
 } as const
 
+export type FastPathLimits = Pick<FastPathOptions, keyof typeof fastPathLimits>
+
 /** @throws RangeError that names the limit */
 export function checkFastPathOptions(options: FastPathOptions): void {
   for (const [name, { max }] of Object.entries(fastPathLimits)) {
@@ -44,9 +48,10 @@ export function checkFastPathOptions(options: FastPathOptions): void {
 
 /**
  * Why a leader keeps the gate closed. `starting`: its first entry is not committed. `members`: one has the fast path off,
- * or has not answered in this term. `quorum`: too few voters answer. `contention`: votes have not been winning lately.
+ * or has not answered in this term. `quorum`: too few voters answer. `near`: a majority is near the leader.
+ * `contention`: votes have not been winning lately.
  */
-export type GateReason = 'starting' | 'transfer' | 'confChange' | 'members' | 'quorum' | 'load' | 'contention'
+export type GateReason = 'starting' | 'transfer' | 'confChange' | 'members' | 'quorum' | 'near' | 'load' | 'contention'
 
 /** `leader`: closed by the leader, whose own status says why. `cooling`: this member lost a slot a moment ago. */
 export type ClosedReason = GateReason | 'off' | 'noLeader' | 'leader' | 'learner' | 'cooling'
@@ -69,7 +74,7 @@ export function newFastCounters(): FastCounters {
     proposals: { fast: 0, classic: 0, lostSlot: 0, dropped: 0 },
     votes: { cast: 0, repeated: 0, occupied: 0, notReady: 0 },
     commits: 0,
-    closed: { starting: 0, transfer: 0, confChange: 0, members: 0, quorum: 0, load: 0, contention: 0 },
+    closed: { starting: 0, transfer: 0, confChange: 0, members: 0, quorum: 0, near: 0, load: 0, contention: 0 },
     recovered: { decided: 0, voted: 0 },
     evidenceKept: 0,
   }

@@ -11,6 +11,7 @@ const reasons: Readonly<Record<Exclude<ClosedReason, 'off'>, string>> = {
   confChange: 'a change of members is under way',
   members: 'a member has not answered this leader yet',
   quorum: 'too few voters answer',
+  near: 'members are too near to gain from it (--fast-path-min-round-trip)',
   load: 'too many writes are pending',
   contention: 'it has not been faster lately',
   noLeader: 'no leader',

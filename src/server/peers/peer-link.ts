@@ -19,6 +19,8 @@ export interface PeerLink {
   versionOf(id: bigint): Promise<string>
   /** Since when (monotonic milliseconds) the member is connected; undefined when it is not. */
   connectedSinceMs(id: bigint): number | undefined
+  /** The shortest recent round trip to the member; infinite while none is known. */
+  roundTripMs(id: bigint): number
 }
 
 /** Questions between members. */

@@ -32,6 +32,7 @@ import { changeCalls } from './change-calls.ts'
 import { type Carried, parcelCodec } from './parcel-codec.ts'
 import { peerCodec } from './peer-codec.ts'
 import { isUrgent, type PeerCall, type PeerLink } from './peer-link.ts'
+import { RoundTrips } from './round-trips.ts'
 
 /** A connection younger than this says little (etcd's `HealthInterval`). */
 const steadyMs = 5_000
@@ -85,6 +86,7 @@ export class Peers implements PeerLink {
   readonly #options: PeersOptions
   #known = new Set<bigint>()
   readonly #sending = new Set<bigint>()
+  readonly #roundTrips = new RoundTrips()
 
   constructor(options: PeersOptions) {
     const { identity, version, clock, entropy, logger, tls } = options
@@ -114,7 +116,10 @@ export class Peers implements PeerLink {
         members: () => membersJson(options.member()?.machine.membership.members() ?? []),
         versions: options.versions,
         rpc: { ...this.#calls(), ...options.lifecycle },
-        onRoundTrip: (id, seconds) => options.observe.onRoundTrip(id, seconds),
+        onRoundTrip: (id, seconds) => {
+this.#roundTrips.record(id, seconds * 1000)
+options.observe.onRoundTrip(id, seconds)
+},
         onSnapshotSent: (to, seconds) => options.observe.onSnapshotSent(to, seconds),
         onSnapshotReceived: (from, seconds) => options.observe.onSnapshotReceived(from, seconds),
       },
@@ -134,6 +139,10 @@ export class Peers implements PeerLink {
     return this.transport.activeSinceMs(id)
   }
 
+  roundTripMs(id: bigint): number {
+return this.#roundTrips.shortestMs(id)
+}
+
   setMembers(members: readonly MemberRow[]): void {
     const now = new Set(members.map(({ id }) => id))
     for (const id of this.#known) if (!now.has(id)) this.#removeSoon(id)
@@ -144,7 +153,9 @@ export class Peers implements PeerLink {
   /** A member that is removed gets a moment to hear of it through the log. */
   #removeSoon(id: bigint): void {
     this.#options.clock.setTimer(removalLingerMs, () => {
-      if (!this.#known.has(id)) this.transport.removePeer(id)
+      if (this.#known.has(id)) return
+this.transport.removePeer(id)
+this.#roundTrips.forget(id)
     })
   }
 
