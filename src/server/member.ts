@@ -73,6 +73,7 @@ export class Member implements MemberPort {
   readonly #catchUp: CatchUp
   readonly #firstElection: FirstElection
   readonly #stalled: StalledMember
+  #publishing = false
   #published: (() => void) | undefined
   /** Resolves when this member has told the cluster its name and URLs: from then on it serves clients. */
   readonly published: Promise<void>
@@ -209,6 +210,8 @@ export class Member implements MemberPort {
     } catch (error) {
       this.#parts.onFatal(error)
     }
+    // Once the entry is applied to its end: if it is this member's own, it gives the epoch itself.
+    this.#clock.setTimer(0, () => this.#beginEpoch())
     // A leader may have asked for what the one before it did.
     if (from === to) return
     const about = { 'cluster-id': hexId(this.clusterId), 'local-member-id': hexId(this.memberId) }
@@ -375,8 +378,14 @@ export class Member implements MemberPort {
     this.upkeep.tick()
   }
 
+  /** Publishing gives a member the epoch of its proposal ids. If they came into force only afterwards, it publishes again. */
+  #beginEpoch(): void {
+    if (!this.#publishing && this.machine.appliedProposals.inForce && !this.proposals.hasEpoch) this.#publish()
+  }
+
   #publish(): void {
     if (this.#stopping) return
+    this.#publishing = true
     const { name, advertiseClientUrls } = this.#config
     const about = {
       'local-member-id': hexId(this.memberId),
@@ -388,7 +397,9 @@ export class Member implements MemberPort {
     this.consensus.propose({ case: 'clusterMemberAttrSet', value }, (error) => {
       if (error === undefined) {
         this.#logger.info('published local member to cluster through raft', about)
+        this.#publishing = false
         this.#published?.()
+        this.#beginEpoch()
         return
       }
       this.#logger.warn('failed to publish local member to cluster through raft', { ...about, error })

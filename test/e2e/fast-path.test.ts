@@ -123,10 +123,16 @@ test('the fast path', async (t) => {
   })
 
   await t.test('closes for a downgrade, and opens when that is cancelled', async () => {
+    const { raftTerm } = await a.status()
     await ctl('downgrade', 'enable', '3.6')
     await untilClosed('the cluster version does not allow it')
     await writeEverywhere()
+    const publications = (): number => b.running.lines.filter(({ msg }) => /^published local/.test(String(msg))).length
+    const before = publications()
     await ctl('downgrade', 'cancel')
+    await eventually('a follower gets an epoch without a write, unless it led and set the version', async () => {
+      return publications() > before || (await b.status()).raftTerm > raftTerm || undefined
+    })
     await writeFast()
   })
 

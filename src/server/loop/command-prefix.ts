@@ -90,6 +90,11 @@ export function lowOf(data: Buffer): number {
   return data.readUIntLE(lowAt, 6)
 }
 
+/** A copy whose sequence is still to be written. @param prefix with an epoch */
+export function withProposalId(data: Buffer, prefix: Buffer): Buffer {
+  return Buffer.concat([data.subarray(0, termAt), prefix.subarray(termAt), data.subarray(shortBytes)])
+}
+
 /** A copy whose term is still to be written. */
 export function withoutProposalId(data: Buffer): Buffer {
   return Buffer.concat([data.subarray(0, shortBytes), data.subarray(longBytes)])

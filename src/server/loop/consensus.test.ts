@@ -267,6 +267,21 @@ test('a write that waits to be sent again is not reported as one that nobody too
   assert.deepEqual(ended, ['Timeout'])
 })
 
+test('a write from before the epoch gets an id when it is proposed again, and later writes do not give it up', async () => {
+  const { consensus, proposals, write, forwarded } = await follower()
+  const first = await write()
+  await write()
+  proposals.take(first, 7)
+  await write()
+  consensus.proposer.onTermApplied(3)
+  const sent = [...(await forwarded()), await write()]
+  assert.deepEqual(sent.map(hasProposalId), [true, true, true])
+  assert.deepEqual(sent.map(sequenceOf), [1, 0, 2])
+  assert.deepEqual(sent.map(lowOf), [0, 0, 0])
+  for (const data of sent) assert.ok(proposals.take(data))
+  assert.equal(proposals.bytes, 0)
+})
+
 test('when ids go out of force, each write that waits is proposed once, for the term', async () => {
   const { consensus, proposals, write, forwarded } = await follower()
   proposals.take(await write(), 7)

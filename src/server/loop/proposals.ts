@@ -11,7 +11,7 @@
  *
  * A command without a proposal id counts only in the term it was proposed for. Terms do not fall along the log, so it is lost
  * for certain once an entry of a later term is applied, and only then proposed again. That is for:
- *  - the first commands of a run, before it has an epoch;
+ *  - the command that gives a member its epoch (`Member` publishes itself), and any that is sent while that is under way;
  *  - all commands while a member of the cluster knows no proposal ids (`cluster/versions.ts`);
  *  - what a leader decides from what it alone knows, such as the end of a lease. That is bound to its term: the next leader may
  *    know better, and it is not proposed again.
@@ -25,6 +25,7 @@ import {
   hasProposalId,
   prefixOf,
   withoutProposalId,
+  withProposalId,
   writeCounter,
   writeSequence,
   writeTerm,
@@ -50,7 +51,7 @@ export interface Proposal extends Waiting {
   span: Span | undefined
   /** For which it was proposed last; 0: it waits for the core to take it. */
   term: number
-  /** Of its proposal id; without one, that of the next proposal that has one. */
+  /** Of its proposal id. If it began without one: that of the next proposal with one, so never more than it gets later. */
   readonly sequence: number
   /** It was sent before, and that copy may still take effect. */
   hasCopies: boolean
@@ -149,10 +150,24 @@ export class Proposals {
     for (const proposal of proposals) {
       if (proposal.ended) continue
       proposal.term = term
-      if (!hasProposalId(proposal.data)) writeTerm(proposal.data, term)
+      if (!hasProposalId(proposal.data)) this.#stamp(proposal)
       stamped.push(proposal.data)
     }
     return stamped
+  }
+
+  /** No copy of a command without an id is under way when it is proposed, so it may still get one. */
+  #stamp(proposal: Proposal): void {
+    if (proposal.bound || this.#idPrefix === undefined) writeTerm(proposal.data, proposal.term)
+    else {
+      this.#setData(proposal, withProposalId(proposal.data, this.#idPrefix))
+      writeSequence(proposal.data, this.#nextSequence++, this.#lowestSequence())
+    }
+  }
+
+  #setData(proposal: Proposal, data: Buffer): void {
+    this.#bytes += data.length - proposal.data.length
+    proposal.data = data
   }
 
   /** The core did not take these: they are not on their way. Gives those somebody still waits for. */
@@ -184,9 +199,7 @@ export class Proposals {
     this.#idPrefix = undefined
     const affected = [...this.#waiting()].filter(({ data }) => hasProposalId(data))
     for (const proposal of affected) {
-      const data = withoutProposalId(proposal.data)
-      this.#bytes += data.length - proposal.data.length
-      proposal.data = data
+      this.#setData(proposal, withoutProposalId(proposal.data))
       proposal.hasCopies = false
     }
     return affected.filter(({ term }) => term !== 0).map(recall)
