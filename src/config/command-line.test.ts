@@ -408,6 +408,7 @@ test('the fast path is off unless asked for, and its limits are refused by name 
     minRoundTripMs: 1,
   })
   assert.equal(run(['--enable-fast-path', '--fast-path-min-round-trip=500us']).fastPath?.minRoundTripMs, 0.5)
+  assert.match(end(['--fast-path-min-round-trip=-1ms']), /"-1ms".*min-round-trip: want 0 or more/)
   const tooHigh = { window: 257, 'max-entry-bytes': 65_537, 'max-inflight': 257, 'max-pending': 257 }
   for (const [limit, high] of Object.entries(tooHigh)) {
     for (const value of [0, high]) {

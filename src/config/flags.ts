@@ -7,7 +7,7 @@
  */
 import { fastPathLimits } from '../raft/fast/options.ts'
 import type { Kind } from './kinds.ts'
-import { bool, bytes, choice, duration, gates, int, list, some, text, uint, uint32, upTo, urls } from './kinds.ts'
+import { bool, bytes, choice, duration, gates, int, list, nonNegativeDuration, some, text, uint, uint32, upTo, urls } from './kinds.ts'
 import { parseUrls } from './urls.ts'
 
 export type Section =
@@ -207,7 +207,7 @@ export const flags = {
   'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Larger writes take the classic path.'),
   'fast-path-max-inflight': fastPathLimit('maxInflight', int, 'Fast proposals that this member may have under way; more take the classic path.'),
   'fast-path-max-pending': fastPathLimit('maxPending', int, 'A leader with more uncommitted entries closes the fast path.'),
-  'fast-path-min-round-trip': keelson(duration, 1, 'A leader with a shorter round trip to a majority closes the fast path, which would only cost time; 0: open at any distance.'),
+  'fast-path-min-round-trip': keelson(nonNegativeDuration, 1, 'A leader with a shorter round trip to a majority closes the fast path, which would only cost time; 0: open at any distance.'),
   join: keelson(urls, [], 'Peer URLs of a cluster to join: asks to be added as a learner, catches up, then votes. Only the first start uses it.'),
   'membership': keelson(choice(['static', 'managed']), 'static', 'managed: a keelson-controller lets this member in and out, as a slot of a StatefulSet; --name is the name of the pod.'),
   'controller-url': keelson(list, [], 'HTTP URLs of the controller, asked what the end of this pod means; with --membership=managed.'),

@@ -84,6 +84,15 @@ export const duration: Kind<number> = {
   fileUnitMs: 1e-6,
 }
 
+export const nonNegativeDuration: Kind<number> = {
+  ...duration,
+  parse: (given) => {
+    const ms = duration.parse(given)
+    if (ms < 0) throw new Error('want 0 or more')
+    return ms
+  },
+}
+
 export const urls: Kind<readonly Url[]> = { word: 'urls', parse: parseUrls, show: showUrls }
 
 /** Words with commas between them. */

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { defined } from '../../src/base/assert.ts'
 import { methods } from '../e2e/client.ts'
 import { TestCluster } from '../e2e/cluster.ts'
+import { eventually } from '../e2e/eventually.ts'
 import { fastCommits, untilOpen } from '../e2e/fast-path.ts'
 import { temporaryDirectory } from '../e2e/keelson-process.ts'
 import { decimal, median, ratio, Table, whole } from './figures.ts'
@@ -52,9 +53,13 @@ export async function fastPath({ nodes, seconds, rounds, delaysMs, inFlight: loa
   await writeBody(bodyFile, request.encode({ key: 'bench/key', value: Buffer.alloc(256, 'v') }))
   await using off = await start(nodes, false)
   await using on = await start(nodes, true)
+  for (const cluster of [off, on]) cluster.setLatency(1)
   for (const cluster of [off, on]) {
     for (const endpoint of cluster.endpoints) await warmUp({ endpoint, path, bodyFile })
-    // Single requests run other code than batches do.
+  }
+  // Single requests run other code than batches do, and more of it where the fast path is open.
+  await untilOpen(on)
+  for (const cluster of [off, on]) {
     await measure(cluster, { clientAt: 'follower', inFlight: 1, seconds: 10, bodyFile })
   }
   const table = new Table(
@@ -66,7 +71,7 @@ export async function fastPath({ nodes, seconds, rounds, delaysMs, inFlight: loa
     for (const clientAt of ['follower', 'leader'] as const) {
       for (const inFlight of loads) {
         // The row before may have closed it for some seconds.
-        await untilOpen(on)
+        await (delayMs > 0 ? untilOpen(on) : untilNear(on))
         const cells = await compare({ off, on }, { clientAt, inFlight, seconds, bodyFile }, rounds)
         table.row([String(delayMs), clientAt, String(inFlight), ...cells])
       }
@@ -77,6 +82,13 @@ export async function fastPath({ nodes, seconds, rounds, delaysMs, inFlight: loa
 function start(members: number, enabled: boolean): Promise<TestCluster> {
   const args = [`--enable-fast-path=${enabled}`, '--quota-backend-bytes=16000000000']
   return TestCluster.start({ members, proxied: true, args, env: serverEnvironment })
+}
+
+async function untilNear(cluster: TestCluster): Promise<void> {
+  await eventually('the leader measures less than --fast-path-min-round-trip, which needs an idle machine', async () => {
+    const { fastPath } = await (await cluster.leader()).status()
+    return fastPath?.reason.includes('--fast-path-min-round-trip') || undefined
+  })
 }
 
 async function compare(clusters: Record<'off' | 'on', TestCluster>, run: Run, rounds: number): Promise<string[]> {

@@ -263,8 +263,9 @@ function recovered(...hints: readonly string[]): string {
 test('a voter may have committed beyond the log of a candidate it votes for, which then cannot win', () => {
   const group = new FastGroup(5, { maxSizePerMessage: 1 }).propose(1n, 'v', 'w').elect(5n, [3n, 4n]).drop()
   group.restart(1n).elect(1n, [3n, 4n]).deliver(among(1n, 3n, 4n))
-  // Member 2 gets the entries of term 1, but not the start of term 3 that committed them.
-  group.deliver(among(1n, 2n), appendsIf(({ index }) => index < 3 || group.member(2n).status.lastIndex < 3))
+  // Member 2 refuses the first probe. It then gets the entries of term 1, but not the start that committed them.
+  const withoutStart = appendsIf(({ index }) => index < 3)
+  group.arrive(group.take(among(1n, 2n))).deliver(among(1n, 2n), withoutStart)
   group.restart(5n).elect(5n, [1n, 2n, 3n, 4n])
   const [voter, candidate] = [group.member(2n).status, group.member(5n).status]
   assert.deepEqual([voter.vote, voter.commit, candidate.lastIndex, candidate.role], [5n, 3, 2, 'follower'])
