@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { connect as connectTls, type SecureContext } from 'node:tls'
 import {
   Flag,
   FrameType,
@@ -64,11 +65,12 @@ export class GrpcSocket implements Disposable {
     this.#credit(windowBytes - 65_535, 0)
   }
 
-  /** @param endpoint `host:port` in clear text */
-  static async open(endpoint: string): Promise<GrpcSocket> {
+  /** @param endpoint `host:port`, in clear text unless there is a `secureContext` */
+  static async open(endpoint: string, secureContext?: SecureContext): Promise<GrpcSocket> {
     const { hostname, port } = new URL(`http://${endpoint}`)
-    const socket = connect(Number(port), hostname)
-    await once(socket, 'connect')
+    const to = { host: hostname, port: Number(port) }
+    const socket = secureContext ? connectTls({ ...to, secureContext, ALPNProtocols: ['h2'] }) : connect(to)
+    await once(socket, secureContext ? 'secureConnect' : 'connect')
     return new GrpcSocket(socket, endpoint)
   }
 

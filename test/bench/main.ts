@@ -21,6 +21,7 @@ import { h2load, type Ran, warmUp, writeBody } from './h2load.ts'
 import { kubernetes } from './kubernetes.ts'
 import { leases } from './leases.ts'
 import { longReads } from './long-reads.ts'
+import { overheads } from './overheads.ts'
 import { pastWatches } from './past-watches.ts'
 import { plainHttp } from './plain-http.ts'
 import { serializableReads } from './reads.ts'
@@ -48,6 +49,8 @@ Only when they are named (--only compaction, --only leases and so on):
 
   kubernetes        what API servers ask, 64 requests in flight through all members: objects created, then leases of nodes
                     renewed, beside three watchers and lists; --neighbours N adds so many programs that are always busy
+  overheads         start, memory, snapshot, connections, events, catch-up: what a member costs apart from requests;
+                    overheads:start,memory runs only those
   growth            processor time of what one request or so does with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
   compaction        latencies of puts while a million revisions are compacted, before and after
@@ -71,7 +74,7 @@ Only when they are named (--only compaction, --only leases and so on):
   --snapshot-mib N  size of the state that is sent (1024)
   --delays LIST     milliseconds between members, one way, for fast-path (0,1,10,40)
   --in-flight LIST  requests in flight, for fast-path (1,8,64,512)
-  --beside FOLDER   another build of Keelson, measured too; for tracing and kubernetes
+  --beside FOLDER   another build of Keelson, measured too; for tracing, kubernetes and overheads
   --profile         leave a CPU profile of Keelson in the current folder
   --fill N          instead of all that: memory, disk and restart time with N keys of 256 bytes
   --help
@@ -278,6 +281,11 @@ async function bench(): Promise<void> {
   if (options.only === 'kubernetes') {
     const neighbours = options.neighbours === undefined ? 0 : number(options.neighbours)
     await kubernetes({ nodes, seconds, rounds, neighbours, beside: options.beside })
+    return
+  }
+  const [table, parts] = options.only.split(':')
+  if (table === 'overheads') {
+    await overheads({ rounds, parts: parts?.split(','), beside: options.beside })
     return
   }
   if (options.only === 'fast-path') {

@@ -17,14 +17,14 @@ export interface Subject {
   stop(): Promise<void>
 }
 
-interface Process {
+export interface Process extends AsyncDisposable {
   readonly endpoint: string
   readonly pid: number
   stop(): Promise<unknown>
 }
 
 /** Starts one member with these bootstrap flags in a directory of its own. */
-type Start = (directory: string, flags: readonly string[]) => Promise<Process>
+export type Start = (directory: string, flags: readonly string[]) => Promise<Process>
 
 /** As the image and `npm start` run it. */
 export const serverEnvironment: Readonly<Record<string, string>> = JSON.parse(
@@ -66,22 +66,24 @@ export function prepareEtcd(
   return prepare(nodes, directory, (dataDir, flags) => EtcdProcess.start(dataDir, [...flags, ...args]))
 }
 
-async function prepare(nodes: number, directory: string, start: Start): Promise<() => Promise<Subject>> {
+/** For each member of a new cluster. */
+export async function bootstrapFlags(nodes: number): Promise<string[][]> {
   const ports = await Promise.all(Array.from({ length: nodes }, freePort))
   const urls = ports.map((port) => `http://127.0.0.1:${port}`)
   const initialCluster = urls.map((url, i) => `m${i}=${url}`).join(',')
+  return urls.map((url, i) => [
+    `--name=m${i}`,
+    `--listen-peer-urls=${url}`,
+    `--initial-advertise-peer-urls=${url}`,
+    `--initial-cluster=${initialCluster}`,
+    '--quota-backend-bytes=16000000000',
+  ])
+}
+
+async function prepare(nodes: number, directory: string, start: Start): Promise<() => Promise<Subject>> {
+  const members = await bootstrapFlags(nodes)
   return async () => {
-    const processes = await Promise.all(
-      urls.map((url, i) =>
-        start(join(directory, `m${i}`), [
-          `--name=m${i}`,
-          `--listen-peer-urls=${url}`,
-          `--initial-advertise-peer-urls=${url}`,
-          `--initial-cluster=${initialCluster}`,
-          '--quota-backend-bytes=16000000000',
-        ]),
-      ),
-    )
+    const processes = await Promise.all(members.map((flags, i) => start(join(directory, `m${i}`), flags)))
     const endpoints = processes.map(({ endpoint }) => endpoint)
     return {
       endpoint: await leaderOf(endpoints),
@@ -94,7 +96,7 @@ async function prepare(nodes: number, directory: string, start: Start): Promise<
   }
 }
 
-async function leaderOf(endpoints: readonly string[]): Promise<string> {
+export async function leaderOf(endpoints: readonly string[]): Promise<string> {
   for (;;) {
     for (const endpoint of endpoints) {
       using client = new TestClient(endpoint)

@@ -1,0 +1,237 @@
+/** What `overheads` measures. Both servers get the same flags and the same requests; processor time is that of all threads. */
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { promisify } from 'node:util'
+import { defined } from '../../src/base/assert.ts'
+import { Authority, replaceFile, writePair } from '../e2e/certificates.ts'
+import { methods, TestClient } from '../e2e/client.ts'
+import { freePorts } from '../e2e/free-port.ts'
+import { GrpcSocket } from './grpc-socket.ts'
+import { writeBody } from './h2load.ts'
+import { bootstrapFlags, cpuSeconds, leaderOf, residentBytes, type Start } from './subjects.ts'
+import { WatchSocket } from './watch-socket.ts'
+
+/** By the title of their row. */
+export type Figures = Readonly<Record<string, number>>
+/** A figure that is a promise is waited for after the last round. */
+export type Round = (round: number) => Promise<Readonly<Record<string, number | Promise<number>>>>
+/** Prepares one server. What it starts is ended after the last round; `directory` is for other files. */
+export type Work = (start: Start, directory: string) => Promise<Round>
+
+export const works: Readonly<Record<string, Work>> = {
+  start: starts,
+  memory,
+  snapshot,
+  connections,
+  events,
+  'catch-up': catchUp,
+}
+
+const MiB = 1024 * 1024
+const inFlight = 64
+/** Values are cut out of this, so that no engine can compress them. */
+const noise = randomBytes(MiB)
+const smallRead = methods.range.request.encode({ key: 'none', serializable: true })
+
+async function starts(start: Start): Promise<Round> {
+  const untilHealthy = async (name: string): Promise<{ ms: number; cpuMs: number }> => {
+    const fromMs = performance.now()
+    const member = await start(name, [])
+    await until(async () => (await fetch(`http://${member.endpoint}/health`)).ok)
+    const took = { ms: performance.now() - fromMs, cpuMs: 1000 * cpuSeconds([member.pid]) }
+    await member.stop()
+    return took
+  }
+  return async (round) => {
+    const [first, again] = [await untilHealthy(`m${round}`), await untilHealthy(`m${round}`)]
+    return {
+      'first start to healthy, ms': first.ms,
+      'restart to healthy, ms': again.ms,
+      'CPU of a restart, ms': again.cpuMs,
+    }
+  }
+}
+
+async function memory(start: Start): Promise<Round> {
+  return async (round) => {
+    const { endpoint, pid } = await start(`m${round}`, [])
+    const resident = (): number => residentBytes([pid]) / MiB
+    const empty = resident()
+    await putKeys(endpoint, { count: 10_000, valueBytes: 1024 })
+    return {
+      'resident without keys, MiB': empty,
+      'resident right after putting 10,000 keys of 1 KiB, MiB': resident(),
+      'resident 15 s later, MiB': pause(15_000).then(resident),
+    }
+  }
+}
+
+async function snapshot(start: Start): Promise<Round> {
+  const { endpoint, pid } = await start('m', [])
+  await putKeys(endpoint, { count: 50_000, valueBytes: 1024 })
+  const save = async (): Promise<void> => {
+    using client = new TestClient(endpoint)
+    let bytes = 0
+    for await (const { blob } of client.serverStream(methods.snapshot, {})) bytes += blob.length
+    if (bytes < 50_000 * 1024) throw new Error(`a snapshot of ${bytes} bytes lacks values`)
+  }
+  return async () => ({ 'CPU of a snapshot of 50,000 keys of 1 KiB, ms': await cpuMs(pid, save) })
+}
+
+/** Each connection has a full TLS 1.3 handshake with P-256 certificates, and makes one read. */
+async function connections(start: Start, directory: string): Promise<Round> {
+  const authority = await Authority.create('bench')
+  const ca = await replaceFile(join(directory, `ca-${randomBytes(4).toString('hex')}.pem`), authority.cert)
+  const pair = await authority.issue({ hosts: ['127.0.0.1'] })
+  const files = await writePair(directory, pair.serial, pair)
+  const context = createSecureContext({ ca: authority.cert, ...(await authority.issue()) })
+  const serve = async (name: string, flags: readonly string[]) => {
+    const [plain = '', secure = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+    const urls = `--listen-client-urls=http://${plain},https://${secure}`
+    const { pid } = await start(name, [urls, `--cert-file=${files.cert}`, `--key-file=${files.key}`, ...flags])
+    return { pid, plain, secure }
+  }
+  const open = await serve('open', [])
+  const mutual = await serve('mutual', ['--client-cert-auth', `--trusted-ca-file=${ca}`])
+  const bodyFile = join(directory, 'read')
+  await writeBody(bodyFile, smallRead)
+  return async () => ({
+    'longest put while 2,000 TLS connections come at once, ms': await longestPutMs(open.plain, () =>
+      connectAtOnce(open.secure, 2_000, bodyFile),
+    ),
+    'CPU of a new connection without TLS, us': await connectionUs(open.pid, open.plain),
+    'CPU of a new TLS connection, us': await connectionUs(open.pid, open.secure, context),
+    'CPU of one with a client certificate, us': await connectionUs(mutual.pid, mutual.secure, context),
+  })
+}
+
+async function connectionUs(pid: number, endpoint: string, context?: SecureContext): Promise<number> {
+  const count = context === undefined ? 1_000 : 300
+  const connect = async (): Promise<void> => {
+    using socket = await GrpcSocket.open(endpoint, context)
+    await new Promise((resolve) => socket.unary(methods.range.path, smallRead, resolve))
+  }
+  return (1000 * (await cpuMs(pid, () => each(count, connect)))) / count
+}
+
+/** From another process, so that this one is free to time puts. */
+async function connectAtOnce(endpoint: string, count: number, bodyFile: string): Promise<void> {
+  const request = ['-d', bodyFile, '-H', 'content-type: application/grpc', `https://${endpoint}${methods.range.path}`]
+  const { stdout } = await promisify(execFile)('h2load', [`-c${count}`, `-n${count}`, ...request])
+  if (!stdout.includes(` ${count} succeeded`)) throw new Error(`not all connections were served:\n${stdout}`)
+}
+
+async function longestPutMs(endpoint: string, during: () => Promise<void>): Promise<number> {
+  using client = new TestClient(endpoint)
+  await client.put('probe', 'v')
+  let longestMs = 0
+  let over = false
+  const probe = async (): Promise<boolean> => {
+    const fromMs = performance.now()
+    await client.put('probe', 'v')
+    longestMs = Math.max(longestMs, performance.now() - fromMs)
+    return over
+  }
+  const end = (): void => {
+    over = true
+  }
+  await Promise.all([until(probe), during().finally(end)])
+  return longestMs
+}
+
+/** 10,000 watchers on 100 connections. The time includes that of the writes. */
+async function events(start: Start): Promise<Round> {
+  const { endpoint, pid } = await start('m', [])
+  const watchers = 10_000
+  const eventUs = async (key: (i: number) => string, count: number, write: () => Promise<void>): Promise<number> => {
+    const sockets = await Promise.all(Array.from({ length: 100 }, () => WatchSocket.open(endpoint)))
+    const sum = (of: 'created' | 'events'): number => sockets.reduce((total, socket) => total + socket[of], 0)
+    for (let i = 0; i < watchers; i++) {
+      const requestUnion = { case: 'createRequest', value: { key: key(i) } } as const
+      sockets[i % sockets.length]?.request(methods.watch.request.encode({ requestUnion }))
+    }
+    await until(() => sum('created') === watchers)
+    const ms = await cpuMs(pid, () => write().then(() => until(() => sum('events') === count)))
+    for (const socket of sockets) socket[Symbol.dispose]()
+    return (1000 * ms) / count
+  }
+  const putAll = (): Promise<void> => putKeys(endpoint, { count: watchers, valueBytes: 256 })
+  const putFirst = async (): Promise<void> => {
+    for (let i = 0; i < 10; i++) await putKeys(endpoint, { count: 1, valueBytes: 256 })
+  }
+  return async () => ({
+    'CPU of a put and its event, 10,000 watchers of a key each, us': await eventUs(keyOf, watchers, putAll),
+    'CPU of an event, 10,000 watchers of the same key, us': await eventUs(() => keyOf(0), 10 * watchers, putFirst),
+  })
+}
+
+/** From the start of the follower's process until it has the last write itself. */
+async function catchUp(start: Start): Promise<Round> {
+  const flags = await bootstrapFlags(3)
+  const startMember = (i: number) => start(`m${i}`, defined(flags[i], 'each member has flags'))
+  const members = await Promise.all(flags.map((_, i) => startMember(i)))
+  return async (round) => {
+    const leader = await leaderOf(members.map(({ endpoint }) => endpoint))
+    const away = members.findIndex(({ endpoint }) => endpoint !== leader)
+    await members[away]?.stop()
+    await putKeys(leader, { count: 50_000, valueBytes: 256, atOnce: 1_000 })
+    using writer = new TestClient(leader)
+    const key = `last/${round}`
+    await writer.put(key, 'v')
+    const fromMs = performance.now()
+    const back = await startMember(away)
+    members[away] = back
+    using reader = new TestClient(back.endpoint)
+    await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
+    return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': performance.now() - fromMs }
+  }
+}
+
+function keyOf(i: number): string {
+  return `/registry/bench/${String(i).padStart(16, '0')}`
+}
+
+async function putKeys(endpoint: string, puts: { count: number; valueBytes: number; atOnce?: number }): Promise<void> {
+  using socket = await GrpcSocket.open(endpoint)
+  let sent = 0
+  let answered = 0
+  const send = (): void => {
+    if (sent === puts.count) return
+    const at = (sent * 4099) % (noise.length - puts.valueBytes)
+    const message = methods.put.request.encode({ key: keyOf(sent++), value: noise.subarray(at, at + puts.valueBytes) })
+    socket.unary(methods.put.path, message, () => {
+      answered++
+      send()
+    })
+  }
+  for (let i = 0; i < (puts.atOnce ?? inFlight); i++) send()
+  await until(() => {
+    socket.check()
+    return answered === puts.count
+  })
+}
+
+async function each(count: number, act: () => Promise<void>): Promise<void> {
+  let begun = 0
+  const work = async (): Promise<void> => {
+    while (begun++ < count) await act()
+  }
+  await Promise.all(Array.from({ length: inFlight }, work))
+}
+
+async function cpuMs(pid: number, work: () => Promise<void>): Promise<number> {
+  const before = cpuSeconds([pid])
+  await work()
+  return 1000 * (cpuSeconds([pid]) - before)
+}
+
+async function until(done: () => boolean | Promise<boolean>): Promise<void> {
+  const limitMs = performance.now() + 120_000
+  while (!(await done())) {
+    if (performance.now() > limitMs) throw new Error(`not true after two minutes: ${done}`)
+    await pause(5)
+  }
+}

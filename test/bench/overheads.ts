@@ -1,0 +1,74 @@
+/** What a member costs apart from requests: the works of `overhead-works.ts` on Keelson, on etcd and on another build, in turn. */
+import { join, resolve } from 'node:path'
+import { EtcdProcess, etcdMissing } from '../e2e/etcd-process.ts'
+import { KeelsonProcess, temporaryDirectory } from '../e2e/keelson-process.ts'
+import { decimal, median, ratio, Table } from './figures.ts'
+import { type Figures, type Round, type Work, works } from './overhead-works.ts'
+import { type Process, type Start, serverEnvironment } from './subjects.ts'
+
+export interface OverheadsOptions {
+  readonly rounds: number
+  /** Names of works; undefined: all. */
+  readonly parts: readonly string[] | undefined
+  /** The folder of another build. */
+  readonly beside: string | undefined
+}
+
+export async function overheads({ rounds, parts = Object.keys(works), beside }: OverheadsOptions): Promise<void> {
+  const asked = parts.map(workNamed)
+  const others = new Map<string, Start>()
+  if (etcdMissing() === undefined) others.set('etcd', EtcdProcess.start)
+  if (beside !== undefined) others.set('beside', keelson({ program: resolve(beside, 'dist/cli/keelson.js') }))
+  const titles = ['keelson', ...[...others.keys()].flatMap((name) => [name, 'ratio'])]
+  const table = new Table(`Medians of ${rounds} rounds, and of the ratios round by round`, [
+    { title: '', width: 62, align: 'left' },
+    ...titles.map((title) => ({ title, width: 8 })),
+  ])
+  for (const work of asked) {
+    const [ours = [], ...theirs] = await inTurn(work, [keelson({}), ...others.values()], rounds)
+    for (const row of Object.keys(ours[0] ?? {})) {
+      const of = (runs: readonly Figures[]): number[] => runs.map((figures) => figures[row] ?? Number.NaN)
+      const compared = theirs.flatMap((runs) => [decimal(median(of(runs)), 1), decimal(ratio(of(ours), of(runs)))])
+      table.row([row, decimal(median(of(ours)), 1), ...compared])
+    }
+  }
+}
+
+function workNamed(name: string): Work {
+  const work = works[name]
+  if (work === undefined) throw new Error(`overheads has no part "${name}", only ${Object.keys(works).join(', ')}`)
+  return work
+}
+
+function keelson(build: { readonly program?: string }): Start {
+  return (dataDir, args) => KeelsonProcess.start({ dataDir, args, env: serverEnvironment, ...build })
+}
+
+/** @returns for each server, the figures of each round */
+async function inTurn(work: Work, servers: readonly Start[], rounds: number): Promise<Figures[][]> {
+  await using data = await temporaryDirectory()
+  const started: Process[] = []
+  try {
+    const prepared: { readonly round: Round; readonly runs: Promise<Figures>[] }[] = []
+    for (const [i, start] of servers.entries()) {
+      const startHere: Start = async (name, flags) => {
+        const member = await start(join(data.path, `${i}-${name}`), flags)
+        started.push(member)
+        return member
+      }
+      prepared.push({ round: await work(startHere, data.path), runs: [] })
+    }
+    for (let i = 0; i < rounds; i++) {
+      for (const { round, runs } of prepared) runs.push(settled(await round(i)))
+    }
+    return await Promise.all(prepared.map(({ runs }) => Promise.all(runs)))
+  } finally {
+    for (const member of started) await member[Symbol.asyncDispose]()
+  }
+}
+
+async function settled(figures: Awaited<ReturnType<Round>>): Promise<Figures> {
+  return Object.fromEntries(
+    await Promise.all(Object.entries(figures).map(async ([row, figure]) => [row, await figure])),
+  )
+}
