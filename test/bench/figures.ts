@@ -7,7 +7,9 @@ export function percentile(numbers: readonly number[], part: number): number {
 }
 
 export function median(numbers: readonly number[]): number {
-  return percentile(numbers, 0.5)
+  const sorted = numbers.toSorted((a, b) => a - b)
+  const middle = (sorted.length - 1) / 2
+  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2
 }
 
 /** The median of the ratios round by round, so that a noisy machine is noisy for both. */
