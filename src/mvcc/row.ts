@@ -139,6 +139,8 @@ export function decodeRow(row: Buffer): KeyValue {
 /** Reads rows into its own fields: for a million of them at start, where an object a row would be too much. */
 export class RowReader extends VarintReader {
   key = ''
+  keyAt = 0
+  keyLength = 0
   createRevision = 0
   modRevision = 0
   version = 0
@@ -147,17 +149,22 @@ export class RowReader extends VarintReader {
   lease = 0n
 
   read(row: Buffer): void {
-    this.key = ''
+    this.locate(row)
+    this.key = row.toString('latin1', this.keyAt, this.keyAt + this.keyLength)
+  }
+
+  /** As `read`, but leaves `key` as it is: making the string is half of the work. */
+  locate(row: Buffer): void {
+    this.keyAt = this.keyLength = 0
     this.createRevision = this.modRevision = this.version = this.valueAt = this.valueLength = 0
     this.lease = 0n
     this.at = 0
     while (this.at < row.length) {
       const tag = row[this.at++]
       if (tag === tagKey) {
-        const length = this.varint(row)
-        assert(this.at + length <= row.length, 'a row is not cut', this.at, row.length)
-        this.key = row.toString('latin1', this.at, this.at + length)
-        this.at += length
+        this.keyLength = this.varint(row)
+        this.keyAt = this.at
+        this.at += this.keyLength
       } else if (tag === tagCreate) this.createRevision = this.varint(row)
       else if (tag === tagMod) this.modRevision = this.varint(row)
       else if (tag === tagVersion) this.version = this.varint(row)

@@ -5,7 +5,7 @@ import { type CallContext, failure, type Handlers, type ResponseStream, type Una
 import { Code, RequestError } from '../base/errors.ts'
 import { callError, RpcError } from '../client/errors.ts'
 import type { CallOptions, Transport } from '../client/transport.ts'
-import type { MethodDefinition, ServiceDefinition } from '../generated/runtime/service.ts'
+import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../generated/runtime/service.ts'
 
 /** What changes on the way, for one method. */
 export interface Rewrite {
@@ -15,6 +15,17 @@ export interface Rewrite {
 
 /** By path. */
 export type Rewrites = ReadonlyMap<string, Rewrite>
+
+/** An entry of `Rewrites`. The types are those of the method; the map forgets them. */
+export function entry<M extends MethodDefinition>(
+  { path }: M,
+  rewrite: {
+    readonly request?: (request: RequestOf<M>) => RequestOf<M>
+    readonly response?: (response: ResponseOf<M>) => ResponseOf<M>
+  },
+): [string, Rewrite] {
+  return [path, rewrite as Rewrite]
+}
 
 /** A handler for each method of a service but those with a stream of requests, which need one that understands them. */
 export function forwarded<S extends ServiceDefinition>(

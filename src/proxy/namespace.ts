@@ -15,10 +15,10 @@ import {
 } from '../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import type { Event, KeyValue } from '../generated/mvccpb/kv.ts'
-import type { MethodDefinition, RequestOf, ResponseOf } from '../generated/runtime/service.ts'
 import { ElectionService, type LeaderKey } from '../generated/v3electionpb/v3election.ts'
 import { LockService } from '../generated/v3lockpb/v3lock.ts'
-import type { Rewrite, Rewrites } from './forward.ts'
+import { explorerRewrites } from './explorer-namespace.ts'
+import { entry, type Rewrites } from './forward.ts'
 
 interface Ranged {
   readonly key: string
@@ -97,6 +97,7 @@ export class Namespace {
       entry(leader, { request: named, response: found }),
       entry(observe, { request: named, response: found }),
       entry(resign, { request: led }),
+      ...explorerRewrites(this.#prefix),
     ])
   }
 
@@ -173,15 +174,4 @@ export class Namespace {
         return { response }
     }
   }
-}
-
-/** The types are those of the method; the map forgets them. */
-function entry<M extends MethodDefinition>(
-  { path }: M,
-  rewrite: {
-    readonly request?: (request: RequestOf<M>) => RequestOf<M>
-    readonly response?: (response: ResponseOf<M>) => ResponseOf<M>
-  },
-): [string, Rewrite] {
-  return [path, rewrite as Rewrite]
 }

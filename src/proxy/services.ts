@@ -19,6 +19,7 @@ import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../generated/etcdserverpb/watch.ts'
 import { HealthService } from '../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../generated/grpc/reflection/v1/reflection.ts'
+import { ExplorerService } from '../generated/keelson/explorer.ts'
 import { ElectionService } from '../generated/v3electionpb/v3election.ts'
 import { LockService } from '../generated/v3lockpb/v3lock.ts'
 import { forwarded } from './forward.ts'
@@ -66,6 +67,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     hostService(AuthService, forwarded(AuthService, transport, rewrites), gate),
     hostService(LockService, forwarded(LockService, transport, rewrites), gate),
     hostService(ElectionService, forwarded(ElectionService, transport, rewrites), gate),
+    hostService(ExplorerService, forwarded(ExplorerService, transport, rewrites), gate),
     hostService(HealthService, forwarded(HealthService, transport, rewrites), gate),
     hostService(ServerReflectionService, reflection, gate),
     hostService(reflectionOf('v1alpha'), reflection, gate),

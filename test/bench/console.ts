@@ -1,39 +1,30 @@
 /**
- * The console over a million keys, and what others' puts feel of a search:
+ * The console over a million keys: how soon its page is on screen, and what others' puts feel of a search or a weighing.
  *
- *   npm run build && npx tsx test/bench/console.ts [--keys 1000000] [--value-bytes 100] [--rounds 5] [--puts 500]
- *
- * One member, measured as it was filled and again after a restart, when no value is in memory. Each round has a search that reads
- * everything, with paced puts beside it, and then the same puts alone for as long.
+ * One member, measured as it was filled and again after a restart, when no value is in memory. Each round has the work with paced
+ * puts beside it, and then the same puts alone for as long.
  */
 import assert from 'node:assert/strict'
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { routes, type SearchResponse } from '../../src/console/messages.ts'
 import { KvService } from '../../src/generated/etcdserverpb/kv.ts'
 import { TestClient } from '../e2e/client.ts'
 import { Visitor } from '../e2e/console-visitor.ts'
 import { KeelsonProcess, temporaryDirectory } from '../e2e/keelson-process.ts'
-import { decimal, median, ratio, whole } from './figures.ts'
+import { decimal, median, ratio, Table, whole } from './figures.ts'
 import { pacedPuts } from './paced.ts'
-import { cpuSeconds } from './subjects.ts'
 
-const { values } = parseArgs({
-  options: {
-    keys: { type: 'string', default: '1000000' },
-    'value-bytes': { type: 'string', default: '100' },
-    rounds: { type: 'string', default: '5' },
-    puts: { type: 'string', default: '500' },
-  },
-})
-const keys = Number(values.keys)
-const perSecond = Number(values.puts)
+const keys = 1_000_000
+const valueBytes = 100
+const perSecond = 500
+/** Work that is shorter is repeated: a 99th percentile needs a thousand puts. */
+const roundMsMin = 2000
 const putsPerTxn = 125
 
 async function fill({ endpoint }: KeelsonProcess): Promise<void> {
   using client = new TestClient(endpoint)
   const put = (i: number) => {
-    const value = Buffer.from(`{"id":${i},"owner":"team-${i % 97}"}`.padEnd(Number(values['value-bytes'])))
+    const value = Buffer.from(`{"id":${i},"owner":"team-${i % 97}"}`.padEnd(valueBytes))
     return { request: { case: 'requestPut', value: { key: `/apps/space-${i % 1000}/item-${i}`, value } } } as const
   }
   let next = 0
@@ -46,10 +37,10 @@ async function fill({ endpoint }: KeelsonProcess): Promise<void> {
   await Promise.all(Array.from({ length: 8 }, writer))
 }
 
-async function timed(server: KeelsonProcess, work: () => Promise<unknown>): Promise<{ ms: number; cpuMs: number }> {
-  const [startMs, cpu] = [performance.now(), cpuSeconds([server.pid])]
+async function msOf(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now()
   await work()
-  return { ms: performance.now() - startMs, cpuMs: (cpuSeconds([server.pid]) - cpu) * 1000 }
+  return performance.now() - startMs
 }
 
 async function textOf(asked: Promise<Response>): Promise<string> {
@@ -58,13 +49,8 @@ async function textOf(asked: Promise<Response>): Promise<string> {
   return answer.text()
 }
 
-async function firstScreen({ endpoint }: KeelsonProcess): Promise<void> {
-  for (const file of ['', 'app.js', 'app.css']) await textOf(fetch(`http://${endpoint}/ui/${file}`))
-  await textOf((await Visitor.open(endpoint)).call(routes.tree, { prefix: btoa('/apps/') }))
-}
-
-async function searchAll(visitor: Visitor): Promise<void> {
-  const text = await textOf(visitor.call(routes.search, { pattern: `"id":${keys - 1},.*team-\\d+`, regex: true }))
+async function searchAll(visitor: Visitor, request: { pattern: string; regex?: boolean }): Promise<void> {
+  const text = await textOf(visitor.call(routes.search, request))
   const results = text
     .trim()
     .split('\n')
@@ -73,36 +59,83 @@ async function searchAll(visitor: Visitor): Promise<void> {
   assert.ok(Number(results.at(-1)?.scanned) >= keys)
 }
 
-async function searchBesidePuts(server: KeelsonProcess, visitor: Visitor): Promise<void> {
-  using client = new TestClient(server.endpoint)
-  await pacedPuts(client, { perSecond, until: pause(2000) })
-  const [searchMs, beside, alone]: [number[], number[], number[]] = [[], [], []]
-  for (let round = 0; round < Number(values.rounds); round++) {
-    const searched = timed(server, () => searchAll(visitor))
-    beside.push((await pacedPuts(client, { perSecond, until: searched })).p99Ms)
-    const { ms } = await searched
-    searchMs.push(ms)
-    alone.push((await pacedPuts(client, { perSecond, until: pause(ms) })).p99Ms)
-  }
-  console.log(`  search beside ${perSecond} puts/s: ${whole(median(searchMs))} ms`)
-  console.log(
-    `  their p99: ${decimal(median(beside))} ms, alone ${decimal(median(alone))} ms, ratio ${decimal(ratio(beside, alone))}`,
-  )
+const works: Readonly<Record<string, (visitor: Visitor) => Promise<unknown>>> = {
+  'search, substring': (visitor) => searchAll(visitor, { pattern: `"id":${keys - 1},` }),
+  'search, regex': (visitor) => searchAll(visitor, { pattern: `"id":${keys - 1},.*team-\\d+`, regex: true }),
+  weigh: (visitor) => textOf(visitor.call(routes.weigh, { depth: 2 })),
 }
 
-await using data = await temporaryDirectory()
-for (const phase of ['as filled', 'after a restart']) {
-  await using server = await KeelsonProcess.start({ dataDir: data.path })
-  if (phase === 'as filled') await fill(server)
-  console.log(`${whole(keys)} keys, ${phase}`)
-  const show = async (what: string, work: () => Promise<unknown>): Promise<void> => {
-    const { ms, cpuMs } = await timed(server, work)
-    console.log(`  ${what}: ${whole(ms)} ms (${whole(cpuMs)} ms of the member's processor time)`)
+async function besidePuts({ endpoint }: KeelsonProcess, phase: string, rounds: number): Promise<void> {
+  using client = new TestClient(endpoint)
+  const visitor = await Visitor.open(endpoint)
+  const p99Ms = async (until: Promise<unknown>) => (await pacedPuts(client, { perSecond, until })).p99Ms
+  // Until the code of a put is compiled, its latency would hide what the work adds.
+  await pacedPuts(client, { perSecond: 10 * perSecond, until: pause(3000) })
+  const table = new Table(`${whole(keys)} keys ${phase}, beside ${perSecond} puts a second; milliseconds`, [
+    { title: 'work', width: 18, align: 'left' },
+    ...['takes', 'at most', 'put p99', 'alone', 'ratio'].map((title) => ({ title, width: 8 })),
+  ])
+  for (const [name, work] of Object.entries(works)) {
+    const [takes, beside, alone]: [number[], number[], number[]] = [[], [], []]
+    for (let round = 0; round < rounds; round++) {
+      const done = msOf(async () => {
+        for (const startMs = performance.now(); performance.now() - startMs < roundMsMin; )
+          takes.push(await msOf(() => work(visitor)))
+      })
+      beside.push(await p99Ms(done))
+      alone.push(await p99Ms(pause(await done)))
+    }
+    const latencies = [median(beside), median(alone), ratio(beside, alone)].map((figure) => decimal(figure))
+    table.row([name, whole(median(takes)), whole(Math.max(...takes)), ...latencies])
   }
-  await show('files, session and 500 folders, without a browser', () => firstScreen(server))
-  const visitor = await Visitor.open(server.endpoint)
-  await show('weigh', () => textOf(visitor.call(routes.weigh, { depth: 2 })))
-  await show('search', () => searchAll(visitor))
-  await searchBesidePuts(server, visitor)
-  await server.stop()
+}
+
+/** Addresses, and what each shows once its data has come. */
+const screens: Readonly<Record<string, string>> = {
+  cluster: '1 of 1',
+  'keys/': 'apps/',
+  'keys//apps/': 'space-0/',
+  'keys//apps/space-0/item-0': 'team-0',
+}
+
+/** Runs in the page before its own script: the time from the start of the navigation to the end of the first frame with the text. */
+const stopwatch = (text: string): string => `window.shownMs = new Promise((resolve, reject) => {
+  setTimeout(reject, 30000, new Error('the screen did not appear'))
+  const look = () => document.body?.textContent.includes(${JSON.stringify(text)}) && !document.querySelector('.loading')
+    ? setTimeout(() => resolve(performance.now()))
+    : requestAnimationFrame(look)
+  look()
+})`
+
+async function firstScreens({ endpoint }: KeelsonProcess, rounds: number): Promise<void> {
+  // Loaded only now: in this process's heap, Playwright would lengthen the latencies that it measures.
+  const { chromiumPath, desktop, launch } = await import('../console/browser.ts')
+  if (chromiumPath === undefined) return console.log('\nno chromium on the PATH; the page is not measured')
+  await using browser = await launch()
+  const table = new Table('Milliseconds until a screen shows its data, in Chromium with an empty cache', [
+    { title: 'address', width: 30, align: 'left' },
+    ...['median', 'at most'].map((title) => ({ title, width: 8 })),
+  ])
+  for (const [address, text] of Object.entries(screens)) {
+    const shownMs: number[] = []
+    for (let round = 0; round < rounds; round++) {
+      await using page = await browser.newPage({ viewport: desktop })
+      await page.addInitScript(stopwatch(text))
+      await page.goto(`http://${endpoint}/ui/#/${address}`)
+      shownMs.push(await page.evaluate<number>('shownMs'))
+    }
+    table.row([`#/${address}`, whole(median(shownMs)), whole(Math.max(...shownMs))])
+  }
+}
+
+export async function consoleBench(rounds: number): Promise<void> {
+  await using data = await temporaryDirectory()
+  await using filled = await KeelsonProcess.start({ dataDir: data.path })
+  await fill(filled)
+  await besidePuts(filled, 'as they were written', rounds)
+  await filled.stop()
+  await using restarted = await KeelsonProcess.start({ dataDir: data.path })
+  await besidePuts(restarted, 'after a restart', rounds)
+  await firstScreens(restarted, rounds)
+  await restarted.stop()
 }

@@ -24,6 +24,11 @@ const flags = [
   '--disable-sync',
 ]
 
+export function launch(): Promise<Browser> {
+  assert.ok(chromiumPath !== undefined, 'no chromium on the PATH')
+  return chromium.launch({ executablePath: chromiumPath, args: flags })
+}
+
 export class Tab implements AsyncDisposable {
   readonly page: Page
   /** Uncaught errors, violations of the content security policy, and requests to other origins. */
@@ -46,8 +51,7 @@ export class Tab implements AsyncDisposable {
   }
 
   static async open(endpoint: string): Promise<Tab> {
-    assert.ok(chromiumPath !== undefined, 'no chromium on the PATH')
-    const browser = await chromium.launch({ executablePath: chromiumPath, args: flags })
+    const browser = await launch()
     return new Tab(browser, await browser.newPage({ viewport: desktop }), endpoint)
   }
 

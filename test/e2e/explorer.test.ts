@@ -54,6 +54,36 @@ test('the explorer', async (t) => {
     )
   const ctl = (...args: string[]) => runKeelsonctl([`--endpoints=${server.endpoint}`, ...args])
 
+  await t.test('a proxy passes every call on, and its namespace is neither seen nor left', async () => {
+    await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [
+      `--endpoints=${server.endpoint}`,
+      '--namespace=ns',
+    ])
+    await using inside = new Client({ ...options, endpoints: [proxy.endpoint] })
+    const keysOf = (list: readonly { key: string }[]): string[] => list.map(({ key }) => key)
+    const revision = await write({ 'ns/p/a': 'one' })
+    await write({ '/p/outside': 'one' })
+    assert.deepEqual(keysOf((await apply(inside, importOf({ '/p/b': 'two' }))).changes), ['/p/b'])
+    await assert.rejects(apply(inside, importOf({ '': 'x' })), /key is not provided/)
+    assert.deepEqual(await search(inside, { pattern: '^/p/', regex: true }), ['/p/a:', '/p/b:'])
+    assert.deepEqual(await search(inside, { pattern: 'ns' }), [])
+    assert.match((await runKeelsonctl([`--endpoints=${proxy.endpoint}`, 'search', 'one'])).stdout, /^\/p\/a\b/)
+    const { next } = await inside.call(methods.tree, { prefix: '/p/', limit: 1 })
+    assert.deepEqual(keysOf((await inside.call(methods.tree, { prefix: '/p/', from: next })).entries), ['/p/b'])
+    const { weights, total } = await inside.call(methods.weigh, {})
+    assert.deepEqual([weights[0]?.prefix, total?.prefix, total?.keys], ['/p/', '', 2])
+    assert.equal((await inside.call(methods.history, { key: '/p/a' })).revisions[0]?.modRevision, revision)
+    await apply(inside, { case: 'rename', value: { from: '/p/', to: '/q/', prefix: true } })
+    assert.deepEqual(await read('ns'), { 'ns/q/a': 'one', 'ns/q/b': 'two' })
+    await apply(inside, { case: 'revert', value: { key: '', prefix: true, revision } })
+    assert.deepEqual([await read('ns'), await read('/p/')], [{ 'ns/p/a': 'one' }, { '/p/outside': 'one' }])
+    await using session = await inside.session({ ttlSeconds: 3600 })
+    await session.mutex('job').lock()
+    const [lock] = (await inside.call(methods.locks, {})).locks
+    assert.match(`${lock?.name} ${lock?.claims[0]?.key}`, /^job job\/\w+$/)
+    for (const prefix of ['ns', '/p/']) await client.kv.delete(prefix, { prefix: true })
+  })
+
   await t.test('search: text, expressions, case, bytes that are no text, long values, deleted keys', async () => {
     await write({ 's/a.c': 'Grüße', 's/abc': `${'x'.repeat(1 << 20)}a.c`, 's/\xff': 'abc', 's/gone': 'abc' })
     await client.kv.delete('s/gone')

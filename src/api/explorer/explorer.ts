@@ -61,7 +61,7 @@ export class Explorer {
     if (order === undefined) throw new RequestError('InvalidSortOption')
     const since = this.#since(request.seconds, Math.max(0, survey.state.compactRevision))
     const limit = limitOf(request, { usual: 100, most: 1000 })
-    const weighed = await weigh(survey, { prefix: request.prefix, depth: request.depth || 1, limit, order, ...since })
+    const weighed = await weigh(survey, { ...request, depth: request.depth || 1, limit, order, ...since })
     return { header: header(this.#backend, survey.revision), ...weighed, ...since }
   }
 

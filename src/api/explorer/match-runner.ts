@@ -1,13 +1,15 @@
 /**
- * Where a pattern runs. Text is searched in a thread. A regular expression gets a process, which can be killed: V8 cannot end a
- * thread while it compiles one, and a hundred characters can take it hours.
+ * Where a pattern runs: in a thread, or in a process if it may be slow to compile. V8 can end a thread while it matches but not
+ * while it compiles, and a hundred characters can take it hours. A process can be killed, but forking one stops a large member
+ * for tens of milliseconds.
  */
 import { fork } from 'node:child_process'
 import { Worker } from 'node:worker_threads'
 import type { SearchMatchInit } from '../../generated/keelson/explorer.ts'
+import type { Batch } from '../../mvcc/explore/batch.ts'
 
 export interface Hit extends Pick<SearchMatchInit, 'inKey' | 'inValue' | 'before' | 'match' | 'after'> {
-  /** Place in `Batch.items`. */
+  /** Place in the batch. */
   readonly at: number
 }
 
@@ -16,6 +18,8 @@ interface Pattern {
   readonly flags: string
   readonly keys: boolean
   readonly values: boolean
+  /** Of each key, left out. */
+  readonly namespaceBytes: number
 }
 
 interface Listeners {
@@ -24,15 +28,29 @@ interface Listeners {
 }
 
 export interface Runner {
-  send(bytes: Uint8Array<ArrayBuffer>, ends: Uint32Array<ArrayBuffer>): void
+  send(content: Batch['content']): void
   stop(): Promise<unknown>
+}
+
+const choicesMax = 8
+
+/**
+ * The time to compile grows with the number of paths through a pattern. Each choice multiplies them, and V8 makes copies of a
+ * repeated group. Signs that are escaped or in a class count too, which errs on the safe side.
+ */
+export function compilesQuickly(source: string): boolean {
+  return !/\)[*+{]/.test(source) && (source.match(/[|?*+{]/g)?.length ?? 0) <= choicesMax
 }
 
 export function inThread(workerData: Pattern, { onHits, onError }: Listeners): Runner {
   const thread = new Worker(new URL('./match-thread.mjs', import.meta.url), { execArgv: [], workerData })
   thread.on('message', onHits).on('error', onError)
   return {
-    send: (bytes, ends) => thread.postMessage({ bytes, ends }, [bytes.buffer, ends.buffer]),
+    send({ bytes, ends }) {
+      // Posting the view would copy all the memory behind it.
+      const copy = new Uint8Array(bytes)
+      thread.postMessage({ bytes: copy, ends }, [copy.buffer])
+    },
     stop: () => thread.terminate(),
   }
 }
@@ -54,7 +72,7 @@ export function inProcess(pattern: Pattern, { onHits, onError }: Listeners): Run
   )
   send(pattern)
   return {
-    send: (bytes, ends) => send({ bytes, ends }),
+    send,
     async stop() {
       if (child.pid === undefined) return
       child.kill('SIGKILL')

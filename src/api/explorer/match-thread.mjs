@@ -1,8 +1,11 @@
 /** The thread of one search: see matcher.ts. Plain JavaScript, so that it starts the same way from the sources and from dist/. */
 import { isAscii } from 'node:buffer'
+import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 
-const { source, flags, keys, values } = workerData
+const { source, flags, keys, values, namespaceBytes } = workerData
+// Only on Linux is a priority that of one thread; elsewhere this would slow the whole member.
+if (process.platform === 'linux') setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
 refuseForeignSyntax()
 const pattern = new RegExp(source, flags)
 const contextLength = 40
@@ -15,7 +18,7 @@ parentPort.on('message', ({ bytes, ends }) => {
   const text = (from, to) => ascii?.slice(from, to) ?? buffer.toString('utf8', from, to)
   const hits = []
   for (let i = 0; i < ends.length; i += 2) {
-    const inKey = keys && pattern.test(text(i === 0 ? 0 : ends[i - 1], ends[i]))
+    const inKey = keys && pattern.test(text((i === 0 ? 0 : ends[i - 1]) + namespaceBytes, ends[i]))
     const found = values ? pattern.exec(text(ends[i], ends[i + 1])) : null
     if (inKey || found !== null) hits.push({ at: i / 2, inKey, inValue: found !== null, ...(found && around(found)) })
   }

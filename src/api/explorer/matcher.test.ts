@@ -1,23 +1,37 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SearchRequest } from '../../generated/keelson/explorer.ts'
+import { Batch } from '../../mvcc/explore/batch.ts'
 import { FakeTimers } from '../fakes.fixture.ts'
-import { Batch, Matcher } from './matcher.ts'
+import { compilesQuickly } from './match-runner.ts'
+import { Matcher } from './matcher.ts'
 
-const batchOf = (value: string): Batch => new Batch({ key: 'k', value: Buffer.from(value), modRevision: 2, version: 1 })
+function batchOf(value: string): Batch {
+  const batch = new Batch()
+  batch.add('k', Buffer.from(value), 2, false)
+  return batch
+}
 
-test('a pattern that backtracks without end is given up, and its process ends', async () => {
-  const timers = new FakeTimers()
-  const matcher = new Matcher(SearchRequest.create({ pattern: '(a+)+$', regex: true }), timers)
-  try {
-    assert.equal((await matcher.match(batchOf('aaa'))).length, 1)
-    const endless = matcher.match(batchOf(`${'a'.repeat(100)}!`))
-    timers.pass(10_000)
-    await assert.rejects(endless, { message: /took over 10 s/ })
-  } finally {
-    await matcher.close()
-  }
+test('everyday patterns need no process; many choices and repeated groups do', () => {
+  const everyday = ['^/app/.*(prod|staging)\\d+$', 'https?://\\S+', '\\d{1,3}\\.\\d{1,3}']
+  const others = ['(|)'.repeat(9), '.?'.repeat(9), 'a{0,3}'.repeat(9), '((|)(|)){3}', '(a|b)+']
+  assert.deepEqual([...everyday, ...others].filter(compilesQuickly), everyday)
 })
+
+for (const [runner, pattern] of Object.entries({ process: '(a+)+$', thread: `${'a*'.repeat(8)}a$` })) {
+  test(`a pattern that backtracks without end is given up, and its ${runner} ends`, async () => {
+    const timers = new FakeTimers()
+    const matcher = new Matcher(SearchRequest.create({ pattern, regex: true }), timers)
+    try {
+      assert.equal((await matcher.match(batchOf('aaa'))).length, 1)
+      const endless = matcher.match(batchOf(`${'a'.repeat(1000)}!`))
+      timers.pass(10_000)
+      await assert.rejects(endless, { message: /took over 10 s/ })
+    } finally {
+      await matcher.close()
+    }
+  })
+}
 
 test('so is one that takes for ever to compile, which no thread can be stopped in', async () => {
   const timers = new FakeTimers()

@@ -16,3 +16,12 @@ test('times are exact to a note for recent revisions, rougher for old ones, and 
   assert.deepEqual(times.ago(3600), { revision: 82_900, atMs: 82_900_000 })
   assert.deepEqual(times.ago(1e6), { revision: 100, atMs: 100_000 })
 })
+
+test('an outline has the first note, all recent ones, and few between', () => {
+  let nowMs = 0
+  const times = new RevisionTimes(() => nowMs)
+  for (let revision = 1; revision <= 8000; revision++, nowMs += 5000) times.note(revision)
+  const revisions = times.outline().map(({ revision }) => revision)
+  assert.deepEqual([revisions[0], revisions.at(-100), revisions.at(-1)], [1, 7901, 8000])
+  assert.ok(revisions.length > 400 && revisions.length < 800, `${revisions.length} notes`)
+})

@@ -9,6 +9,7 @@ export interface Mark {
 }
 
 const marksMax = 8192
+const outlinePrecision = 0.01
 
 export class RevisionTimes {
   readonly #wallMs: () => number
@@ -28,6 +29,18 @@ export class RevisionTimes {
   timeOf(revision: number): number {
     if (revision <= (this.#marks[0]?.revision ?? revision)) return 0
     return this.#marks.find((mark) => mark.revision >= revision)?.atMs ?? this.#wallMs()
+  }
+
+  /** Some hundred of the notes: one is left out where both its neighbours are within a hundredth of its age. */
+  outline(): Mark[] {
+    const nowMs = this.#wallMs()
+    let keptMs = Number.NEGATIVE_INFINITY
+    return this.#marks.filter(({ atMs }, i) => {
+      const nextMs = this.#marks[i + 1]?.atMs ?? Number.POSITIVE_INFINITY
+      if (nextMs - keptMs <= (nowMs - atMs) * outlinePrecision) return false
+      keptMs = atMs
+      return true
+    })
   }
 
   /** Where the store stood so long ago, or at the first note if that is later. */

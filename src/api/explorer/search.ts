@@ -1,5 +1,4 @@
 /** A search: scans in slices, has each batch matched, and sends what is found. All it sends is bounded, so it never waits for its reader. */
-import { defined } from '../../base/assert.ts'
 import { Code } from '../../base/errors.ts'
 import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
 import {
@@ -8,11 +7,12 @@ import {
   type SearchResponseInit,
   SearchTarget,
 } from '../../generated/keelson/explorer.ts'
-import { type Scanned, scan } from '../../mvcc/explore/scan.ts'
+import { Batch } from '../../mvcc/explore/batch.ts'
+import { scan } from '../../mvcc/explore/scan.ts'
 import { listBytesMax, prefixSpan, type Survey } from '../../mvcc/explore/survey.ts'
 import { failure, type ResponseStream, type Timers } from '../service.ts'
 import type { Hit } from './match-runner.ts'
-import { Batch, Matcher } from './matcher.ts'
+import { Matcher } from './matcher.ts'
 
 const patternLengthMax = 1000
 const progressMs = 200
@@ -33,7 +33,7 @@ export async function search(request: SearchRequest, searching: Searching): Prom
   searching.stream.onEnd(() => matcher.cancel())
   try {
     // A pattern that is wrong is reported even where there are no keys.
-    await matcher.match(new Batch({ key: '', value: Buffer.alloc(0), modRevision: 0, version: 0 }))
+    await matcher.match(new Batch())
     await sendMatches(request, matcher, searching)
   } finally {
     await matcher.close()
@@ -46,18 +46,18 @@ async function sendMatches(request: SearchRequest, matcher: Matcher, searching: 
   const progress = { header, total: survey.count(prefixSpan(prefix)), scanned: 0 }
   const room = { matches: request.limit, bytes: 2 * listBytesMax }
   let sentMs = timers.nowMs()
-  const slices = scan(survey, { prefix, deleted, values: target !== SearchTarget.KEYS })
-  for await (const { batch, hits } of matched(batches(slices), matcher)) {
+  const batches = scan(survey, { prefix, deleted, values: target !== SearchTarget.KEYS })
+  for await (const { batch, hits } of matched(batches, matcher)) {
     const matches: SearchMatchInit[] = []
-    for (const { version } of batch.items) if (version > 0) progress.scanned++
+    progress.scanned += batch.live
     for (const { at, ...hit } of hits) {
-      const { key, modRevision, version } = defined(batch.items[at], 'a hit is in its batch', at)
-      if (version === 0 && hit.inKey !== true) continue
+      const { key, modRevision, deleted: isDeleted } = batch.item(at)
+      if (isDeleted && hit.inKey !== true) continue
       if (room.matches === 0 || room.bytes < 0) {
         stream.write({ ...progress, matches, more: true })
         return
       }
-      matches.push({ key, modRevision, ...(version === 0 ? { deleted: true, inKey: true } : hit) })
+      matches.push({ key, modRevision, ...(isDeleted ? { deleted: true, inKey: true } : hit) })
       room.matches--
       room.bytes -= key.length
     }
@@ -82,16 +82,4 @@ async function* matched(
   } finally {
     await source.return(undefined)
   }
-}
-
-async function* batches(slices: AsyncIterable<readonly Scanned[]>): AsyncGenerator<Batch> {
-  let batch: Batch | undefined
-  for await (const slice of slices) {
-    for (const item of slice) {
-      if (batch?.add(item) === true) continue
-      if (batch !== undefined) yield batch
-      batch = new Batch(item)
-    }
-  }
-  if (batch !== undefined) yield batch
 }

@@ -615,6 +615,8 @@ export interface SearchRequest {
   readonly limit: number
   /** Also the names of keys that are deleted and not yet compacted. */
   readonly deleted: boolean
+  /** Set by a proxy: so many bytes of `prefix` are its namespace, which the pattern does not see. */
+  readonly namespaceBytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -626,6 +628,7 @@ export interface SearchRequestInit {
   readonly prefix?: string | undefined
   readonly limit?: number | undefined
   readonly deleted?: boolean | undefined
+  readonly namespaceBytes?: number | undefined
 }
 
 export const SearchRequest: Codec<SearchRequest, SearchRequestInit> = {
@@ -681,6 +684,9 @@ export function sizeSearchRequest(m: SearchRequestInit): number {
   if (m.deleted !== undefined && m.deleted) {
     bytes += 1 + 1
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    bytes += 1 + sizeUint32(m.namespaceBytes)
+  }
   return bytes
 }
 
@@ -714,6 +720,10 @@ export function writeSearchRequest(m: SearchRequestInit, buffer: Buffer, start: 
     buffer[at++] = 56
     at = writeBool(buffer, at, m.deleted)
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    buffer[at++] = 64
+    at = writeUint32(buffer, at, m.namespaceBytes)
+  }
   return at
 }
 
@@ -725,6 +735,7 @@ const fieldsOfSearchRequest: FieldNames = {
   5: 'prefix',
   6: 'limit',
   7: 'deleted',
+  8: 'namespace_bytes',
 }
 
 export function readSearchRequest(r: Reader): SearchRequest {
@@ -735,6 +746,7 @@ export function readSearchRequest(r: Reader): SearchRequest {
   let prefix: string = ''
   let limit: number = 0
   let deleted: boolean = false
+  let namespaceBytes: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -760,11 +772,14 @@ export function readSearchRequest(r: Reader): SearchRequest {
       case 56:
         deleted = r.bool()
         break
+      case 64:
+        namespaceBytes = r.uint32()
+        break
       default:
         r.skip(tag, 'keelson.explorer.SearchRequest', fieldsOfSearchRequest)
     }
   }
-  return { pattern, regex, ignoreCase, target, prefix, limit, deleted }
+  return { pattern, regex, ignoreCase, target, prefix, limit, deleted, namespaceBytes }
 }
 
 export function createSearchRequest(init?: SearchRequestInit): SearchRequest {
@@ -776,6 +791,7 @@ export function createSearchRequest(init?: SearchRequestInit): SearchRequest {
     prefix: init?.prefix ?? '',
     limit: init?.limit ?? 0,
     deleted: init?.deleted ?? false,
+    namespaceBytes: init?.namespaceBytes ?? 0,
   }
 }
 
@@ -788,6 +804,7 @@ export function toJsonSearchRequest(m: SearchRequestInit, _lists?: ListsToJson):
   if (m.prefix !== undefined && m.prefix !== '') json['prefix'] = latin1ToBase64(m.prefix)
   if (m.limit !== undefined && m.limit !== 0) json['limit'] = m.limit
   if (m.deleted !== undefined && m.deleted) json['deleted'] = m.deleted
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) json['namespace_bytes'] = m.namespaceBytes
   return json
 }
 
@@ -806,6 +823,10 @@ export function fromJsonSearchRequest(json: unknown, depth = 0): SearchRequest {
     prefix: fromBase64Latin1(pick(from, 'prefix', 'prefix'), 'keelson.explorer.SearchRequest.prefix'),
     limit: fromUint32(pick(from, 'limit', 'limit'), 'keelson.explorer.SearchRequest.limit'),
     deleted: fromBool(pick(from, 'deleted', 'deleted'), 'keelson.explorer.SearchRequest.deleted'),
+    namespaceBytes: fromUint32(
+      pick(from, 'namespace_bytes', 'namespaceBytes'),
+      'keelson.explorer.SearchRequest.namespace_bytes',
+    ),
   }
 }
 
@@ -1210,6 +1231,8 @@ export interface WeighRequest {
   readonly order: WeighOrder
   /** Count the writes of the last so many seconds; 0: all that are not compacted. */
   readonly seconds: number
+  /** Set by a proxy: so many bytes of `prefix` are its namespace, after which keys begin for its clients. */
+  readonly namespaceBytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1219,6 +1242,7 @@ export interface WeighRequestInit {
   readonly limit?: number | undefined
   readonly order?: WeighOrder | undefined
   readonly seconds?: number | undefined
+  readonly namespaceBytes?: number | undefined
 }
 
 export const WeighRequest: Codec<WeighRequest, WeighRequestInit> = {
@@ -1268,6 +1292,9 @@ export function sizeWeighRequest(m: WeighRequestInit): number {
   if (m.seconds !== undefined && m.seconds !== 0) {
     bytes += 1 + sizeUint32(m.seconds)
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    bytes += 1 + sizeUint32(m.namespaceBytes)
+  }
   return bytes
 }
 
@@ -1293,10 +1320,21 @@ export function writeWeighRequest(m: WeighRequestInit, buffer: Buffer, start: nu
     buffer[at++] = 40
     at = writeUint32(buffer, at, m.seconds)
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    buffer[at++] = 48
+    at = writeUint32(buffer, at, m.namespaceBytes)
+  }
   return at
 }
 
-const fieldsOfWeighRequest: FieldNames = { 1: 'prefix', 2: 'depth', 3: 'limit', 4: 'order', 5: 'seconds' }
+const fieldsOfWeighRequest: FieldNames = {
+  1: 'prefix',
+  2: 'depth',
+  3: 'limit',
+  4: 'order',
+  5: 'seconds',
+  6: 'namespace_bytes',
+}
 
 export function readWeighRequest(r: Reader): WeighRequest {
   let prefix: string = ''
@@ -1304,6 +1342,7 @@ export function readWeighRequest(r: Reader): WeighRequest {
   let limit: number = 0
   let order: WeighOrder = 0
   let seconds: number = 0
+  let namespaceBytes: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1323,11 +1362,14 @@ export function readWeighRequest(r: Reader): WeighRequest {
       case 40:
         seconds = r.uint32()
         break
+      case 48:
+        namespaceBytes = r.uint32()
+        break
       default:
         r.skip(tag, 'keelson.explorer.WeighRequest', fieldsOfWeighRequest)
     }
   }
-  return { prefix, depth, limit, order, seconds }
+  return { prefix, depth, limit, order, seconds, namespaceBytes }
 }
 
 export function createWeighRequest(init?: WeighRequestInit): WeighRequest {
@@ -1337,6 +1379,7 @@ export function createWeighRequest(init?: WeighRequestInit): WeighRequest {
     limit: init?.limit ?? 0,
     order: init?.order ?? 0,
     seconds: init?.seconds ?? 0,
+    namespaceBytes: init?.namespaceBytes ?? 0,
   }
 }
 
@@ -1347,6 +1390,7 @@ export function toJsonWeighRequest(m: WeighRequestInit, _lists?: ListsToJson): J
   if (m.limit !== undefined && m.limit !== 0) json['limit'] = m.limit
   if (m.order !== undefined && m.order !== 0) json['order'] = toEnum(m.order, WeighOrderName)
   if (m.seconds !== undefined && m.seconds !== 0) json['seconds'] = m.seconds
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) json['namespace_bytes'] = m.namespaceBytes
   return json
 }
 
@@ -1359,6 +1403,10 @@ export function fromJsonWeighRequest(json: unknown, depth = 0): WeighRequest {
     limit: fromUint32(pick(from, 'limit', 'limit'), 'keelson.explorer.WeighRequest.limit'),
     order: fromEnum(pick(from, 'order', 'order'), 'keelson.explorer.WeighRequest.order', WeighOrder) as WeighOrder,
     seconds: fromUint32(pick(from, 'seconds', 'seconds'), 'keelson.explorer.WeighRequest.seconds'),
+    namespaceBytes: fromUint32(
+      pick(from, 'namespace_bytes', 'namespaceBytes'),
+      'keelson.explorer.WeighRequest.namespace_bytes',
+    ),
   }
 }
 

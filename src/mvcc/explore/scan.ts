@@ -2,10 +2,13 @@
  * Every key under a prefix with its value, once, in the order that is cheapest: first those in memory, then those on disk. Rows lie
  * in the engine by revision, so many of them are read by one pass over all, and few of them one by one.
  */
-import { revisionRange } from '../../storage/keyspace.ts'
+import type { Row } from '../../storage/engine.ts'
+import { parseRevisionKey, revisionRange } from '../../storage/keyspace.ts'
 import { newest, none } from '../key-index.ts'
-import { emptyValue } from '../key-value.ts'
+import { emptyValue, type KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
+import { Batch } from './batch.ts'
+import { RevisionSet } from './revision-set.ts'
 import { listBytesMax, prefixSpan, type Survey, sliceKeys } from './survey.ts'
 
 export interface ScanQuery {
@@ -15,50 +18,77 @@ export interface ScanQuery {
   readonly deleted: boolean
 }
 
-export interface Scanned {
-  readonly key: string
-  readonly value: Buffer
-  readonly modRevision: number
-  /** 0: deleted. */
-  readonly version: number
-}
-
 /** Reading one row by its key costs about as much as passing so many. */
 const passedPerLookup = 4
 
-/** Keys whose value is not in memory. */
-class OnDisk {
-  /** 1 at their slots. */
-  readonly marks: Uint8Array
-  bytes = 0
+/** Two batches take turns: one stays as it is until the one after the next is asked for. */
+export function scan(survey: Survey, query: ScanQuery): AsyncGenerator<Batch> {
+  return new Scan(survey, query).batches()
+}
 
-  constructor(slots: number) {
-    this.marks = new Uint8Array(slots)
+class Scan {
+  readonly #survey: Survey
+  readonly #query: ScanQuery
+  /** 1 at the slots of keys whose value is not in memory. */
+  readonly #onDisk: Uint8Array
+  readonly #rowsOnDisk = new RevisionSet()
+  #onDiskBytes = 0
+  #batch = new Batch()
+  #spare = new Batch()
+
+  constructor(survey: Survey, query: ScanQuery) {
+    this.#survey = survey
+    this.#query = query
+    this.#onDisk = new Uint8Array(survey.index.slots.used)
   }
-}
 
-export async function* scan(survey: Survey, query: ScanQuery): AsyncGenerator<readonly Scanned[]> {
-  const onDisk = new OnDisk(survey.index.slots.used)
-  for await (const slots of survey.slices(prefixSpan(query.prefix))) yield inMemory(survey, query, slots, onDisk)
-  if (onDisk.bytes * passedPerLookup > survey.index.rowBytes) yield* inOnePass(survey, onDisk)
-  else if (onDisk.bytes > 0) yield* oneByOne(survey, onDisk)
-}
+  async *batches(): AsyncGenerator<Batch> {
+    const survey = this.#survey
+    yield* this.#fill(survey.slices(prefixSpan(this.#query.prefix)), (slot) => this.#addSlot(slot))
+    if (this.#onDiskBytes * passedPerLookup > survey.index.rowBytes) {
+      yield* this.#fill(allRows(survey), (row) => this.#addRow(row))
+    } else {
+      yield* this.#fill(oneByOne(survey, this.#onDisk), (kv) =>
+        this.#batch.add(kv.key, kv.value, kv.modRevision, false),
+      )
+    }
+    if (this.#batch.count > 0) yield this.#batch
+  }
 
-function inMemory(survey: Survey, query: ScanQuery, slots: readonly number[], onDisk: OnDisk): Scanned[] {
-  const { index } = survey
-  const found: Scanned[] = []
-  for (const slot of slots) {
+  async *#fill<T>(slices: AsyncIterable<readonly T[]>, add: (item: T) => void): AsyncGenerator<Batch> {
+    for await (const slice of slices) {
+      for (let i = 0; i < slice.length; i++) {
+        add(slice[i] as T)
+        if (!this.#batch.isFull) continue
+        const full = this.#batch
+        yield full
+        await this.#survey.pause()
+        this.#batch = this.#spare
+        this.#batch.clear()
+        this.#spare = full
+      }
+    }
+  }
+
+  #addSlot(slot: number): void {
+    const survey = this.#survey
+    const { index } = survey
     const record = survey.recordAt(slot, survey.revision)
-    if (record === none) continue
-    const version = index.versionOf(slot, record)
-    if (version === 0 && !query.deleted) continue
-    const value = version > 0 && query.values ? valueInMemory(survey, slot, record) : emptyValue
+    if (record === none) return
+    const deleted = index.versionOf(slot, record) === 0
+    if (deleted && !this.#query.deleted) return
+    const value = !deleted && this.#query.values ? valueInMemory(survey, slot, record) : emptyValue
     if (value === undefined) {
-      onDisk.marks[slot] = 1
-      onDisk.bytes += index.rowBytesOf(slot, record)
-    } else found.push({ key: index.slots.keyOf(slot), value, modRevision: index.mainOf(slot, record), version })
+      this.#onDisk[slot] = 1
+      this.#rowsOnDisk.add(index.mainOf(slot, record), index.subOf(slot, record))
+      this.#onDiskBytes += index.rowBytesOf(slot, record)
+    } else this.#batch.add(index.slots.keyOf(slot), value, index.mainOf(slot, record), deleted)
   }
-  return found
+
+  #addRow({ key, value }: Row): void {
+    const { main, sub } = parseRevisionKey(key)
+    if (this.#rowsOnDisk.has(main, sub)) this.#batch.addRow(value)
+  }
 }
 
 function valueInMemory({ index, state }: Survey, slot: number, record: number): Buffer | undefined {
@@ -69,23 +99,17 @@ function valueInMemory({ index, state }: Survey, slot: number, record: number): 
   return row && decodeRow(row).value
 }
 
-async function* inOnePass(survey: Survey, { marks }: OnDisk): AsyncGenerator<readonly Scanned[]> {
-  const { index, revision } = survey
-  const isWanted = ({ key, modRevision, version }: Scanned): boolean => {
-    const slot = index.find(key)
-    if (marks[slot] !== 1) return false
-    const record = index.recordAt(slot, revision)
-    return index.mainOf(slot, record) === modRevision && index.versionOf(slot, record) === version
-  }
+async function* allRows(survey: Survey): AsyncGenerator<readonly Row[]> {
+  const range = revisionRange(0, survey.revision + 1)
   await survey.pause()
-  for await (const rows of survey.state.engine.scan({ ...revisionRange(0, revision + 1), chunkEntries: sliceKeys })) {
+  for await (const rows of survey.state.engine.scan({ ...range, chunkEntries: sliceKeys })) {
     await survey.pause()
-    yield rows.map(({ value }) => decodeRow(value)).filter(isWanted)
+    yield rows
   }
   survey.check()
 }
 
-async function* oneByOne(survey: Survey, { marks }: OnDisk): AsyncGenerator<readonly Scanned[]> {
+async function* oneByOne(survey: Survey, marks: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
   const { index, revision } = survey
   for (let slot = marks.indexOf(1); slot >= 0; ) {
     await survey.pause()

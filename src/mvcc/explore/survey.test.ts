@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import type { Span } from '../key-tree.ts'
 import { putOf, rangeOf, TestStore } from '../store.fixture.ts'
+import { Batch } from './batch.ts'
 import { historyOf } from './history.ts'
 import { scan } from './scan.ts'
 import { prefixSpan, Survey } from './survey.ts'
@@ -43,6 +44,10 @@ async function build({ steps, valueCacheBytes, prefix, readable }: World) {
   return { store, shown, survey: new Survey(store.state, readable, () => undefined) }
 }
 
+function pairsOf(batch: Batch): string[] {
+  return Array.from({ length: batch.count }, (_, at) => batch.item(at)).map(({ key, value }) => `${key}=${value}`)
+}
+
 function tally(names: readonly string[]): [string, number][] {
   return [...new Set(names)].map((each) => [each, names.filter((other) => other === each).length])
 }
@@ -68,15 +73,38 @@ test('the pages of a tree level name each readable key or its folder once, now a
 test('a scan has each readable key once with the value of its revision, wherever that lies, while keys are overwritten', () =>
   fc.assert(
     fc.asyncProperty(world, async (drawn) => {
-      const { store, survey, shown } = await build(drawn)
-      const found: string[] = []
-      for await (const slice of scan(survey, { prefix: drawn.prefix, values: true, deleted: false })) {
-        found.push(...slice.map(({ key, value }) => `${key}=${value}`))
+      const { store, shown } = await build(drawn)
+      const overwrite = async (): Promise<void> => {
         for (const [, key] of drawn.steps.slice(0, 5)) store.applyPut(putOf(key, 'later'))
+      }
+      const survey = new Survey(store.state, drawn.readable, () => undefined, overwrite)
+      const found: string[] = []
+      for await (const batch of scan(survey, { prefix: drawn.prefix, values: true, deleted: false })) {
+        found.push(...pairsOf(batch))
       }
       assert.deepEqual(found.sort(), (await shown(survey.revision)).map(({ key, value }) => `${key}=${value}`).sort())
     }),
   ))
+
+test('a batch keeps its keys and values, long ones too, while the next one is filled', async () => {
+  for (const valueCacheBytes of [0, 100_000_000]) {
+    const made = await TestStore.open({ valueCacheBytes })
+    const written = Array.from({ length: 7000 }, (_, i) => {
+      const [key, value] = [`${i}`.padEnd(i % 100, '\xff'), `${i}`.padEnd(i === 2500 ? 1 << 20 : 0)]
+      made.store.applyPut(putOf(key, value))
+      return `${key}=${value}`
+    })
+    await made.flush()
+    const survey = new Survey(made.store.state, everything, () => undefined)
+    const found: string[] = []
+    let before = new Batch()
+    for await (const batch of scan(survey, { prefix: '', values: true, deleted: false })) {
+      found.push(...pairsOf(before))
+      before = batch
+    }
+    assert.deepEqual([...found, ...pairsOf(before)].sort(), written.sort())
+  }
+})
 
 test('weights group the readable keys, and the heaviest survive the limit', () =>
   fc.assert(

@@ -34,18 +34,21 @@ export class Survey {
   readonly revision: number
   readonly #readable: readonly Span[]
   readonly #checkWanted: () => void
+  readonly #giveWay: () => Promise<void>
   #oldest: number
 
   /**
    * @param readable in order, without overlaps
    * @param checkWanted called after each pause; throws to end the survey
+   * @param giveWay awaited between two slices
    */
-  constructor(state: StoreState, readable: readonly Span[], checkWanted: () => void) {
+  constructor(state: StoreState, readable: readonly Span[], checkWanted: () => void, giveWay = state.yieldToLoop) {
     this.state = state
     this.index = state.index
     this.revision = this.#oldest = state.revision
     this.#readable = readable
     this.#checkWanted = checkWanted
+    this.#giveWay = giveWay
   }
 
   /** Says that an older revision is read too. @throws RequestError Compacted, FutureRevision */
@@ -62,7 +65,7 @@ export class Survey {
   }
 
   async pause(): Promise<void> {
-    await this.state.yieldToLoop()
+    await this.#giveWay()
     this.check()
   }
 
@@ -81,7 +84,7 @@ export class Survey {
     return this.within(span).reduce((sum, part) => sum + this.index.countLive(part), 0)
   }
 
-  /** Slots of the readable keys in order, deleted ones too. A slice is to be looked through before anything is awaited. */
+  /** Slots of the readable keys in order, deleted ones too. After a wait, one may have lost its key: `recordAt` then finds nothing. */
   async *slices(span: Span): AsyncGenerator<readonly number[]> {
     for (const part of this.within(span)) {
       for (let from: string | undefined = part.from; from !== undefined; ) {

@@ -8,6 +8,8 @@ export type Weight = { readonly prefix: string } & Record<Measure, number>
 
 export interface WeighQuery {
   readonly prefix: string
+  /** So many bytes of the prefix stand before what the caller knows as a key. */
+  readonly namespaceBytes?: number
   readonly depth: number
   readonly limit: number
   readonly order: Measure
@@ -97,9 +99,10 @@ class Groups {
 
   #prefixOf(key: string): string {
     let end = this.#query.prefix.length
+    const keyStart = this.#query.namespaceBytes ?? 0
     for (let level = 0; level < this.#query.depth; level++) {
       // A slash that begins a key is no level: in most stores it would be the only group.
-      const slash = key.indexOf('/', Math.max(1, end))
+      const slash = key.indexOf('/', Math.max(keyStart + 1, end))
       if (slash < 0) break
       end = slash + 1
     }

@@ -7,18 +7,21 @@ import type { Call, KeysPort } from '../member-port.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import type { Access } from './access.ts'
+import { type PacePorts, surveyPace } from './survey-pace.ts'
 
 export class KeyReads implements KeysPort {
   readonly #machine: StateMachine
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #pieceBytes: number
+  readonly #pace: PacePorts
 
-  constructor({ machine, config }: MemberParts, auth: Access, requestSpans: RequestSpans) {
+  constructor({ machine, config, clock, proposals }: MemberParts, auth: Access, requestSpans: RequestSpans) {
     this.#machine = machine
     this.#auth = auth
     this.#requestSpans = requestSpans
     this.#pieceBytes = config.maxRequestBytes
+    this.#pace = { clock, yieldToLoop: machine.store.state.yieldToLoop, isWriting: () => proposals.count > 0 }
   }
 
   range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
@@ -52,11 +55,12 @@ export class KeyReads implements KeysPort {
   survey(call: Call, checkWanted: () => void): Survey {
     const { auth, store } = this.#machine
     const { enabled, revision } = auth
-    return new Survey(store.state, this.#auth.readable(call), () => {
+    const check = (): void => {
       checkWanted()
       // Rights may have been taken away meanwhile.
       if (auth.enabled && (!enabled || auth.revision !== revision)) throw new RequestError('AuthOldRevision')
-    })
+    }
+    return new Survey(store.state, this.#auth.readable(call), check, surveyPace(this.#pace))
   }
 
   openWatch(sink: WatchSink): WatchStream {

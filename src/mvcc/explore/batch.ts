@@ -1,0 +1,82 @@
+/** Keys and values, one after the other, in memory that is used again: no object for each key. */
+import { cell } from '../key-slots.ts'
+import { RowReader } from '../row.ts'
+
+const fullBytes = 256 * 1024
+const fullKeys = 2048
+/** Up to this length a loop copies a key faster than a call into Node does. */
+const shortKeyBytes = 64
+
+export class Batch {
+  count = 0
+  /** How many of them are not deleted. */
+  live = 0
+  #used = 0
+  #bytes = Buffer.alloc(2 * fullBytes)
+  readonly #reader = new RowReader()
+  readonly #ends = new Uint32Array(2 * fullKeys)
+  readonly #revisions = new Float64Array(fullKeys)
+  readonly #deleted = new Uint8Array(fullKeys)
+
+  get isFull(): boolean {
+    return this.count === fullKeys || this.#used >= fullBytes
+  }
+
+  /** Views. `ends` says where each key ends, then its value. */
+  get content(): { readonly bytes: Buffer; readonly ends: Uint32Array } {
+    return { bytes: this.#bytes.subarray(0, this.#used), ends: this.#ends.subarray(0, 2 * this.count) }
+  }
+
+  /** A batch that is not full takes a key and value of any size. */
+  add(key: string, value: Uint8Array, modRevision: number, deleted: boolean): void {
+    const keyAt = this.#used
+    const valueAt = keyAt + key.length
+    const bytes = this.#withRoom(key.length + value.length)
+    if (key.length > shortKeyBytes) bytes.write(key, keyAt, 'latin1')
+    else for (let i = 0; i < key.length; i++) bytes[keyAt + i] = key.charCodeAt(i)
+    bytes.set(value, valueAt)
+    this.#note(valueAt, value.length, modRevision, deleted)
+  }
+
+  /** The same from the row of a put. It is copied whole and closed up in place, since a view of a part is an object. */
+  addRow(row: Buffer): void {
+    this.#reader.locate(row)
+    const { keyAt, keyLength, valueAt, valueLength, modRevision } = this.#reader
+    const start = this.#used
+    const bytes = this.#withRoom(row.length)
+    bytes.set(row, start)
+    bytes.copyWithin(start, start + keyAt, start + keyAt + keyLength)
+    bytes.copyWithin(start + keyLength, start + valueAt, start + valueAt + valueLength)
+    this.#note(start + keyLength, valueLength, modRevision, false)
+  }
+
+  #note(valueAt: number, valueLength: number, modRevision: number, deleted: boolean): void {
+    const at = this.count++
+    this.#used = valueAt + valueLength
+    this.#ends[2 * at] = valueAt
+    this.#ends[2 * at + 1] = this.#used
+    this.#revisions[at] = modRevision
+    this.#deleted[at] = Number(deleted)
+    if (!deleted) this.live++
+  }
+
+  /** The value is a view. */
+  item(at: number): { key: string; value: Buffer; modRevision: number; deleted: boolean } {
+    const valueAt = cell(this.#ends, 2 * at)
+    return {
+      key: this.#bytes.toString('latin1', at === 0 ? 0 : cell(this.#ends, 2 * at - 1), valueAt),
+      value: this.#bytes.subarray(valueAt, cell(this.#ends, 2 * at + 1)),
+      modRevision: cell(this.#revisions, at),
+      deleted: this.#deleted[at] === 1,
+    }
+  }
+
+  clear(): void {
+    this.count = this.live = this.#used = 0
+  }
+
+  #withRoom(bytes: number): Buffer {
+    if (this.#used + bytes > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * (this.#used + bytes))
+    return this.#bytes
+  }
+}

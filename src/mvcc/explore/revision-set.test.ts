@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { RevisionSet } from './revision-set.ts'
+
+test('a set of revisions has those that were added and no neighbour of them, also above 32 bits', () => {
+  const revision = fc.tuple(fc.nat(99), fc.nat(2))
+  fc.assert(
+    fc.property(fc.constantFrom(0, 2 ** 32 - 50, 2 ** 50), fc.array(revision), (first, added) => {
+      const set = new RevisionSet()
+      for (const [main, sub] of added) set.add(first + main, sub)
+      const all = Array.from({ length: 300 }, (_, i) => [i % 100, Math.floor(i / 100)] as const)
+      const found = all.filter(([main, sub]) => set.has(first + main, sub))
+      assert.deepEqual(new Set(found.map(String)), new Set(added.map(String)))
+    }),
+  )
+})

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { surveyPace } from './survey-pace.ts'
+
+/** How long 100 ms of work take, in slices of a quarter of a millisecond. */
+async function takesMs(isWritingAt: (nowMs: number) => boolean, turnMs = 0): Promise<number> {
+  let nowMs = 0
+  const giveWay = surveyPace({
+    clock: {
+      monotonicMs: () => nowMs,
+      setTimer(ms, run) {
+        nowMs += ms
+        run()
+        return { cancel: () => undefined }
+      },
+    },
+    yieldToLoop: async () => {
+      nowMs += turnMs
+    },
+    isWriting: () => isWritingAt(nowMs),
+  })
+  for (let slice = 0; slice < 400; slice++) {
+    nowMs += 0.25
+    await giveWay()
+  }
+  return nowMs
+}
+
+const rows = [
+  { name: 'does not wait without writes', isWritingAt: () => false, wantMs: 100 },
+  { name: 'waits until a write is done', isWritingAt: (ms: number) => ms >= 50 && ms < 56, wantMs: 106 },
+  { name: 'saves up no more than 10 ms', isWritingAt: (ms: number) => ms >= 100, wantMs: 110 },
+  { name: 'keeps half of the time under writes without end', isWritingAt: () => true, wantMs: 200 },
+  { name: 'adds no wait to long turns of the event loop', isWritingAt: () => true, turnMs: 1, wantMs: 500 },
+]
+for (const { name, isWritingAt, turnMs, wantMs } of rows) {
+  test(`a survey ${name}`, async () => assert.equal(await takesMs(isWritingAt, turnMs), wantMs))
+}

@@ -1,0 +1,32 @@
+/**
+ * When a long read takes its next slice. A write needs several turns of the event loop and a free processor for the disk's thread,
+ * so the read stands back while this member has writes under way. It earns that time by working, and so cannot starve: under
+ * writes without end it takes about twice as long.
+ */
+import type { Clock } from '../../io/clock.ts'
+
+/** The longest that it stands back at a time. */
+const creditMsMax = 10
+const pollMs = 1
+
+export interface PacePorts {
+  readonly clock: Pick<Clock, 'monotonicMs' | 'setTimer'>
+  readonly yieldToLoop: () => Promise<void>
+  readonly isWriting: () => boolean
+}
+
+/** Returns what one read awaits between its slices. */
+export function surveyPace({ clock, yieldToLoop, isWriting }: PacePorts): () => Promise<void> {
+  let creditMs = 0
+  let resumedMs = clock.monotonicMs()
+  return async () => {
+    const pausedMs = clock.monotonicMs()
+    const untilMs = pausedMs + Math.min(creditMsMax, creditMs + pausedMs - resumedMs)
+    await yieldToLoop()
+    while (isWriting() && clock.monotonicMs() + pollMs <= untilMs) {
+      await new Promise<void>((resolve) => clock.setTimer(pollMs, resolve))
+    }
+    resumedMs = clock.monotonicMs()
+    creditMs = Math.max(0, untilMs - resumedMs)
+  }
+}
