@@ -6,10 +6,11 @@ import { type ClusterView, leaderOf, type MemberView, nameOf } from '../doctor/c
 import type { Finding } from '../doctor/finding.ts'
 import { MetricsText } from '../doctor/metrics-text.ts'
 import { AlarmType, StatusResponse } from '../generated/etcdserverpb/maintenance.ts'
+import type { Region } from '../generated/keelson/region_admin.ts'
 import { PeerCallError } from '../peer/peer-client.ts'
 import type { MemberInfo } from '../server/member-port.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
-import type { ClusterMember, ClusterUpdate, Sample } from './messages.ts'
+import type { ClusterMember, ClusterRegion, ClusterUpdate, Sample } from './messages.ts'
 import { samplesKept } from './sample-ring.ts'
 
 interface Seen extends MemberView {
@@ -60,7 +61,14 @@ export class ClusterFeed {
     const seen = await Promise.all(host.cluster.members().map((member) => this.#see(member)))
     this.#seen = seen.sort((a, b) => (nameOf(a.member) < nameOf(b.member) ? -1 : 1))
     const alarms = host.maintenance.alarms().map(({ memberId, alarm }) => ({ memberId, alarm: alarm as AlarmType }))
-    const view = { atMs: clock.monotonicMs(), clusterId: host.clusterId, members: seen, alarms }
+    const regions = this.#ports.regions?.describe()
+    const view = {
+      atMs: clock.monotonicMs(),
+      clusterId: host.clusterId,
+      members: seen,
+      alarms,
+      ...(regions && { regions }),
+    }
     const { store } = host.member.machine
     return {
       atMs: clock.wallMs(),
@@ -69,6 +77,7 @@ export class ClusterFeed {
       compactRevision: Math.max(0, store.compactRevision),
       keys: store.keyCount,
       members: seen.map((each) => shownMember(each, view)),
+      regions: regions?.map(shownRegion) ?? [],
       alarms: alarms.map(({ memberId, alarm }) => ({
         memberId: hexId(memberId),
         alarm: alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT',
@@ -108,10 +117,15 @@ function shownMember({ member, status, details, trouble, samples }: Seen, view: 
   const role = isLearner ? 'learner' : id === leaderOf(view) ? 'leader' : 'follower'
   const shown = { id: hexId(id), name: nameOf(member), role, peerUrls, clientUrls, trouble, samples } as const
   if (status === undefined || details === undefined) return shown
-  const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota } = status
+  const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota, fastPath } = status
   const committed = Math.max(...view.members.map((each) => each.status?.raftIndex ?? 0))
   const place = { revision: status.header?.revision ?? 0, lag: Math.max(0, committed - status.raftAppliedIndex) }
-  return { ...shown, status: { version, term, dbSize, dbSizeInUse, dbSizeQuota, ...place, ...details } }
+  return { ...shown, status: { version, term, dbSize, dbSizeInUse, dbSizeQuota, fastPath, ...place, ...details } }
+}
+
+function shownRegion({ name, role, speaker, commit, members }: Region): ClusterRegion {
+  const memberIds = members.map(({ id }) => hexId(id))
+  return { name, role, commit, memberIds, ...(speaker !== 0n && { speakerId: hexId(speaker) }) }
 }
 
 function findingsOf(view: ClusterView, seen: readonly Seen[], nowMs: number): Finding[] {

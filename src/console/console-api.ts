@@ -1,6 +1,7 @@
 /** The routes below `/ui/api` (messages.ts). Everything but the session's own routes runs with the etcd token of who is logged in. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
+import type { RevisionTimes } from '../api/explorer/revision-times.ts'
 import { snapshotMessages } from '../api/maintenance.ts'
 import { failure } from '../api/service.ts'
 import { hexId } from '../base/bytes.ts'
@@ -14,12 +15,13 @@ import { wait } from '../server/work-pauses.ts'
 import { ClusterFeed } from './cluster-feed.ts'
 import { readStrings } from './json-body.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
-import { pageTokenHeader, routes, type Session } from './messages.ts'
+import { pageTokenHeader, routes, type Session, type Timeline } from './messages.ts'
 import { readOnlyRefusal, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
 
 export interface ApiOptions extends MemberPorts {
   readonly gateway: GatewayOptions
+  readonly times: RevisionTimes
   readonly readOnly: boolean
   readonly memberName: string
   /** Aborts when the member stops serving clients. */
@@ -68,6 +70,7 @@ export class ConsoleApi {
     response.once('close', () => session?.open.delete(response))
     if (route.startsWith(routes.gateway)) return this.#forward(route, response, session)
     if (route === routes.cluster) return this.#streamCluster(response)
+    if (route === routes.timeline) return this.#sendTimeline(response)
     if (route === routes.snapshot) return this.#sendSnapshot(response)
     if (route === routes.moveLeader) return this.#act(response, (id) => this.#calls.moveLeader(id))
     if (route === routes.defragment) return this.#act(response, (id) => this.#calls.defragment(id))
@@ -134,6 +137,15 @@ export class ConsoleApi {
       if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
       if (!this.#options.stopping.aborted) await wait(this.#options.clock, updateMs, this.#options.stopping)
     }
+  }
+
+  async #sendTimeline(response: ServerResponse): Promise<void> {
+    const { host, clock, times } = this.#options
+    await this.#require(response, 'anybody')
+    const { revision, compactRevision } = host.member.machine.store
+    const oldestRevision = Math.max(1, compactRevision)
+    const answer: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.outline() }
+    sendJson(response, 200, JSON.stringify(answer))
   }
 
   async #sendSnapshot(response: ServerResponse): Promise<void> {

@@ -6,6 +6,7 @@ import { statusResponse } from '../api/maintenance.ts'
 import { RequestError } from '../base/errors.ts'
 import { judgedMetrics } from '../doctor/checks.ts'
 import { StatusResponse } from '../generated/etcdserverpb/maintenance.ts'
+import type { Region } from '../generated/keelson/region_admin.ts'
 import type { Clock } from '../io/clock.ts'
 import type { Host } from '../server/host.ts'
 import type { Metrics } from '../telemetry/metrics.ts'
@@ -32,6 +33,8 @@ export interface MemberPorts {
   readonly metrics: Metrics
   readonly ring: SampleRing
   readonly clock: Clock
+  /** Only with `--enable-c-raft`. */
+  readonly regions: { describe(): readonly Region[] } | undefined
 }
 
 const timeoutsMs: Readonly<Record<Question['ask'], number>> = {

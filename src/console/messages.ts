@@ -17,6 +17,8 @@ export const routes = {
   logout: 'api/logout',
   /** POST: a stream of `ClusterUpdate`, the first at once, then one every two seconds. */
   cluster: 'api/cluster',
+  /** POST: `Timeline`. */
+  timeline: 'api/timeline',
   /** POST `MemberChoice`: `{}`. Unlike etcd's calls, these two work through any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
@@ -76,6 +78,8 @@ export interface MemberChoice {
   readonly memberId: string
 }
 
+export const sampleMs = 5_000
+
 /** Five seconds of one member. A latency is null when nothing was timed in them. */
 export interface Sample {
   /** Unix milliseconds, by that member's clock. */
@@ -106,6 +110,8 @@ export interface MemberStatus {
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
   readonly certificates: readonly { readonly file: string; readonly notAfterMs: number }[]
+  /** Absent without `--enable-fast-path`. `reason`: why it is closed. */
+  readonly fastPath?: { readonly open: boolean; readonly reason: string } | undefined
 }
 
 export interface ClusterMember {
@@ -119,6 +125,17 @@ export interface ClusterMember {
   readonly trouble: string
   /** Those that this stream has not carried yet, oldest first: at first up to an hour. */
   readonly samples: readonly Sample[]
+}
+
+export interface ClusterRegion {
+  readonly name: string
+  /** leader, voter, learner or leaving. */
+  readonly role: string
+  /** Absent when no speaker was heard within a global election time-out. */
+  readonly speakerId?: string
+  /** In the global log, as last announced. */
+  readonly commit: number
+  readonly memberIds: readonly string[]
 }
 
 export interface ClusterFinding {
@@ -138,8 +155,19 @@ export interface ClusterUpdate {
   readonly compactRevision: number
   readonly keys: number
   readonly members: readonly ClusterMember[]
+  /** Empty without `--enable-c-raft`. */
+  readonly regions: readonly ClusterRegion[]
   readonly alarms: readonly { readonly memberId: string; readonly alarm: 'NOSPACE' | 'CORRUPT' }[]
   readonly findings: readonly ClusterFinding[]
+}
+
+/** The revisions that can be read, and about when they were made. Times are by the member's clock. */
+export interface Timeline {
+  readonly atMs: number
+  readonly revision: number
+  readonly oldestRevision: number
+  /** Where the store stood at some moments since the member's start, oldest first. */
+  readonly marks: readonly { readonly revision: number; readonly atMs: number }[]
 }
 
 // --- keys: proto/keelson/explorer.proto as the gateway writes it, which leaves out what is 0, false or empty ---

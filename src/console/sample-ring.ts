@@ -2,9 +2,8 @@
 import { quantileOf } from '../base/quantile.ts'
 import type { Clock } from '../io/clock.ts'
 import type { Histogram } from '../telemetry/metric-cells.ts'
-import type { Sample } from './messages.ts'
+import { type Sample, sampleMs } from './messages.ts'
 
-export const sampleMs = 5_000
 export const samplesKept = 3_600_000 / sampleMs
 
 /** Observations of histograms with the same bounds, in seconds, added up at one moment. */

@@ -13,6 +13,7 @@ import { accessSteps } from './steps/access.ts'
 import { clusterSteps } from './steps/cluster.ts'
 import { hostileSteps } from './steps/hostile.ts'
 import { readingSteps } from './steps/reading.ts'
+import { regionSteps } from './steps/regions.ts'
 import { writingSteps } from './steps/writing.ts'
 
 test('all files of the page are under 200 KiB compressed', () => {
@@ -29,7 +30,7 @@ test('the console in a browser', { skip: chromiumPath === undefined && 'no chrom
   await using tab = await Tab.open(cluster.member(0).endpoint)
   const client = new Client({ endpoints: [tab.endpoint], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   t.after(() => client.close())
-  const steps = { ...readingSteps, ...writingSteps, ...hostileSteps, ...clusterSteps, ...accessSteps }
+  const steps = { ...readingSteps, ...writingSteps, ...hostileSteps, ...clusterSteps, ...accessSteps, ...regionSteps }
   for (const [name, step] of Object.entries(steps)) {
     await t.test(name, async () => {
       await step({ tab, client, cluster }).catch(async (cause: unknown) => {

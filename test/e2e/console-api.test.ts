@@ -81,6 +81,7 @@ test('one member, first without authentication and then with it', async (t) => {
     const stream = await (await Visitor.open(server.endpoint)).call(routes.cluster)
     await guard(server.endpoint)
     assert.match(await stream.text(), /"error":\{"code":16/)
+    assert.equal((await (await Visitor.open(server.endpoint)).call(routes.timeline)).status, 401)
   })
 
   await t.test('calls run in the name of the session, and of nothing else', async () => {

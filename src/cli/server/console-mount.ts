@@ -4,9 +4,10 @@ import type { RevisionTimes } from '../../api/explorer/revision-times.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import type { Url } from '../../config/urls.ts'
-import type { WebConsole } from '../../console/console.ts'
+import type { ConsoleOptions, WebConsole } from '../../console/console.ts'
 import type { Exposure, Mount } from '../../console/exposure.ts'
-import { SampleRing, sampleMs, timingsOf } from '../../console/sample-ring.ts'
+import { sampleMs } from '../../console/messages.ts'
+import { SampleRing, timingsOf } from '../../console/sample-ring.ts'
 import { isLoopback } from '../../http/foreign-page.ts'
 import type { GatewayOptions } from '../../http/gateway.ts'
 import type { ConsoleRoute } from '../../http/handler.ts'
@@ -22,6 +23,7 @@ interface MountOptions {
   readonly host: Host
   readonly gateway: GatewayOptions
   readonly times: RevisionTimes
+  readonly regions: ConsoleOptions['regions']
 }
 
 export class ConsoleMount {

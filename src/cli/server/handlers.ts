@@ -65,7 +65,7 @@ export async function openHandlers(surroundings: Surroundings, host: Host): Prom
   const monitoring = monitoringRoutes(surroundings, host, services)
   const maxMessageBytes = config.maxRequestBytes + receiveOverheadBytes
   const gateway = { ...hosted, log: logger.child('http/gateway.ts'), maxMessageBytes }
-  const webConsole = new ConsoleMount({ config, metrics, host, gateway, times })
+  const webConsole = new ConsoleMount({ config, metrics, host, gateway, times, regions })
   const routes: HttpHandlerOptions = {
     ...monitoring,
     ...clientRoutes(surroundings, host, gateway),

@@ -2,7 +2,7 @@
 import { type Gate, type HostedService, hostService } from '../../api/service.ts'
 import { defined } from '../../base/assert.ts'
 import type { CRaftConfig } from '../../config/c-raft.ts'
-import { RegionsService } from '../../generated/keelson/region_admin.ts'
+import { type Region, RegionsService } from '../../generated/keelson/region_admin.ts'
 import { RegionMember } from '../../regions/region-member.ts'
 import { describeRegions, regionHandlers } from '../../regions/service.ts'
 import { openPlace } from '../../regions/start.ts'
@@ -36,6 +36,10 @@ export class Regions {
   service(backend: MemberPort, gate: Gate): HostedService {
     const member = (): RegionMember => defined(this.#member, 'a member is opened before it serves')
     return hostService(RegionsService, regionHandlers(backend, member), gate)
+  }
+
+  describe(): Region[] {
+    return this.#member === undefined ? [] : describeRegions(this.#member)
   }
 
   refreshMetrics(): void {

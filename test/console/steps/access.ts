@@ -1,8 +1,30 @@
 import assert from 'node:assert/strict'
+import { desktop, type Tab } from '../browser.ts'
 import { type Steps, stored } from './step.ts'
 
+/** Visits addresses, which must cover the menu, and waits for a text at each. */
+async function tour(tab: Tab, texts: Readonly<Record<string, string>>, check: (screen: string) => Promise<void>) {
+  const visited = new Set<string>()
+  for (const [address, text] of Object.entries(texts)) {
+    const [screen = ''] = address.split('/')
+    await tab.go(address)
+    await tab.sees(text, tab.page.getByRole('main', { name: screen }))
+    await check(screen)
+    visited.add(screen)
+  }
+  const menu = await tab.page.getByRole('navigation', { name: 'Screens' }).getByRole('link').allInnerTexts()
+  assert.deepEqual(visited, new Set(menu.map((title) => title.toLowerCase())))
+}
+
+let motdRevision = 0
+
 export const accessSteps: Steps = {
-  async 'users and roles are set up, and authentication is turned on'({ tab }) {
+  async 'users and roles are set up, and authentication is turned on'({ tab, client }) {
+    const { id: leaseId } = await client.leases.grant(3600)
+    for (const name of ['/shop/till', '/private/job'])
+      await client.kv.put(`${name}/${leaseId.toString(16)}`, 'web-1', { leaseId })
+    const { header } = await client.kv.put('/shop/motd', 'Open until six')
+    motdRevision = header.revision
     await tab.go('users')
     await tab.click('New role')
     await tab.finish('Add', { Name: 'viewer' })
@@ -23,15 +45,29 @@ export const accessSteps: Steps = {
     await tab.inspect('login')
   },
 
-  async 'a user sees and does only what their roles allow'({ tab }) {
+  async 'on every screen a user sees and does only what their roles allow'({ tab }) {
     await tab.finish('Log in', { User: 'shop', Password: 'secret' })
     await tab.sees('read the keys below /shop/')
     assert.equal(await tab.page.locator('main button').count(), 0)
-    await tab.go('cluster')
-    await tab.sees('3 of 3')
-    await tab.go('keys//')
-    await tab.row('shop/').waitFor()
-    assert.equal(await tab.page.getByText('registry/').count(), 0)
+    const texts = {
+      cluster: '3 of 3',
+      'keys//': 'shop/',
+      'search/?q=web-1': '/shop/till/',
+      'history//shop/motd': 'Open until six',
+      'history//edit/a': 'permission denied',
+      'weight/': '/shop/',
+      [`watch//shop/?rev=${motdRevision}`]: 'Open until six',
+      'watch/': 'what your roles allow',
+      'leases/': 'what your roles allow',
+      'locks/': '/shop/till',
+      users: 'read the keys below /shop/',
+      operate: 'm2',
+    }
+    await tour(tab, texts, async (screen) => {
+      await tab.loaded()
+      assert.doesNotMatch(await tab.page.locator('main').innerText(), /private|registry|colour/, screen)
+    })
+    assert.equal(await tab.page.locator('main button').count(), 0)
     await tab.go('keys//shop/motd')
     await tab.click('Edit')
     await tab.submit('Save')
@@ -49,6 +85,29 @@ export const accessSteps: Steps = {
     await tab.submit('Log in', { User: 'root', Password: 'secret' })
     await tab.finish('Save')
     await tab.sees('Closed today')
+  },
+
+  async 'root sees everything on every screen, also on a phone'({ tab }) {
+    const texts = {
+      cluster: '3 of 3',
+      'keys//registry/': 'services/',
+      'search/?q=web-1': '/private/job/',
+      'history//shop/motd': 'Closed today',
+      'weight/': '/private/',
+      [`watch/?rev=${motdRevision}`]: 'Closed today',
+      'leases/': '/edit/a',
+      'locks/': '/private/job',
+      users: 'Change password',
+      operate: 'Defragment',
+    }
+    const widest =
+      'Math.max(0, ...[...document.querySelectorAll(".scroll")].map((box) => box.scrollWidth - box.clientWidth))'
+    await tab.page.setViewportSize({ width: 375, height: 900 })
+    await tour(tab, texts, async (screen) => {
+      await tab.inspect(`phone-${screen}`)
+      assert.equal(await tab.page.evaluate(widest), 0, `${screen} scrolls sideways`)
+    })
+    await tab.page.setViewportSize(desktop)
   },
 
   async 'root takes rights away, and turns authentication off'({ tab, client }) {
@@ -75,7 +134,7 @@ export const accessSteps: Steps = {
     await tab.sees('live')
     await cluster.member(0).stop()
     await tab.sees('reconnecting')
-    await cluster.member(0).start(['--console=read-only'])
+    await cluster.member(0).start(['--console=read-only', '--enable-fast-path'])
     await tab.sees('read-only')
     await tab.sees('live')
     for (const [address, text] of Object.entries({ operate: 'm2', users: 'root', 'leases/': '/edit/a' })) {
@@ -86,5 +145,12 @@ export const accessSteps: Steps = {
     await tab.go('keys//shop/motd')
     await tab.sees('Closed today')
     assert.equal(await tab.page.getByRole('button', { name: /Edit|Delete|Copy|Rename|Import|New key/ }).count(), 0)
+  },
+
+  async 'the fast path is shown as closed where only one member has it'({ tab }) {
+    await tab.go('cluster')
+    await tab.sees(/^closed$/, tab.row('m1'))
+    await tab.sees(/^off$/, tab.row('m2'))
+    await tab.inspect('fast-path')
   },
 }

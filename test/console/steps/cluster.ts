@@ -4,11 +4,10 @@ import { AlarmType } from '../../../src/client/index.ts'
 import { AlarmAction } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { methods } from '../../e2e/client.ts'
 import { eventually } from '../../e2e/eventually.ts'
-import { desktop } from '../browser.ts'
 import { type Steps, stored, write } from './step.ts'
 
 export const clusterSteps: Steps = {
-  async 'the cluster is shown with its leader and charts, in light and dark and on a phone'({ tab, cluster }) {
+  async 'the cluster is shown with its leader and charts, in light and dark'({ tab, cluster }) {
     const { page } = tab
     await tab.go('cluster')
     await tab.sees('3 of 3')
@@ -17,11 +16,9 @@ export const clusterSteps: Steps = {
     await tab.inspect('cluster')
     await tab.click('Dark or light')
     assert.equal(await page.evaluate('getComputedStyle(document.body).colorScheme'), 'dark')
-    await page.setViewportSize({ width: 375, height: 800 })
-    await tab.inspect('phone-cluster')
+    await tab.inspect('cluster-dark')
     await tab.go('keys//shop/config/database')
-    await tab.inspect('phone-keys')
-    await page.setViewportSize(desktop)
+    await tab.inspect('keys-dark')
   },
 
   async 'a tab in the background frees its connection, and connects again when it is shown'({ tab }) {

@@ -1,4 +1,5 @@
 /** What can be done to one key and to a prefix alike: restore, copy, rename, delete. */
+import { useState } from 'preact/hooks'
 import { addressOf } from '../formats/address.ts'
 import { escapeBytes, parseEscaped } from '../formats/bytes.ts'
 import { counted } from '../formats/units.ts'
@@ -8,6 +9,7 @@ import { Check, Field, type Fields } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { KeyText, keyAddress } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
+import { Timeline } from '../ui/timeline.tsx'
 import { nameToType, preview } from './preview.tsx'
 
 export function Selected({ selection: { key, prefix } }: { selection: Selection }) {
@@ -22,6 +24,7 @@ export function Selected({ selection: { key, prefix } }: { selection: Selection 
 
 export function Restore({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const { key, prefix } = selection
+  const [chosen, setChosen] = useState(revision)
   const work = (fields: Fields) => {
     const revert = { key: btoa(key), prefix, revision: fields('revision'), drop_ended_leases: fields('ended') !== '' }
     const next = addressOf(prefix ? 'keys' : 'history', key)
@@ -32,7 +35,8 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
       <p>
         Put <Selected selection={selection} /> back to an earlier revision. This is a new write, so the history stays.
       </p>
-      <Field label="Revision" name="revision" type="number" initial={revision} required />
+      {revision === undefined && <Timeline revision={chosen} onChange={setChosen} />}
+      <Field label="Revision" name="revision" type="number" initial={chosen} required />
       <Check name="ended">Also restore keys whose lease has ended, without a lease</Check>
     </FormDialog>
   )

@@ -8,6 +8,9 @@ import { encodeText, escapeBytes, fileName, parseEscaped } from './bytes.ts'
 import { changedWords, sideBySide } from './differences.ts'
 import { prettyJson } from './json.ts'
 import { readKeyFile, writeKeyFile } from './key-files.ts'
+import { describeRevision, stepsBack } from './moments.ts'
+import { runsOf, valueAt } from './series.ts'
+import { formatMoment } from './units.ts'
 import { renderView, viewsOf } from './views.ts'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })
@@ -164,4 +167,27 @@ test('an import says what is wrong with a file', () => {
     ['{"": "b"}', /empty key/],
   ]
   for (const [text, message] of rows) assert.throws(() => readKeyFile(Buffer.from(text, 'latin1')), message)
+})
+
+test('a step back in time leads to a revision that was there by then, and is not offered once compacted', () => {
+  const marks = Object.entries({ 5: 0, 20: 85, 30: 91, 40: 99.5 }).map(([revision, minute]) => ({
+    revision: Number(revision),
+    atMs: minute * 60_000,
+  }))
+  const timeline = { atMs: 100 * 60_000, revision: 41, oldestRevision: 6, marks }
+  assert.deepEqual(stepsBack(timeline), [
+    { name: '1 min ago', revision: 30 },
+    { name: '10 min ago', revision: 20 },
+  ])
+  assert.equal(describeRevision(timeline, 21), `Revision 21, ≈ ${formatMoment(91 * 60_000)}`)
+  assert.equal(describeRevision(timeline, 3), `Revision 3, before ${formatMoment(0)}`)
+})
+
+test('a chart has neither a line nor a value where samples are missing', () => {
+  const points = [0, 5, 60, 66].map((second) => ({ timeMs: second * 1000, value: second }))
+  assert.deepEqual(runsOf(points), [points.slice(0, 2), points.slice(2)])
+  assert.deepEqual(
+    [9, 40, 70, 90].map((second) => valueAt(points, second * 1000)),
+    [5, undefined, 66, undefined],
+  )
 })

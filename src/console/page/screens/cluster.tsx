@@ -7,6 +7,7 @@ import { Chart, seriesClass } from '../ui/chart.tsx'
 import { Badge, Card, Facts, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Findings } from './findings.tsx'
+import { Regions } from './regions.tsx'
 
 const charts: readonly [title: string, field: keyof Sample, format: (value: number) => string][] = [
   ['Puts per second', 'puts', formatRounded],
@@ -32,7 +33,25 @@ function lastDay({ certificates }: MemberStatus) {
   return first && <span title={first.file}>until {new Date(first.notAfterMs).toISOString().slice(0, 10)}</span>
 }
 
-function Members({ members, alarms, atMs }: ClusterUpdate) {
+function fastPathOf({ fastPath }: MemberStatus) {
+  if (fastPath === undefined) return <Badge>off</Badge>
+  return (
+    <>
+      {fastPath.open ? <Badge tone="good">open</Badge> : <Badge tone="warn">closed</Badge>}
+      <small class="reason">{fastPath.reason}</small>
+    </>
+  )
+}
+
+function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
+  const regionOf = ({ id }: ClusterMember) => {
+    const region = regions.find(({ memberIds }) => memberIds.includes(id))
+    return (
+      <>
+        {region?.name} {region?.speakerId === id && <small>speaker</small>}
+      </>
+    )
+  }
   const troubles = ({ id, status }: ClusterMember) => [
     ...(status === undefined ? ['no status'] : []),
     ...alarms.filter(({ memberId }) => memberId === id).map(({ alarm }) => alarm),
@@ -59,6 +78,8 @@ function Members({ members, alarms, atMs }: ClusterUpdate) {
             ))}
           </div>
         ),
+        ...(regions.length > 0 && { Region: regionOf }),
+        ...(members.some(({ status }) => status?.fastPath) && { 'Fast path': ofStatus(fastPathOf) }),
         Lag: ofStatus(({ lag }) => formatCount(lag)),
         Database: ofStatus(({ dbSize, dbSizeQuota }) => (
           <>
@@ -68,7 +89,7 @@ function Members({ members, alarms, atMs }: ClusterUpdate) {
         'Disk p99': ofStatus(({ diskP99Ms }) => diskP99Ms && formatMs(diskP99Ms)),
         'Peers p99': ofStatus(({ peerP99Ms }) => peerP99Ms && formatMs(peerP99Ms)),
         'Leader changes': ofStatus(({ leaderChanges }) => leaderChanges),
-        Certificates: ofStatus(lastDay),
+        ...(members.some(({ status }) => status?.certificates.length) && { Certificates: ofStatus(lastDay) }),
         Version: ofStatus(({ version }) => version),
         Uptime: ofStatus(({ startedMs }) => formatSeconds((atMs - startedMs) / 1000)),
       }}
@@ -79,6 +100,24 @@ function Members({ members, alarms, atMs }: ClusterUpdate) {
 function seriesOf(member: ClusterMember, field: keyof Sample) {
   const points = member.samples.flatMap(({ atMs, [field]: value }) => (value === null ? [] : { timeMs: atMs, value }))
   return { name: memberName(member), points }
+}
+
+function Charts({ members, atMs }: ClusterUpdate) {
+  const times = members.flatMap(({ samples }) => samples.map((sample) => sample.atMs))
+  const span = { fromMs: Math.min(atMs, ...times), toMs: times.length === 0 ? atMs : Math.max(...times) }
+  return (
+    <section class="charts" aria-label="The last hour">
+      {charts.map(([title, field, format]) => (
+        <Chart
+          key={field}
+          title={title}
+          format={format}
+          series={members.map((member) => seriesOf(member, field))}
+          {...span}
+        />
+      ))}
+    </section>
+  )
 }
 
 function Overview(cluster: ClusterUpdate) {
@@ -101,14 +140,11 @@ function Overview(cluster: ClusterUpdate) {
     <>
       <Facts kind="tiles" facts={facts} />
       <Findings findings={cluster.findings} />
+      <Regions {...cluster} />
       <Card title="Members">
         <Members {...cluster} />
       </Card>
-      <section class="charts" aria-label="The last hour">
-        {charts.map(([title, field, format]) => (
-          <Chart key={field} title={title} format={format} series={members.map((member) => seriesOf(member, field))} />
-        ))}
-      </section>
+      <Charts {...cluster} />
     </>
   )
 }

@@ -32,6 +32,7 @@ import { AddressForm, Check, Field, type Fields } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
 import { Badge, Button, Card, Empty, Facts, Heading, KeyText, Notice, type Parent } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
+import { Timeline } from '../ui/timeline.tsx'
 import { Value } from '../ui/value.tsx'
 import { LeaseLink, LeaseWithTime } from './leases.tsx'
 import { addressFrom, entryAddress, entryName, type Place, Tree, useFolder } from './tree.tsx'
@@ -169,6 +170,7 @@ export function KeysScreen({ path, query }: Address) {
   const place = { path, revision: revisionIn(query, 'rev'), deleted: query.has('deleted') }
   const folder = path.slice(0, path.lastIndexOf('/') + 1)
   const isFolder = query.has('as') ? query.get('as') === 'prefix' : path === folder
+  const addressAt = (rev: number | undefined) => addressFrom(place, path, { rev, as: query.get('as') ?? '' })
   return (
     <>
       <Heading title="Keys" about="As they are now, or as they were at any revision.">
@@ -187,11 +189,13 @@ export function KeysScreen({ path, query }: Address) {
           Show deleted keys
         </Check>
       </AddressForm>
+      <Timeline revision={place.revision} onChange={(revision) => location.replace(addressAt(revision))} />
       {place.revision && (
         <Notice tone="warn">
           <p>
             You are looking at revision {place.revision}.{' '}
-            <a href={addressFrom(place, path, { rev: '', as: query.get('as') ?? '' })}>Back to now</a>
+            <a href={addressOf('watch', path, { rev: place.revision + 1 })}>What has changed since</a> ·{' '}
+            <a href={addressAt(undefined)}>Back to now</a>
           </p>
         </Notice>
       )}

@@ -21,6 +21,15 @@ const figures: Record<Order, (weight: Weight) => string> = {
   History: ({ history_bytes }) => formatSize(numberOf(history_bytes)),
 }
 
+function Share({ part, whole }: { part: number; whole: number }) {
+  return (
+    <div class="share">
+      <Bar part={part} whole={whole} />
+      <small>{((100 * part) / Math.max(1, whole)).toFixed(1)}%</small>
+    </div>
+  )
+}
+
 function Totals({ total, since_ms, since_revision }: WeighResponse) {
   const since = since_ms ? formatMoment(numberOf(since_ms)) : `revision ${numberOf(since_revision)}`
   const facts = {
@@ -50,7 +59,7 @@ export function WeightScreen({ path, query }: Address) {
         </a>
       ),
     Share: (weight: Weight) => (
-      <Bar part={numberOf(weight[fieldOf[order]])} whole={numberOf(load.value?.total[fieldOf[order]])} />
+      <Share part={numberOf(weight[fieldOf[order]])} whole={numberOf(load.value?.total[fieldOf[order]])} />
     ),
     ...figures,
     Actions: ({ prefix }: Weight) => <a href={addressOf('keys', bytesOf(prefix), { as: 'prefix' })}>Browse</a>,
@@ -78,7 +87,7 @@ export function WeightScreen({ path, query }: Address) {
       <Card title={<Breadcrumbs path={path} to={to} />} actions={choice}>
         <Loaded load={load}>
           {({ weights = [] }) => (
-            <Table label="Prefixes" rows={weights} empty="There are no keys here." columns={columns} />
+            <Table label="Prefixes" rows={weights} empty="There are no keys here." columns={columns} figures={orders} />
           )}
         </Loaded>
         {load.value?.more && <p class="more muted">Only the {request.limit} heaviest are shown.</p>}

@@ -1,91 +1,106 @@
-/** A small chart over time, one line a member. The legend has the newest values, or those under the pointer. */
-import { useState } from 'preact/hooks'
+/** Small charts over the same time, one line a member. The legends have the newest values, or all those under the pointer. */
+import { type Point, runsOf, valueAt } from '../formats/series.ts'
 import { formatClock } from '../formats/units.ts'
+import { Store, useStore } from './store.ts'
 
-export interface Point {
-  readonly timeMs: number
-  readonly value: number
-}
-export interface Series {
-  readonly name: string
-  /** Oldest first. */
-  readonly points: readonly Point[]
+interface ChartProps {
+  readonly title: string
+  readonly series: readonly { readonly name: string; readonly points: readonly Point[] }[]
+  readonly fromMs: number
+  readonly toMs: number
+  readonly format: (value: number) => string
 }
 
 /** The number of `.series-N` rules in the style sheet. */
-const colours = 5
+const colours = 9
+/** From 0 at the left edge to 1 at the right. */
+const pointerStore = new Store<number | undefined>(undefined)
+addEventListener('hashchange', () => pointerStore.set(undefined))
 
 export function seriesClass(i: number): string {
   return `series-${i % colours}`
 }
 
-/** The next 1, 2 or 5 times a power of ten. */
+/** The next round number with a whole half. */
 function roundUp(value: number): number {
   const power = 10 ** Math.floor(Math.log10(value))
-  return power * ([1, 2, 5].find((step) => step * power >= value) ?? 10)
+  return power * ([2, 4, 6].find((step) => step * power >= value) ?? 10)
 }
 
-export function Chart({
-  title,
-  series,
-  format,
-}: {
-  title: string
-  series: readonly Series[]
-  format: (value: number) => string
-}) {
-  const [pointer, setPointer] = useState<number>()
-  const all = series.flatMap(({ points }) => points)
-  const times = all.length === 0 ? [Date.now()] : all.map(({ timeMs }) => timeMs)
-  const [fromMs, toMs] = [Math.min(...times), Math.max(...times)]
-  const peak = Math.max(0, ...all.map(({ value }) => value))
-  const top = roundUp(Math.max(1, peak))
-  const atMs = fromMs + (toMs - fromMs) * (pointer ?? 1)
-  const x = ({ timeMs }: Point) => (100 * (timeMs - fromMs)) / Math.max(1, toMs - fromMs)
-  const onPointerMove = (event: PointerEvent) => {
-    const { left, width } = (event.currentTarget as Element).getBoundingClientRect()
-    setPointer((event.clientX - left) / width)
-  }
+function onPointerMove(event: PointerEvent): void {
+  const { left, width } = (event.currentTarget as Element).getBoundingClientRect()
+  pointerStore.set((event.clientX - left) / width)
+}
+
+function Lines({ series, fromMs, toMs, top }: ChartProps & { top: number }) {
+  const x = (timeMs = fromMs) => (100 * (timeMs - fromMs)) / Math.max(1, toMs - fromMs)
+  // `h0` makes a single point a dot.
+  const line = (run: Point[]) =>
+    `M${run.map(({ timeMs, value }) => `${x(timeMs)} ${100 - (100 * value) / top}`).join('L')}h0`
+  return series.map(({ name, points }, i) => {
+    const runs = runsOf(points)
+    return (
+      <g key={name} class={seriesClass(i)}>
+        <path class="area" d={runs.map((run) => `${line(run)}V100H${x(run[0]?.timeMs)}`).join('')} />
+        <path d={runs.map(line).join('')} />
+      </g>
+    )
+  })
+}
+
+/** Apart from the lines, which a move of the pointer then does not draw again. */
+function Cursor() {
+  const pointer = useStore(pointerStore)
+  return pointer === undefined ? null : <path class="cursor" d={`M${pointer * 100} 0V100`} />
+}
+
+function Legend({ series, fromMs, toMs, format }: ChartProps) {
+  const atMs = fromMs + (toMs - fromMs) * (useStore(pointerStore) ?? 1)
   return (
-    <figure class="card chart">
-      <figcaption>{title}</figcaption>
-      <small>{format(top)}</small>
-      <svg
-        viewBox="0 0 100 100"
-        preserveAspectRatio="none"
-        role="img"
-        aria-label={`${title}: at most ${format(peak)} since ${formatClock(fromMs)}`}
-        onPointerMove={onPointerMove}
-        onPointerLeave={() => setPointer(undefined)}
-      >
-        <path class="grid" d="M0 0H100M0 50H100M0 100H100" />
-        {series.map(({ name, points }, i) => {
-          const line = `M${points.map((point) => `${x(point)} ${100 - (100 * point.value) / top}`).join('L')}`
-          return (
-            points[0] && (
-              <g key={name} class={seriesClass(i)}>
-                <path class="area" d={`${line}V100H${x(points[0])}`} />
-                <path d={line} />
-              </g>
-            )
-          )
-        })}
-        {pointer !== undefined && <path d={`M${pointer * 100} 0V100`} />}
-      </svg>
+    <>
       <small class="row spread">
         <span>{formatClock(fromMs)}</span>
         <span>{formatClock(atMs)}</span>
       </small>
       <ul class="legend">
         {series.map(({ name, points }, i) => {
-          const point = points.findLast(({ timeMs }) => timeMs <= atMs)
+          const value = valueAt(points, atMs)
           return (
             <li key={name}>
-              <span class={`dot ${seriesClass(i)}`} /> {name} <b>{point === undefined ? '–' : format(point.value)}</b>
+              <span class={`dot ${seriesClass(i)}`} /> {name} <b>{value === undefined ? '–' : format(value)}</b>
             </li>
           )
         })}
       </ul>
+    </>
+  )
+}
+
+export function Chart(props: ChartProps) {
+  const { title, series, fromMs, format } = props
+  const peak = Math.max(0, ...series.flatMap(({ points }) => points.map(({ value }) => value)))
+  const top = roundUp(Math.max(1, peak))
+  return (
+    <figure class="card chart">
+      <figcaption>{title}</figcaption>
+      <small class="axis" aria-hidden="true">
+        <span>{format(top)}</span>
+        <span>{format(top / 2)}</span>
+        <span>0</span>
+      </small>
+      <svg
+        viewBox="0 0 100 100"
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={`${title}: at most ${format(peak)} since ${formatClock(fromMs)}`}
+        onPointerMove={onPointerMove}
+        onPointerLeave={() => pointerStore.set(undefined)}
+      >
+        <path class="grid" d="M0 0H100M0 50H100M0 100H100" />
+        <Lines {...props} top={top} />
+        <Cursor />
+      </svg>
+      <Legend {...props} />
     </figure>
   )
 }

@@ -17,7 +17,7 @@ interface FieldProps {
 }
 
 /** What a field holds: what was typed, until `initial` changes with the address. */
-function useInput<T>(initial: T) {
+export function useInput<T>(initial: T) {
   const state = useState(initial)
   useLayoutEffect(() => state[1](initial), [initial])
   return state

@@ -72,7 +72,14 @@ export function Failure({ error }: { error: Error | undefined }) {
   if (error === undefined) return null
   return (
     <div role="alert">
-      <Notice tone="bad">{error.message}</Notice>
+      <Notice tone="bad">
+        {error.message}
+        {error.message.endsWith('permission denied') && (
+          <p>
+            This needs a right that you lack: see <a href={addressOf('users')}>what your roles allow</a>.
+          </p>
+        )}
+      </Notice>
     </div>
   )
 }

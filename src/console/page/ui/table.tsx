@@ -29,11 +29,14 @@ interface TableProps<T> {
   readonly rows: readonly T[]
   /** What a cell shows, by the column's heading. A column `Actions` has its heading only for screen readers. */
   readonly columns: Readonly<Record<string, (row: T) => ComponentChildren>>
+  /** Columns of numbers, which are aligned to the right. */
+  readonly figures?: readonly string[]
   readonly empty: string
 }
 
-export function Table<T>({ label, rows, columns, empty }: TableProps<T>) {
+export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>) {
   const [shown, more] = useFirst(rows, 200)
+  const classOf = (name: string) => (figures?.includes(name) ? 'figure' : undefined)
   if (rows.length === 0) return <Empty>{empty}</Empty>
   return (
     <Scroll label={label}>
@@ -41,7 +44,9 @@ export function Table<T>({ label, rows, columns, empty }: TableProps<T>) {
         <thead>
           <tr>
             {Object.keys(columns).map((name) => (
-              <th key={name}>{name === 'Actions' ? <span class="unseen">{name}</span> : name}</th>
+              <th key={name} class={classOf(name)}>
+                {name === 'Actions' ? <span class="unseen">{name}</span> : name}
+              </th>
             ))}
           </tr>
         </thead>
@@ -49,7 +54,7 @@ export function Table<T>({ label, rows, columns, empty }: TableProps<T>) {
           {shown.map((row, i) => (
             <tr key={i}>
               {Object.entries(columns).map(([name, cell]) => (
-                <td key={name} data-column={name}>
+                <td key={name} class={classOf(name)} data-column={name}>
                   {cell(row)}
                 </td>
               ))}

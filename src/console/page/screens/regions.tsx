@@ -1,0 +1,32 @@
+/** The regions of a cluster that runs C-Raft: which one leads, and who speaks for each. */
+import type { ClusterMember, ClusterRegion, ClusterUpdate } from '../../messages.ts'
+import { formatCount } from '../formats/units.ts'
+import { Badge, Card, Facts, type Tone } from '../ui/parts.tsx'
+
+const tones: Readonly<Record<string, Tone>> = { leader: 'good', voter: 'plain' }
+
+function Region({ region, members }: { region: ClusterRegion; members: readonly ClusterMember[] }) {
+  const own = members.filter(({ id }) => region.memberIds.includes(id))
+  const speaker = own.find(({ id }) => id === region.speakerId)
+  const facts = {
+    Speaker: speaker ? <b>{speaker.name}</b> : <Badge tone="bad">none heard</Badge>,
+    Answering: `${own.filter(({ status }) => status).length} of ${own.length}`,
+    'Global commit': formatCount(region.commit),
+  }
+  return (
+    <Card title={region.name} actions={<Badge tone={tones[region.role] ?? 'warn'}>{region.role}</Badge>}>
+      <Facts facts={facts} />
+    </Card>
+  )
+}
+
+export function Regions({ regions, members }: ClusterUpdate) {
+  if (regions.length === 0) return null
+  return (
+    <section class="regions" aria-label="Regions">
+      {regions.map((region) => (
+        <Region key={region.name} region={region} members={members} />
+      ))}
+    </section>
+  )
+}

@@ -1,0 +1,23 @@
+import { TestCluster } from '../../e2e/cluster.ts'
+import { enableCRaft, spread } from '../../e2e/regions.ts'
+import type { Steps } from './step.ts'
+
+export const regionSteps: Steps = {
+  async 'regions are shown with their speakers, and one that falls silent without'({ tab }) {
+    await using cluster = await TestCluster.create()
+    enableCRaft(spread(cluster))
+    await cluster.startAll()
+    await tab.page.goto('about:blank')
+    tab.endpoint = cluster.member(0).endpoint
+    await tab.go('cluster')
+    const regions = tab.page.getByRole('region', { name: 'Regions' })
+    const south = regions.locator('.card', { hasText: 'south' })
+    await tab.sees('leader', regions)
+    await tab.sees('m3', south)
+    await tab.sees('west speaker', tab.row('m2'))
+    await cluster.member(2).stop()
+    await tab.sees('none heard', south)
+    await tab.sees('0 of 1', south)
+    await tab.inspect('regions')
+  },
+}
