@@ -12,6 +12,7 @@ import { etcdMissing } from '../e2e/etcd-process.ts'
 import { temporaryDirectory } from '../e2e/keelson-process.ts'
 import { apiServer } from './api-server.ts'
 import { compaction } from './compaction.ts'
+import { consoleBench } from './console.ts'
 import { failover } from './failover.ts'
 import { fastPath } from './fast-path.ts'
 import { decimal, median, ratio, Table, whole } from './figures.ts'
@@ -54,6 +55,7 @@ Only when they are named (--only compaction, --only leases and so on):
   growth            processor time of what one request or so does with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
   compaction        latencies of puts while a million revisions are compacted, before and after
+  console           a million keys: searches and weighing with puts beside them, and the page in Chromium; without etcd
   fast-path         puts at a follower and at the leader, with --enable-fast-path off and on, over links that are delayed;
                     with --nodes 3 or more, without etcd
   leases            memory of 100,000 leases, renewals a second, and puts while 50,000 leases run out together
@@ -295,6 +297,10 @@ async function bench(): Promise<void> {
   }
   if (options.only === 'regions') {
     await regions(seconds)
+    return
+  }
+  if (options.only === 'console') {
+    await consoleBench(rounds)
     return
   }
   if (options.only === 'growth') {
