@@ -65,8 +65,10 @@ export class Batch {
     return this.#waiting.promise
   }
 
+  /** An empty batch can be filled and waited for after this. */
   resolve(): void {
     this.#waiting?.resolve()
+    this.#waiting = undefined
   }
 
   reject(error: Error): void {

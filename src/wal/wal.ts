@@ -321,8 +321,7 @@ export class Wal {
       while (this.#filling.isAwaited) {
         batch = this.#filling
         // An empty batch: those who wait for it only had to wait for the flush before.
-        if (batch.isEmpty) this.#filling = this.#nextBatch(batch)
-        else await this.#flush(batch)
+        if (!batch.isEmpty) await this.#flush(batch)
         batch.resolve()
         // After those who wait were told: a switch takes some milliseconds.
         if (this.#current.end >= this.#segmentBytes) await this.#switchSegment()
