@@ -314,6 +314,7 @@ function createLoop(assembly: Assembly, node: RawNode, machine: StateMachine, tr
     observe: options.observe,
     spans,
     soon: setImmediate,
+    setTimer: (ms, run) => clock.setTimer(ms, run),
     apply: (entries) => {
       const pending = machine.apply(entries)
       trimmer.onApplied()

@@ -1,3 +1,4 @@
+import type { Clock } from '../../io/clock.ts'
 import type { Entry } from '../../raft/entry.ts'
 import type { MemoryStorage } from '../../raft/memory-storage.ts'
 import type { RawNode } from '../../raft/raw-node.ts'
@@ -28,6 +29,7 @@ export interface ConsensusOptions {
   readonly spans?: { readonly entries: EntrySpans; readonly elections: ElectionSpans } | undefined
   /** Runs `step` after what is ready now, before any timer: the end of this turn. */
   readonly soon: (step: () => void) => void
+  readonly setTimer: Clock['setTimer']
   /** Carries out committed entries; undefined when done already. Called again only when the last call is done. */
   readonly apply: (entries: readonly Entry[]) => Promise<void> | undefined
   /** Grows as long as `apply` gets on, also within a batch and within an entry. */

@@ -7,6 +7,7 @@ import { limits } from '../limits.ts'
 import { epochOf, hasProposalId, lowOf, sequenceOf, termOf } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
+import { streakMin } from './outbox.ts'
 import { Proposals } from './proposals.ts'
 import { LinearReads } from './reads.ts'
 
@@ -52,6 +53,7 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
     maxRequestBytes: 2 ** 21,
     nowMs: () => clock.nowMs,
     soon: setImmediate,
+    setTimer: () => ({ cancel: () => undefined }),
     apply,
     applyProgress: () => 0,
     send: (messages) => sent.push(...messages),
@@ -104,6 +106,20 @@ test('a proposal forwarded to a leader that hands over is taken when it leads on
   await settled()
   assert.equal(consensus.role, 'leader')
   assert.equal(appended(held), 1)
+})
+
+test('a follower hears at once of the commit of its own write, also when notices wait', async () => {
+  const { consensus, sent, settled, acknowledge } = await leader()
+  const isToldOfWrite = async (from: bigint): Promise<boolean> => {
+    const entries = [{ term: 0, index: 0, type: 'normal' as const, data: Buffer.from('x') }]
+    consensus.step(newMessage({ type: 'MsgProp', from, to: 1n, entries }))
+    await settled()
+    acknowledge()
+    await settled()
+    return sent.some(({ to, commit }) => to === 2n && commit === consensus.status().lastIndex)
+  }
+  for (let i = 0; i < streakMin; i++) await isToldOfWrite(3n)
+  assert.deepEqual([await isToldOfWrite(3n), await isToldOfWrite(2n)], [false, true])
 })
 
 test('a proposal forwarded to a leader with too much uncommitted is taken when there is room', async () => {

@@ -8,7 +8,7 @@
  *   MsgStorageApply  -> apply      in order, synchronous while everything is in memory
  *   everything else  -> peers      at once, also while the leader's own disk still works (Raft thesis 10.2.1)
  *
- * The first two are `StorageWork`; this member's own writes reach the core through `Proposer`.
+ * The first two are `StorageWork`; this member's own writes reach the core through `Proposer`, and messages leave through `Outbox`.
  *
  * A disk that fails stops the log for good: writes end in `DiskFailed`, nothing is tried again (what a failed fsync
  * left behind is unknown), reads go on. Anything else that goes wrong in here is a bug, and fatal.
@@ -28,6 +28,7 @@ import { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import { DeferredProposals } from './deferred-proposals.ts'
 import { DiskWatch, patienceTicks } from './disk-watch.ts'
+import { Outbox } from './outbox.ts'
 import type { Finish } from './proposals.ts'
 import { Proposer } from './proposer.ts'
 import type { ReadOptions } from './reads.ts'
@@ -44,6 +45,7 @@ export class Consensus {
   readonly disk: DiskWatch
   readonly #commitTimes: CommitTimes
   readonly #work: StorageWork
+  readonly #outbox: Outbox
   #lastTickMs: number
   #scheduled = false
   /** What came before `start`. */
@@ -74,7 +76,9 @@ export class Consensus {
       position: this.#position,
       schedule: () => this.#schedule(),
     })
+    this.#outbox = new Outbox(options)
     this.#work = new StorageWork(options, {
+      outbox: this.#outbox,
       disk: this.disk,
       resume: (step) =>
         this.#guard(() => {
@@ -230,6 +234,9 @@ export class Consensus {
       if (message.term !== this.term) return
       this.#commitTimes.onTaken('fastCommit')
     }
+    if (this.role === 'leader' && (message.type === 'MsgProp' || message.type === 'MsgFastProp')) {
+      this.#outbox.onProposed(message.from, this.#node.basicStatus().lastIndex)
+    }
     spans?.elections.onStepped(message)
     spans?.entries.onStepped(message, this.#position)
   }
@@ -295,6 +302,7 @@ export class Consensus {
     for (const waiting of this.#options.proposals.takeAll()) waiting.finish(stopped, undefined)
     this.#options.reads.failAll('Stopped')
     this.#spans?.onStop()
+    this.#outbox.reset()
     await this.#work.settled()
   }
 
@@ -370,6 +378,7 @@ export class Consensus {
     }
     this.role = role
     if (leader !== this.leader) {
+      this.#outbox.reset()
       if (leader !== 0n) this.leaderChanges++
       if (this.leader !== 0n) {
         this.proposer.onLeaderLost()
@@ -396,7 +405,7 @@ export class Consensus {
         toPeers.push(message)
       }
     }
-    if (toPeers !== undefined) this.#options.send(this.#spans === undefined ? toPeers : this.#spans.onSend(toPeers))
+    if (toPeers !== undefined) this.#outbox.send(this.#spans === undefined ? toPeers : this.#spans.onSend(toPeers))
   }
 
   /** From here on every write is refused; also called when the engine's disk fails. */

@@ -2,9 +2,11 @@ import type { Message } from '../../raft/message.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import type { DiskWatch } from './disk-watch.ts'
+import type { Outbox } from './outbox.ts'
 
 export interface StorageLoop {
   readonly disk: DiskWatch
+  readonly outbox: Outbox
   /** Runs `step` outside a turn of the loop, and then takes what the core has ready. */
   readonly resume: (step: () => void) => void
   readonly onDiskFailure: (error: unknown) => void
@@ -130,7 +132,7 @@ export class StorageWork {
         toPeers.push(response)
       }
     }
-    if (toPeers !== undefined) this.#options.send(toPeers)
+    if (toPeers !== undefined) this.#loop.outbox.send(toPeers)
   }
 
   /** The core hears of it before the answer does its work: a vote that counts only now may be the one that was missing. */

@@ -68,6 +68,7 @@ export class SimMember {
       maxRequestBytes: 2 ** 21,
       nowMs: () => clock.monotonicMs(),
       soon,
+      setTimer: (ms, run) => clock.setTimer(ms, run),
       apply: (entries) => {
         for (const { index, data } of entries) {
           appliedIndex = index
