@@ -44,7 +44,7 @@ RUN ln -s /opt/keelson/dist/cli/keelson.js /usr/local/bin/keelson \
  && install -d -o node -g node -m 0700 /var/lib/keelson
 # As in deploy/environment.json; what they are for stands in docs/operations.md.
 ENV NODE_ENV=production \
-    NODE_OPTIONS=--max-semi-space-size=32 \
+    NODE_OPTIONS=--max-semi-space-size=8 \
     UV_THREADPOOL_SIZE=8
 # The user `node`, as a number: Kubernetes compares it with runAsNonRoot, and refuses a name.
 USER 1000

@@ -78,7 +78,7 @@ resources:
   limits: { memory: 2Gi }
 
 # As in deploy/environment.json; what they are for stands in docs/operations.md.
-nodeOptions: --max-semi-space-size=32
+nodeOptions: --max-semi-space-size=8
 threadPoolSize: 8
 
 openshift: auto # or on, off: leave users and groups to the cluster

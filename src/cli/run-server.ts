@@ -4,6 +4,7 @@ import { realClock } from '../io/clock.ts'
 import type { ManagedSlot, Outside } from '../managed/managed-slot.ts'
 import { exitCodeOf, StartRefused, startRefusals } from '../server/start/start-refused.ts'
 import type { Logger } from '../telemetry/log.ts'
+import { keepHeapRoom } from './heap-room.ts'
 import { type End, Ends } from './server/ends.ts'
 import { clientListeners, start } from './server/start.ts'
 import type { Started } from './server/surroundings.ts'
@@ -14,6 +15,7 @@ import { tellSystemd } from './tell-systemd.ts'
 /** Runs until something ends it; returns the exit code. Every error has been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
+  keepHeapRoom()
   const ends = new Ends()
   let outside: Outside | undefined
   for (;;) {

@@ -607,7 +607,7 @@ spec:
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: NODE_OPTIONS
-              value: "--max-semi-space-size=32"
+              value: "--max-semi-space-size=8"
             - name: UV_THREADPOOL_SIZE
               value: "8"
             - name: LARGE

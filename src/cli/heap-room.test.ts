@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { test } from 'node:test'
+
+test('V8 heeds the share by which the heap may grow: less for a larger one', () => {
+  const program = `
+    import { fitHeapRoom } from './src/cli/heap-room.ts'
+    for (const mib of [20, 50, 100, 200]) {
+      fitHeapRoom(mib * 2 ** 20)
+      gc()
+    }`
+  const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose']
+  const trace = execFileSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
+  const factors = [...trace.matchAll(/\[HeapController\] Limit: .*\(([\d.]+)\)/g)].map(([, factor]) => Number(factor))
+  assert.deepEqual(factors.slice(-4), [4, 2.5, 2, 1.5])
+})
