@@ -34,13 +34,17 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
   const sent: Message[] = []
   const written: number[] = []
   const clock = { nowMs: 0 }
+  const disk = { synced: Promise.resolve() }
   const proposals = new Proposals({ memberId: 1n, wallMs: 0 })
   const consensus = new Consensus({
     memberId: 1n,
     node,
     storage,
     log: {
-      append: async ({ entries }) => void written.push(entries.length),
+      append: async ({ entries, mustSync }) => {
+written.push(entries.length)
+if (mustSync) await disk.synced
+},
       markSnapshot: async () => undefined,
       release: async () => undefined,
       close: async () => undefined,
@@ -65,7 +69,7 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
   const settled = async () => {
     for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve))
   }
-  return { consensus, proposals, sent, written, settled, clock }
+  return { consensus, proposals, sent, written, settled, clock, disk }
 }
 
 /** The same, leading in term 2. */
@@ -309,4 +313,25 @@ test('when ids go out of force, each write that waits is proposed once, for the 
   for (const data of again) assert.ok(proposals.take(data))
   assert.equal(proposals.bytes, 0)
   assert.equal(hasProposalId(await write()), false)
+})
+
+test('a change of members is applied only once its commit is on disk; other entries do not wait for that', async () => {
+  const applied: string[] = []
+  const { consensus, settled, disk } = member((entries) => void applied.push(...entries.map(({ type }) => type)))
+  const fromLeader = { from: 2n, to: 1n, term: 2 }
+  const entries = (['normal', 'confChangeV2'] as const).map((type, i) => ({ term: 2, index: 2 + i, type, data: Buffer.alloc(0) }))
+  consensus.step(newMessage({ ...fromLeader, type: 'MsgApp', index: 1, logTerm: 1, entries }))
+  await settled()
+  let endSync = (): void => undefined
+  disk.synced = new Promise((resolve) => {
+    endSync = resolve
+  })
+  for (const commit of [2, 3]) {
+    consensus.step(newMessage({ ...fromLeader, type: 'MsgHeartbeat', commit }))
+    await settled()
+    assert.deepEqual(applied, ['normal'])
+  }
+  endSync()
+  await settled()
+  assert.deepEqual(applied, ['normal', 'confChangeV2'])
 })

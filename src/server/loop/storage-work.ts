@@ -1,3 +1,4 @@
+import { type Entry, isConfChange } from '../../raft/entry.ts'
 import type { Message } from '../../raft/message.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
@@ -91,7 +92,8 @@ export class StorageWork {
       observe?.onApplyBatch(message.entries.length)
       const beganMs = nowMs()
       this.#spans?.onApply(message.entries)
-      const pending = apply(message.entries)
+      const { entries } = message
+      const pending = entries.some(isConfChange) ? this.#applyOnceDurable(entries) : apply(entries)
       if (pending === undefined) {
         observe?.onWork('apply', (nowMs() - beganMs) / 1000)
         this.#spans?.onApplied()
@@ -119,6 +121,18 @@ export class StorageWork {
         },
       )
     }
+  }
+
+  /**
+   * The commit index is not synced by itself. But once a change of members is applied, a removed member is told so and ends, and a
+   * start that had forgotten the commit would wait for its vote.
+   */
+  #applyOnceDurable(entries: readonly Entry[]): Promise<void> {
+    const { log, apply } = this.#options
+    // After a failure of the disk nothing more is applied, and `settled` does not wait.
+    return new Promise<void>((resolve) => {
+      log.append({ entries: [], mustSync: true }).then(resolve, this.#loop.onDiskFailure)
+    }).then(() => apply(entries))
   }
 
   /** Responses say that the work of `message` is done: those to ourselves are stepped, the others leave now. */

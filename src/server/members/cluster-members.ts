@@ -106,14 +106,32 @@ export class ClusterMembers implements ClusterPort {
   /** A change of the members was applied, or refused when it was to be. */
   onConfChange(changeId: bigint, failed: Reason | undefined): void {
     const { membership } = this.#parts.machine
-    this.changes.onApplied(changeId, failed)
+    const isRemoved = membership.isRemoved(this.#parts.memberId)
+    const staysOn = isRemoved && this.#lastVoterIsAnother()
+    if (failed !== undefined || !staysOn) this.changes.onApplied(changeId, failed)
     if (failed !== undefined) return
     this.#parts.peers.setMembers(membership.members())
     this.#parts.logger.info('applied a configuration change through raft', {
       'local-member-id': hexId(this.#parts.memberId),
       members: membership.members().map(({ id }) => hexId(id)),
     })
-    if (membership.isRemoved(this.#parts.memberId)) this.#parts.onRemoved()
+    if (staysOn) this.#parts.logger.info('this member was removed, and ends once the only voter left has stored that')
+    else if (isRemoved) this.#parts.onRemoved()
+  }
+
+  /** Whether `id` is to be told that it was removed, which ends it. */
+  turnsAway(id: bigint): boolean {
+    return this.#parts.machine.membership.isRemoved(id) && !this.#lastVoterIsAnother()
+  }
+
+  /**
+   * Until the last voter knows that a removal is committed, it cannot lead without the removed member's vote. So only its word
+   * ends that member and answers a caller there. Two or more voters are a quorum of the old configuration by themselves.
+   */
+  #lastVoterIsAnother(): boolean {
+    const { machine, memberId, regions } = this.#parts
+    const { voters } = machine.confState
+    return regions === undefined && voters.length === 1 && voters[0] !== memberId
   }
 
   /** Another member says that this one was removed; its log may never say so. */

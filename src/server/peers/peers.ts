@@ -112,7 +112,7 @@ export class Peers implements PeerLink {
         onGone: (id) => options.member()?.consensus.reportGone(id),
         onRemoved: options.onRemoved,
         onSnapshot: (_from, meta, pieces) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), pieces),
-        isRemoved: (id) => options.member()?.machine.membership.isRemoved(id) ?? false,
+        isRemoved: (id) => options.member()?.cluster.turnsAway(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.members() ?? []),
         versions: options.versions,
         rpc: { ...this.#calls(), ...options.lifecycle },
