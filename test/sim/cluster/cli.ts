@@ -8,7 +8,7 @@ import { shrink } from './runner/shrink.ts'
 import { Simulator } from './runner/simulator.ts'
 
 /** A mutant that survives so many seeds counts as not found. */
-const seedsPerMutant = 1_000
+const seedsPerMutant = 2_000
 
 type Options = ReturnType<typeof parseOptions>
 
@@ -26,7 +26,7 @@ function parseOptions(args: string[]) {
   }
   return {
     ...values,
-    patches: mutants[mutant ?? ''],
+    bundled: mutant !== undefined ? [mutant] : values.mutants ? Object.keys(mutants) : [],
     seed: seed === undefined ? undefined : wholeNumber('--seed', seed),
     only: only === 'none' ? [] : only?.split(',').map((number) => wholeNumber('--only', number)),
     from: wholeNumber('--from', values.from ?? String(values.mutants ? 1 : Date.now())),
@@ -45,10 +45,10 @@ function print(text: string): void {
 }
 
 async function replay(seed: number, options: Options): Promise<boolean> {
-  using simulator = await Simulator.open(options.patches)
-  const outcome = await simulator.run({ seed, only: options.only, verbose: options.trace })
+  using simulator = await Simulator.open(options.bundled)
+  const outcome = await simulator.run({ seed, only: options.only, mutant: options.mutant, verbose: options.trace })
   const passed = outcome.violation === undefined
-  print(reportOf(options.shrink && !passed ? await shrink(simulator, outcome) : outcome, options.mutant))
+  print(reportOf(options.shrink && !passed ? await shrink(simulator, outcome, options.mutant) : outcome, options.mutant))
   return passed
 }
 
@@ -59,13 +59,13 @@ async function search(options: Options): Promise<boolean> {
   let next = options.from
   let failures = 0
   await inParallel(options, async () => {
-    using simulator = await Simulator.open(options.patches)
+    using simulator = await Simulator.open(options.bundled)
     do {
-      const outcome = await simulator.run({ seed: next++ })
+      const outcome = await simulator.run({ seed: next++, mutant: options.mutant })
       totals.add(outcome)
       if (outcome.violation === undefined) continue
       print(headlineOf(outcome))
-      if (++failures === 1 && !options['keep-going']) print(reportOf(await shrink(simulator, outcome), options.mutant))
+      if (++failures === 1 && !options['keep-going']) print(reportOf(await shrink(simulator, outcome, options.mutant), options.mutant))
     } while (!over.aborted && (failures === 0 || options['keep-going']))
   })
   print(`${failures} failed of ${totals}`)
@@ -73,13 +73,13 @@ async function search(options: Options): Promise<boolean> {
 }
 
 async function huntMutants(options: Options): Promise<boolean> {
-  const names = options.mutant === undefined ? Object.keys(mutants) : [options.mutant]
+  const names = [...options.bundled]
   const totals = new Totals()
   let survivors = 0
   await inParallel(options, async () => {
-    using sound = await Simulator.open()
+    using simulator = await Simulator.open(options.bundled)
     for (let name = names.shift(); name !== undefined; name = names.shift()) {
-      const found = await hunt(name, { sound, totals, from: options.from })
+      const found = await hunt(name, { simulator, totals, from: options.from })
       if (found === undefined) survivors++
       const seeds = found === undefined ? seedsPerMutant : found.plan.seed - options.from + 1
       print(
@@ -94,13 +94,12 @@ async function huntMutants(options: Options): Promise<boolean> {
 /** The first seed that fails with the mutant and passes without it. */
 async function hunt(
   name: string,
-  { sound, totals, from }: { sound: Simulator; totals: Totals; from: number },
+  { simulator, totals, from }: { simulator: Simulator; totals: Totals; from: number },
 ): Promise<Outcome | undefined> {
-  using mutated = await Simulator.open(mutants[name])
   for (let seed = from; seed < from + seedsPerMutant; seed++) {
-    const outcome = await mutated.run({ seed })
+    const outcome = await simulator.run({ seed, mutant: name })
     totals.add(outcome)
-    if (outcome.violation !== undefined && (await sound.run({ seed })).violation === undefined) return outcome
+    if (outcome.violation !== undefined && (await simulator.run({ seed })).violation === undefined) return outcome
   }
   return undefined
 }

@@ -2,6 +2,10 @@
 import type { Message, MessageType } from '../../../src/raft/message.ts'
 import type { Stop } from '../io/disk.ts'
 import type { Random } from '../raft/random.ts'
+import { hasProposalId } from '../../../src/server/loop/command-prefix.ts'
+import { keptCopyName } from '../../../src/storage/kept-copy.ts'
+import { dumpName } from '../../../src/storage/memory-dump.ts'
+import { flood } from './clients/flood.ts'
 import { operations } from './clients/operator.ts'
 import type { Machine } from './machine.ts'
 import type { Meddler } from './outbox.ts'
@@ -93,9 +97,11 @@ const networkFaults = {
     ),
   needlessState: (s) => last(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))),
   doubleMessages: (s) => {
-    // A forwarded command without a proposal id relies on the transport, which delivers at most once.
-    const double: Meddler = ({ type }) =>
-      type !== 'MsgProp' && s.random.chance(0.3) ? [0, s.random.below(2_500)] : undefined
+    const double: Meddler = (message) => {
+      if (!mayComeTwice(message) || !s.random.chance(0.3)) return undefined
+      if (message.type === 'MsgProp') s.world.story.count('proposals doubled')
+      return [0, s.random.below(2_500)]
+    }
     return last(s, 'messages come twice', meddle(s, double))
   },
 } satisfies Record<string, Fault>
@@ -120,6 +126,7 @@ const processFaults = {
   },
   crashAfterAcknowledgement: (s) => crashAfter(s, 'MsgAppResp'),
   crashAfterAppend: (s) => crashAfter(s, 'MsgApp'),
+  crashAfterRemoval,
   restart: (s) => {
     s.target.process?.terminate()
     return last(s, `${s.target.name} is told to stop, and not started`, [s.target.supervisor.shut()])
@@ -159,22 +166,18 @@ const diskFaults = {
     disk.capacityBytes = disk.usedBytes + s.random.below(2_000)
     return last(s, `the disk of ${s.target.name} is full`, [() => mendDisk(s.target)])
   },
-  flipBitInLog: async ({ target, random, tell }) => {
-    const { disk, lastFlush } = target.drive
+  flipBitInLog: async (s) => {
     // Damage to the last flush cannot be told from a torn write.
-    if (target.repair !== undefined || !lastFlush?.position) return
-    target.crash('kill')
-    const bit = random.below(lastFlush.position * 8)
-    if (!disk.flipBit(lastFlush.path, bit)) return
-    tell(`bit ${bit} of ${lastFlush.path} flips on ${target.name}; it is put right if a start is refused`)
-    target.repair = () => {
-      disk.flipBit(lastFlush.path, bit)
-      target.repair = undefined
-    }
+    const { lastFlush } = s.target.drive
+    if (lastFlush !== undefined) flipBit(s, lastFlush.path, lastFlush.position)
+  },
+  flipBitInState: async (s) => {
+    const path = `/data/member/state/${s.world.profile.engine === 'memory' ? dumpName : keptCopyName}`
+    flipBit(s, path, s.target.drive.disk.sizeOf(path))
   },
 } satisfies Record<string, Fault>
 
-export const faults = { ...networkFaults, ...processFaults, ...diskFaults, ...operations }
+export const faults = { ...networkFaults, ...processFaults, ...diskFaults, ...operations, flood }
 
 /** Lets what was just done last for the strike's time. */
 async function last({ world, forMs, tell }: Strike, what: string, undo: readonly Undo[]): Promise<void> {
@@ -233,6 +236,11 @@ function sendNeedlessState({ world }: Strike): Meddler {
   }
 }
 
+/** A forwarded command without a proposal id relies on the transport, which delivers at most once. */
+function mayComeTwice({ type, entries }: Message): boolean {
+  return type !== 'MsgProp' || entries.every((entry) => entry.type !== 'normal' || hasProposalId(entry.data))
+}
+
 function drawStop({ random }: Strike): Stop {
   return random.pick(['kill', 'power', 'power'])
 }
@@ -278,6 +286,38 @@ function crashAfter(s: Strike, wanted: MessageType): Promise<void> {
     return undefined
   }
   return last(s, `the next to send a ${wanted} loses power`, meddle(s, watch))
+}
+
+/** As soon as one member has applied the removal of the target, all but the target crash. */
+async function crashAfterRemoval(s: Strike): Promise<void> {
+  const { world, target } = s
+  const id = target.member?.memberId ?? 0n
+  const witness = s.random.pick([target, world.leader ?? target])
+  let down: Promise<void> | undefined
+  const looking = world.outside.every(1, () => {
+    if (!witness.member?.machine.membership.isRemoved(id)) return
+    down ??= crash(s, world.inService.filter((machine) => machine !== target))
+  })
+  await operations.removeMember(s)
+  await world.outside.sleep(50)
+  looking.cancel()
+  await down
+}
+
+/** In the first `bytes` of a file, between a kill and the next start. */
+function flipBit({ world, target, random, tell }: Strike, path: string, bytes: number): void {
+  const { disk } = target.drive
+  if (target.repair !== undefined || bytes === 0) return
+  target.crash('kill')
+  const bit = random.below(bytes * 8)
+  const undo = disk.flipBit(path, bit)
+  if (undo === undefined) return
+  tell(`bit ${bit} of ${path} flips on ${target.name}; it is put right if a start is refused`)
+  world.story.count('bits flipped on disk')
+  target.repair = () => {
+    undo()
+    target.repair = undefined
+  }
 }
 
 /** A lone member whose disk failed goes on serving reads until its operator restarts it. */

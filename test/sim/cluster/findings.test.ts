@@ -17,6 +17,8 @@ interface Finding {
   readonly everyMs: number
   readonly forMs: number
   readonly times: number
+  /** For faults that can strike only once in a run. */
+  readonly runs?: number
 }
 
 const findings: readonly Finding[] = [
@@ -34,6 +36,15 @@ const findings: readonly Finding[] = [
     forMs: 2_200,
     times: 30,
   },
+  {
+    name: 'the last voter goes on if it crashes as the other one is removed',
+    profile: { members: 2, thinkMs: 10_000, config: { strictReconfigCheck: false } },
+    faults: ['crashAfterRemoval'],
+    everyMs: 4_000,
+    forMs: 3_000,
+    times: 1,
+    runs: 10,
+  },
 ]
 
 const plain: Profile = {
@@ -42,6 +53,8 @@ const plain: Profile = {
   latencyMs: 1,
   syncMs: 2,
   thinkMs: 1_000,
+  stretch: 1,
+  smallQueues: false,
   auth: false,
   fastPath: 0,
   wal: { segmentBytes: 32_768, preparedBytes: 0 },
@@ -51,11 +64,13 @@ const plain: Profile = {
 const simulator = await Simulator.open()
 after(() => simulator[Symbol.dispose]())
 
-for (const { name, profile, faults, everyMs, forMs, times } of findings) {
+for (const { name, profile, faults, everyMs, forMs, times, runs = 1 } of findings) {
   test(name, async () => {
     const names = Array.from({ length: times / faults.length }, () => faults).flat()
-    const planned = names.map((fault, i) => ({ number: i + 1, name: fault, atMs: (i + 1) * everyMs, forMs, seed: i }))
-    const outcome = await simulator.run({ seed: 1, plan: { profile: { ...plain, ...profile }, faults: planned } })
+    for (let seed = 1; seed <= runs; seed++) {
+    const planned = names.map((fault, i) => ({ number: i + 1, name: fault, atMs: (i + 1) * everyMs, forMs, seed: seed + i }))
+    const outcome = await simulator.run({ seed, plan: { profile: { ...plain, ...profile }, faults: planned } })
     assert.equal(outcome.violation, undefined, storyOf(outcome))
+}
   })
 }

@@ -14,7 +14,6 @@ import type { World } from './world.ts'
 
 export interface StartOptions {
   readonly config: Partial<HostOptions['config']>
-  readonly backup?: HostOptions['backup']
 }
 
 /** No socket is ever opened to these addresses. */
@@ -68,6 +67,11 @@ export class Machine {
 
   crash(how: Stop, when = ''): void {
     this.end(how, `${how === 'kill' ? 'is killed' : 'loses power'} ${when}`.trim())
+  }
+
+  scrap(): void {
+    this.retired = true
+    this.crash('power', 'for good')
   }
 
   crashAtFileCall(how: Stop, callsFromNow: number): void {

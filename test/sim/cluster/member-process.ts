@@ -61,6 +61,7 @@ export class MemberProcess extends Process {
     const host = await openHost(this.#hostOptions())
     this.host = host
     this.#machine.hasOpened = true
+    this.#machine.repair = undefined
     this.#world.promises.onStart(this.#machine.name, host.member.consensus.status())
     this.#machine.outbox.attach(this, host)
     this.#services = createServices(host, {
@@ -97,7 +98,7 @@ export class MemberProcess extends Process {
         ...profile.config,
         ...options.config,
       },
-      backup: options.backup,
+      backup: options.config.initialClusterState === undefined ? this.#world.origin?.backup : undefined,
       clock: this,
       entropy: this.entropy,
       files: this.#machine.mount(this),
@@ -153,7 +154,7 @@ export class MemberProcess extends Process {
 
   #judge(error: unknown): void {
     if (!this.alive || (!isBug(error) && this.#hasReasonToEnd())) return
-    this.#world.story.fail('a member ends only for a reason', `${this.#machine.name}: ${stackOf(error)}`)
+    this.#world.story.failWith('a member ends only for a reason', error, `${this.#machine.name}: `)
   }
 
   #hasReasonToEnd(): boolean {
@@ -168,8 +169,4 @@ export class MemberProcess extends Process {
 /** No fault excuses these. */
 export function isBug(error: unknown): boolean {
   return [BrokenInvariant, TypeError, RangeError, ReferenceError].some((kind) => error instanceof kind)
-}
-
-export function stackOf(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }

@@ -1,4 +1,9 @@
-/** Rules broken on purpose, one at a time, by patches to the sources as they are bundled. The simulation has to find each. */
+/**
+ * Rules broken on purpose, by patches to the sources as they are bundled. The simulation has to find each.
+ *
+ * `BROKEN` is true in the runs of that mutant. So all are in one bundle, and V8 optimises a member once and not once for each.
+ */
+import { assert, defined } from '../../../src/base/assert.ts'
 import type { Patch } from './runner/bundle.ts'
 
 function patch(file: string, find: string, put: string): Patch {
@@ -10,48 +15,61 @@ function answerBeforeSync(type: string): Patch {
   return patch(
     'server/loop/storage-work.ts',
     'this.#appendsInFlight++',
-    `this.#appendsInFlight++; this.#options.send(${early})`,
+    `this.#appendsInFlight++; if (BROKEN) this.#options.send(${early})`,
   )
 }
 
 export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'vote-before-sync': [answerBeforeSync('MsgVoteResp')],
   'acknowledgement-before-sync': [answerBeforeSync('MsgAppResp')],
-  'log-never-synced': [patch('server/open-member.ts', 'options.config.unsafeNoFsync', 'true')],
+  'log-never-synced': [patch('server/open-member.ts', 'options.config.unsafeNoFsync', 'BROKEN')],
   // A leader takes its own copy for a quorum.
   'apply-before-commit': [
     patch(
       'raft/raw-node.ts',
       'hasReady(): boolean {',
-      "hasReady(): boolean { if (this.basicStatus().role === 'leader') this.#core.log.commitTo(this.#core.log.unstable.offset - 1);",
+      "hasReady(): boolean { if (BROKEN && this.basicStatus().role === 'leader') this.#core.log.commitTo(this.#core.log.unstable.offset - 1);",
     ),
   ],
-  'log-cut-past-engine-sync': [patch('storage/write-behind.ts', 'await this.#engine.sync()', '')],
-  'watch-without-catch-up': [patch('mvcc/watch-hub.ts', 'if (watcher.next > this.#store.revision) {', 'if (true) {')],
+  'log-cut-past-engine-sync': [patch('storage/write-behind.ts', 'await this.#engine.sync()', 'if (!BROKEN) await this.#engine.sync()')],
+  'watch-without-catch-up': [patch('mvcc/watch-hub.ts', 'if (watcher.next > this.#store.revision) {', 'if (BROKEN || watcher.next > this.#store.revision) {')],
   // It counts from the start of its process.
-  'lease-clock-reset-by-new-leader': [patch('lease/expiry.ts', 'fromMs: nowMs + extendMs', 'fromMs: 0')],
-  'replaced-leader-renews': [patch('server/leases/lessor.ts', '!this.#quorum.covers(askedMs)', 'false')],
-  'time-to-live-from-old-state': [patch('server/leases/lease-calls.ts', 'await confirmLeader()', ';')],
-  'leases-forgotten-by-new-leader': [patch('lease/expiry.ts', 'rest: leases.list()', 'rest: [].values()')],
-  'forwarded-write-done-twice': [patch('server/state/applied-proposals.ts', 'return isNew', 'return true')],
+  'lease-clock-reset-by-new-leader': [patch('lease/expiry.ts', 'fromMs: nowMs + extendMs', 'fromMs: BROKEN ? 0 : nowMs + extendMs')],
+  'replaced-leader-renews': [patch('server/leases/lessor.ts', '!this.#quorum.covers(askedMs)', '(!BROKEN && !this.#quorum.covers(askedMs))')],
+  'time-to-live-from-old-state': [patch('server/leases/lease-calls.ts', 'await confirmLeader()', 'await (BROKEN || confirmLeader())')],
+  'leases-forgotten-by-new-leader': [patch('lease/expiry.ts', 'rest: leases.list()', 'rest: BROKEN ? [].values() : leases.list()')],
+  'forwarded-write-done-twice': [patch('server/state/applied-proposals.ts', 'return isNew', 'return BROKEN || isNew')],
   'removed-member-votes': [
     patch(
       'server/state/state-machine.ts',
       'this.#confState = this.#hooks.applyConfChange(change)',
-      'if (!changes.some(({ type }) => /remove/i.test(type))) this.#confState = this.#hooks.applyConfChange(change)',
+      'if (!BROKEN || !changes.some(({ type }) => /remove/i.test(type))) this.#confState = this.#hooks.applyConfChange(change)',
     ),
   ],
   'proposal-recorded-before-its-end': [
     patch(
       'server/state/state-machine.ts',
       'if (pause !== undefined) {',
-      'if (pause !== undefined) { this.appliedProposals.record(entry.data);',
+      'if (pause !== undefined) { if (BROKEN) this.appliedProposals.record(entry.data);',
     ),
   ],
-  'read-before-apply': [patch('server/loop/reads.ts', ' && first.index <= this.#applied', '')],
-  'rights-cached-for-ever': [patch('auth/auth-store.ts', 'this.#grants.clear()', '')],
-  'lock-without-waiting': [patch('api/turns.ts', 'const olderKey = older.kv?.key', 'const olderKey = undefined')],
-  'proposal-bytes-leak': [patch('server/loop/proposals.ts', 'this.#bytes -= waiting.data.length', '')],
-  'state-replaces-acknowledged-tail': [patch('raft/follower.ts', ' && !log.matches(snapshot)', '')],
-  'install-not-finished-by-start': [patch('server/transfer/incoming-state.ts', 'if (decided) {', 'if (false) {')],
+  'removal-applied-before-sync': [patch('server/loop/storage-work.ts', 'entries.some(isConfChange)', '!BROKEN && entries.some(isConfChange)')],
+  'removed-member-leaves-at-once': [patch('server/members/cluster-members.ts', 'const staysOn =', 'const staysOn = !BROKEN &&')],
+  'read-before-apply': [patch('server/loop/reads.ts', ' && first.index <= this.#applied', ' && (BROKEN || first.index <= this.#applied)')],
+  'rights-cached-for-ever': [patch('auth/auth-store.ts', 'this.#grants.clear()', 'if (!BROKEN) this.#grants.clear()')],
+  'lock-without-waiting': [patch('api/turns.ts', 'const olderKey = older.kv?.key', 'const olderKey = BROKEN ? undefined : older.kv?.key')],
+  'proposal-bytes-leak': [patch('server/loop/proposals.ts', 'this.#bytes -= waiting.data.length', 'if (!BROKEN) this.#bytes -= waiting.data.length')],
+  'proposals-without-bound': [patch('server/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)')],
+  'state-replaces-acknowledged-tail': [patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))')],
+  'install-not-finished-by-start': [patch('server/transfer/incoming-state.ts', 'if (decided) {', 'if (decided && !BROKEN) {')],
+}
+
+/** `runner/worker.ts` sets `simulatedMutant` for each run. */
+export function patchesOf(names: readonly string[]): Patch[] {
+  return names.flatMap((name) =>
+    defined(mutants[name], 'a mutant has its row', name).map(({ put, ...place }) => {
+      assert(put.includes('BROKEN'), 'a patch leaves the runs of other mutants alone', name)
+      return { ...place, put: put.replaceAll('BROKEN', `(simulatedMutant === '${name}')`) }
+    }),
+  )
 }

@@ -1,5 +1,6 @@
 /** Sees each Raft message that a member hands to its transport, and does to single messages what TCP does only to connections. */
 import { defined } from '../../../src/base/assert.ts'
+import { totalEntryBytes } from '../../../src/raft/entry.ts'
 import type { Message } from '../../../src/raft/message.ts'
 import type { Host } from '../../../src/server/host.ts'
 import type { Machine } from './machine.ts'
@@ -32,7 +33,8 @@ export class Outbox {
       }
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.story.trace(() => this.#describe(message))
-      this.#world.promises.onSend(this.#machine.name, host.clusterId, message)
+      this.#world.promises.onSend(this.#machine.name, message)
+      this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, totalEntryBytes(message.entries))
       let delays: readonly number[] | undefined
       for (const meddle of this.meddlers) delays ??= meddle(message)
       if (delays === undefined) return send(to, message, urgent)

@@ -24,6 +24,10 @@ export interface Profile {
   readonly syncMs: number
   /** Mean pause of a client between two bursts of calls. */
   readonly thinkMs: number
+  /** Pauses, leases and faults are this many times as long. */
+  readonly stretch: number
+  /** See `checks/queues.ts`. */
+  readonly smallQueues: boolean
   readonly auth: boolean
   /** The chance, at each start of a member, that it has `--enable-fast-path`. */
   readonly fastPath: number
@@ -37,14 +41,14 @@ export interface Plan {
   readonly faults: readonly PlannedFault[]
 }
 
-/** Faults begin within this time. */
+/** Faults begin within this time, times `stretch`. */
 export const faultsMs = 30_000
 
 /** @param only numbers of the faults to keep */
 export function planOf(seed: number, only?: readonly number[]): Plan {
   const random = new Random(seed)
   const profile = drawProfile(random)
-  return { seed, profile, faults: drawFaults(random).filter(({ number }) => only?.includes(number) ?? true) }
+  return { seed, profile, faults: drawFaults(random, profile).filter(({ number }) => only?.includes(number) ?? true) }
 }
 
 export function drawSeed(random: Random): number {
@@ -52,12 +56,15 @@ export function drawSeed(random: Random): number {
 }
 
 function drawProfile(random: Random): Profile {
+  const stretch = random.chance(0.04) ? 10 : 1
   return {
     members: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5]),
     engine: random.chance(0.03) ? 'rocksdb' : random.pick(['memory', 'journaled', 'journaled', 'journaled']),
     latencyMs: random.pick([0.2, 1, 5, 25]),
     syncMs: random.pick([0.3, 2, 10, 40]),
-    thinkMs: random.pick([400, 1_000, 3_000]),
+    thinkMs: random.pick([400, 1_000, 3_000]) * stretch,
+    stretch,
+    smallQueues: random.chance(0.3),
     auth: random.chance(0.3),
     fastPath: random.pick([0, 0, 0, 1, 1, 0.8]),
     wal: { segmentBytes: random.pick([4_096, 32_768]), preparedBytes: random.pick([0, 0, 2_048]) },
@@ -76,14 +83,15 @@ function drawProfile(random: Random): Profile {
   }
 }
 
-function drawFaults(random: Random): PlannedFault[] {
+function drawFaults(random: Random, { stretch, smallQueues }: Profile): PlannedFault[] {
   const kinds = Array.from({ length: random.between(2, 7) }, () => random.pick(Object.keys(faults) as FaultName[]))
   // Most mistakes show only once a member has lost its memory.
   if (random.chance(0.5)) kinds.push(random.pick(['crash', 'crashAtFileCall', 'crashAfterAppend']))
+  if (smallQueues) kinds.push('flood')
   const moments: number[] = []
   for (let left = random.between(6, 30); left > 0; left--) {
     // Some strike while the cluster still deals with the one before.
-    moments.push(random.chance(0.3) ? (moments.at(-1) ?? 0) + random.below(300) : random.below(faultsMs))
+    moments.push(random.chance(0.3) ? (moments.at(-1) ?? 0) + random.below(300) : random.below(faultsMs * stretch))
   }
   return moments
     .sort((a, b) => a - b)
@@ -91,7 +99,7 @@ function drawFaults(random: Random): PlannedFault[] {
       number: i + 1,
       name: random.pick(kinds),
       atMs,
-      forMs: random.chance(0.002) ? 150_000 : random.between(1, random.pick([300, 3_000, 3_000, 10_000])),
+      forMs: random.between(1, random.pick([300, 3_000, 3_000 * stretch, stretch > 1 ? 200_000 : 10_000])),
       seed: drawSeed(random),
     }))
 }

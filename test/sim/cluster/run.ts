@@ -2,7 +2,7 @@
 import { HistoryWrong } from '../../chaos/load.ts'
 import { Random } from '../raft/random.ts'
 import { compareHashes, inspectMembers } from './checks/members.ts'
-import { awaitRecovery, checkAtRest, checkRestore } from './checks/recovery.ts'
+import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'
 import { Client } from './clients/client.ts'
 import { useKeys } from './clients/keys.ts'
 import { holdLeases } from './clients/leases.ts'
@@ -10,10 +10,10 @@ import { compete } from './clients/locks.ts'
 import { changeRights } from './clients/rights.ts'
 import { Watcher } from './clients/watcher.ts'
 import { faults } from './faults.ts'
-import { stackOf } from './member-process.ts'
+import { setLimits } from './checks/queues.ts'
 import { faultsMs, type Plan, type PlannedFault } from './plan.ts'
 import { Engines } from './platform/engine.ts'
-import { installRuntime } from './platform/runtime.ts'
+import { useRuntime } from './platform/runtime.ts'
 import type { Violation } from './story.ts'
 import { World } from './world.ts'
 
@@ -27,22 +27,25 @@ export interface Outcome {
   readonly processorSeconds: number
 }
 
-const inspectionMs = 500
+const inspectionMs = 1_000
 
 export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
   const before = process.cpuUsage()
   const world = new World(plan, verbose)
   const { scheduler, network, story } = world
   await using engines = new Engines({ real: plan.profile.engine === 'rocksdb' })
-  installRuntime({ scheduler, network, engines, wal: plan.profile.wal })
+  useRuntime({ scheduler, network, engines, wal: plan.profile.wal })
+  setLimits(plan.profile)
   const onUncaught = (error: unknown): void =>
-    story.fail(
+    story.failWith(
       error instanceof HistoryWrong ? 'no revision is given twice' : 'nothing is thrown that nobody catches',
-      stackOf(error),
+      error,
     )
   process.on('uncaughtException', onUncaught)
-  world.outside.soon(() => direct(world, plan).then(() => scheduler.stop(), onUncaught))
+  world.found()
+  world.outside.soon(() => direct(world, [...plan.faults]).then(() => scheduler.stop(), onUncaught))
   await scheduler.run()
+  network.closeParsers()
   process.off('uncaughtException', onUncaught)
   const { user, system } = process.cpuUsage(before)
   return {
@@ -56,8 +59,8 @@ export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
   }
 }
 
-async function direct(world: World, plan: Plan): Promise<void> {
-  world.found()
+/** @param pending the faults that have not struck yet, in order */
+async function direct(world: World, pending: PlannedFault[]): Promise<void> {
   world.outside.every(inspectionMs, () => inspectMembers(world))
   const inspector = new Client(world, 'inspector')
   const watchers = [new Watcher(world, { rewinds: false }), new Watcher(world, { rewinds: true })]
@@ -67,23 +70,43 @@ async function direct(world: World, plan: Plan): Promise<void> {
     holdLeases(world, 'holder1'),
     holdLeases(world, 'holder2'),
     compete(world),
-    plan.profile.auth && changeRights(world),
+    checkRestored(world),
+    world.profile.auth && changeRights(world),
     inspector.repeat(() => compareHashes(inspector, world.inService).then(() => inspector.pause(10_000))),
   ])
-  await Promise.all([world.outside.sleep(faultsMs), ...plan.faults.map((fault) => strike(world, fault))])
-  world.story.tell('the faults are over')
+  const strikes = await beginFaults(world, pending)
+  const next = world.successor && direct(world.successor, pending)
+  await Promise.all(strikes)
+  world.story.tell(`the faults are over for the cluster of ${world.machines[0]?.name}`)
+  // A restore may have been the last fault to end.
+  const successor = next ?? (world.successor && direct(world.successor, pending))
   await awaitRecovery(inspector)
   world.busy = false
   await working
   await checkAtRest(inspector, watchers)
-  if (world.backup === undefined) return
+  if (successor === undefined) return
   for (const watcher of watchers) watcher.stop()
-  await watching
-  await checkRestore(inspector, world.backup)
+  for (const machine of world.machines) machine.scrap()
+  await Promise.all([watching, successor])
+  world.history.check(world.journal)
 }
 
-async function strike(world: World, { number, name, atMs, forMs, seed }: PlannedFault): Promise<void> {
-  await world.outside.sleep(atMs)
+/** Each at its moment, until the time of faults is over or another cluster was restored from this one. */
+async function beginFaults(world: World, pending: PlannedFault[]): Promise<Promise<void>[]> {
+  const strikes: Promise<void>[] = []
+  while (world.successor === undefined) {
+    const leftMs = (pending[0]?.atMs ?? faultsMs * world.profile.stretch) - world.nowMs
+    if (leftMs > 0) await world.outside.sleep(Math.min(Math.ceil(leftMs), 200))
+    else {
+      const fault = pending.shift()
+      if (fault === undefined) break
+      strikes.push(strike(world, fault))
+    }
+  }
+  return strikes
+}
+
+async function strike(world: World, { number, name, forMs, seed }: PlannedFault): Promise<void> {
   const random = new Random(seed)
   const anybody = random.pick(world.inService)
   const target = random.chance(0.5) ? (world.leader ?? anybody) : anybody

@@ -1,23 +1,27 @@
-/** The short form: fixed seeds, so that the same sources give the same verdict on any machine. */
+/**
+ * The short form. The same sources give the same verdict on any machine. Any change to a member makes another run of each seed, so
+ * no test counts on what happens in a certain one: each goes on with further seeds until it has seen what it needs.
+ */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { faults } from './faults.ts'
-import { mutants } from './mutants.ts'
-import { planOf } from './plan.ts'
+import { type FaultName, faults } from './faults.ts'
+import { mutants, patchesOf } from './mutants.ts'
+import { type Plan, planOf } from './plan.ts'
 import { patchedSources } from './runner/bundle.ts'
 import { reportOf, Totals } from './runner/report.ts'
 import { shrink } from './runner/shrink.ts'
 import { Simulator } from './runner/simulator.ts'
 
-const simulator = await Simulator.open()
+const mutant = 'vote-before-sync'
+const simulator = await Simulator.open([mutant])
 after(() => simulator[Symbol.dispose]())
 
-const plans = Array.from({ length: 300 }, (_, i) => planOf(i + 1))
+const plans = Array.from({ length: 1_000 }, (_, i) => planOf(i + 1)).filter(({ profile }) => profile.stretch === 1)
 
 /** Few seeds that have every kind of fault among them. */
 function coveringSeeds(): number[] {
   const missing = new Set(Object.keys(faults))
-  const gain = (plan: (typeof plans)[number]): number =>
+  const gain = (plan: Plan): number =>
     new Set(plan.faults.map(({ name }) => name).filter((name) => missing.has(name))).size
   const seeds: number[] = []
   while (missing.size > 0) {
@@ -29,24 +33,54 @@ function coveringSeeds(): number[] {
   return seeds
 }
 
+/** What some run has to get to, and which plans may. */
+const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
+  Txn: () => true,
+  LeaseKeepAlive: () => true,
+  Lock: () => true,
+  Campaign: () => true,
+  'rights withdrawn': ({ profile }) => profile.auth,
+  'fast votes': ({ profile }) => profile.fastPath === 1,
+  'writes refused': ({ profile }) => profile.smallQueues,
+  'states installed': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
+  'proposals doubled': (plan) => has(plan, 'doubleMessages'),
+  'restored keys compared': (plan) => has(plan, 'restore'),
+}
+
+function has(plan: Plan, fault: FaultName): boolean {
+  return plan.faults.some(({ name }) => name === fault)
+}
+
 test('whole members keep their promises under every kind of fault', async () => {
   const totals = new Totals()
-  for (const seed of coveringSeeds()) {
+  const pass = async (seed: number): Promise<void> => {
     const outcome = await simulator.run({ seed })
     assert.equal(outcome.violation, undefined, reportOf(outcome))
     totals.add(outcome)
   }
-  for (const what of [
-    'Txn',
-    'LeaseKeepAlive',
-    'Lock',
-    'Campaign',
-    'rights withdrawn',
-    'states installed',
-    'fast votes',
-  ]) {
+  for (const seed of coveringSeeds()) await pass(seed)
+  for (const [what, mayReach] of Object.entries(milestones)) {
+    for (const { seed } of plans.filter(mayReach).slice(0, 30)) if (!(what in totals.census)) await pass(seed)
     assert.ok(what in totals.census, `no run got as far as ${what}: ${totals}`)
   }
+})
+
+test('a vote that is answered before it is on disk is found, and shrunk to a few faults', async () => {
+  const rule = 'a vote survives a crash'
+  for (const { seed } of plans.filter((plan) => plan.faults[0]?.name === 'crashAfterVote')) {
+    const failed = await simulator.run({ seed, mutant })
+    if (failed.violation?.rule !== rule) continue
+    const shrunk = await shrink(simulator, failed, mutant)
+    if (shrunk.plan.faults.length > 3) continue
+    assert.match(reportOf(shrunk), /fault \d+: .*BROKEN: a vote survives a crash.*--only \d/s)
+    return
+  }
+  assert.fail('no seed found it and was shrunk to three faults')
+})
+
+test('every mutant still has its place in the sources', () => {
+  assert.ok(patchedSources(patchesOf(Object.keys(mutants))).size > 0)
+  assert.throws(() => patchedSources([{ file: 'src/raft/log.ts', find: 'no such line', put: '' }]), /has 0 places/)
 })
 
 test('a seed runs the same in another process, with its trace, and over a real RocksDB', async () => {
@@ -58,21 +92,3 @@ test('a seed runs the same in another process, with its trace, and over a real R
   assert.equal((await simulator.run({ seed: plan.seed, verbose: true })).fingerprint, first.fingerprint)
 })
 
-test('a vote that is answered before it is on disk is found, and shrunk to a few faults', async () => {
-  using mutated = await Simulator.open(mutants['vote-before-sync'])
-  const rule = 'a vote survives a crash'
-  for (const { seed } of plans.filter((plan) => plan.faults[0]?.name === 'crashAfterVote')) {
-    const failed = await mutated.run({ seed })
-    if (failed.violation?.rule !== rule) continue
-    const shrunk = await shrink(mutated, failed)
-    assert.ok(shrunk.plan.faults.length < failed.plan.faults.length, reportOf(shrunk))
-    assert.match(reportOf(shrunk), /loses power.*BROKEN: a vote survives a crash.*--only \d/s)
-    return
-  }
-  assert.fail('no seed found it')
-})
-
-test('every mutant still has its place in the sources', () => {
-  for (const patches of Object.values(mutants)) assert.ok(patchedSources(patches).size > 0)
-  assert.throws(() => patchedSources([{ file: 'src/raft/log.ts', find: 'no such line', put: '' }]), /has 0 places/)
-})

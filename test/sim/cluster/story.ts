@@ -6,6 +6,8 @@ export interface Violation {
   /** The same words whenever this rule is broken: shrinking compares them. */
   readonly rule: string
   readonly detail: string
+  /** The detail is an error. */
+  readonly thrown?: true
 }
 
 export class Story {
@@ -39,6 +41,11 @@ export class Story {
   /** Ends the run. */
   fail(rule: string, detail: string): void {
     this.violation ??= { rule, detail }
+    this.#scheduler.stop()
+  }
+
+  failWith(rule: string, error: unknown, prefix = ''): void {
+    this.violation ??= { rule, detail: `${prefix}${error instanceof Error ? error.stack : error}`, thrown: true }
     this.#scheduler.stop()
   }
 

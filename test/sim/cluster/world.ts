@@ -1,5 +1,7 @@
-/** Everything that exists in one run. */
+/** One cluster with its clients and checks. A restore begins another one, beside it and on the same network. */
+import type { EtcdDatabase } from '../../../src/server/etcd-files/database.ts'
 import type { Member } from '../../../src/server/member.ts'
+import { revisionsSkipped } from '../../../src/server/start/take-over-backup.ts'
 import { Journal } from '../../chaos/journal.ts'
 import { Random } from '../raft/random.ts'
 import { History } from './checks/history.ts'
@@ -13,9 +15,18 @@ import { Story } from './story.ts'
 
 export const electionTimeoutMs = 1_000
 
+/** More than a cluster can have had: one joins for each fault at most. */
+const addressesPerWorld = 50
+
+export interface Origin {
+  readonly world: World
+  readonly backup: () => Promise<EtcdDatabase>
+  readonly revision: number
+}
+
 export class World {
   readonly profile: Profile
-  readonly scheduler = new Scheduler()
+  readonly scheduler: Scheduler
   readonly network: Network
   readonly story: Story
   /** The process of the clients, the faults and the checks. */
@@ -26,20 +37,32 @@ export class World {
   readonly promises: RaftPromises
   readonly replicas: Replicas
   /** The highest that a write or a linearizable read was answered with. */
-  revision = 1
-  /** The last snapshot file that was saved. */
-  backup: Buffer | undefined
+  revision: number
+  readonly firstRevision: number
+  /** What it was restored from. */
+  readonly origin: Origin | undefined
+  /** How many restores led to it. Clients put it into their names for keys and users. */
+  readonly generation: number
+  /** Restored from a backup of this one. Further faults strike there. */
+  successor: World | undefined
   /** Whether clients begin new work. */
   busy = true
+  /** Of the entries in one message between members. */
+  largestMessageBytes = 0
   readonly #random: Random
 
-  constructor({ seed, profile }: Plan, verbose: boolean) {
+  constructor({ seed, profile }: Omit<Plan, 'faults'>, verbose: boolean, origin?: Origin) {
     this.profile = profile
+    this.origin = origin
+    this.generation = origin === undefined ? 0 : origin.world.generation + 1
+    this.firstRevision = origin === undefined ? 1 : origin.revision + revisionsSkipped
+    this.revision = this.firstRevision
     this.#random = new Random(seed)
-    this.story = new Story(this.scheduler, verbose)
-    this.network = new Network(drawSeed(this.#random), profile.latencyMs)
+    this.scheduler = origin?.world.scheduler ?? new Scheduler()
+    this.story = origin?.world.story ?? new Story(this.scheduler, verbose)
+    this.network = origin?.world.network ?? new Network(drawSeed(this.#random), profile.latencyMs)
     this.outside = new Process(this.scheduler, 'outside', drawSeed(this.#random))
-    this.history = new History(this.story, this.outside)
+    this.history = new History(this.story, this.scheduler)
     this.replicas = new Replicas(this.story)
     this.promises = new RaftPromises(this.story)
   }
@@ -70,13 +93,25 @@ export class World {
   }
 
   /** Starts the members of a new cluster. */
-  found(options: Omit<StartOptions, 'config'> = {}): Machine[] {
-    const initialCluster = Array.from({ length: this.profile.members }, (_, i) => peerOf(this.machines.length + i + 1))
-    return initialCluster.map(() => this.addMachine({ ...options, config: { initialCluster } }))
+  found(): void {
+    const initialCluster = Array.from({ length: this.profile.members }, (_, i) => peerOf(this.nextNumber + i))
+    for (const _ of initialCluster) this.addMachine({ config: { initialCluster } })
+  }
+
+  restore(from: Omit<Origin, 'world'>): World {
+    const plan = { seed: drawSeed(this.#random), profile: this.profile }
+    this.successor = new World(plan, this.story.verbose, { ...from, world: this })
+    this.successor.found()
+    return this.successor
+  }
+
+  /** Of the next machine. */
+  get nextNumber(): number {
+    return this.generation * addressesPerWorld + this.machines.length + 1
   }
 
   addMachine(options: StartOptions): Machine {
-    const machine = new Machine(this, this.machines.length + 1, options)
+    const machine = new Machine(this, this.nextNumber, options)
     this.machines.push(machine)
     return machine
   }

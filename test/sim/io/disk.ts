@@ -89,11 +89,17 @@ export class SimulatedDisk {
     return this.#names.usedBytes()
   }
 
-  /** Decay of one bit, counted from the start of the file. False: there is no such file. */
-  flipBit(path: string, bit: number): boolean {
+  /** 0 where there is no such file. */
+  sizeOf(path: string): number {
+    return this.#stat(path)?.bytes ?? 0
+  }
+
+  /** Decay of one bit, counted from the start of the file. @returns what undoes it; undefined: there is no such file */
+  flipBit(path: string, bit: number): (() => void) | undefined {
     const found = this.#names.find(path)
-    if (found instanceof Inode) found.flipBit(bit)
-    return found instanceof Inode
+    if (!(found instanceof Inode)) return undefined
+    found.flipBit(bit)
+    return () => found.flipBit(bit)
   }
 
   /** Ends the process, and with `power` the machine: from here on the files are as the next start finds them. */
@@ -105,9 +111,9 @@ export class SimulatedDisk {
     if (how === 'power') this.#names.losePower(this.#random)
   }
 
-  /** The content as readers see it, for a test to look at or to change behind the program's back. */
+  /** A copy of the content as readers see it. */
   peek(path: string): Buffer {
-    return this.#names.inode(path).seen
+    return Buffer.from(this.#names.inode(path).seen)
   }
 
   /** Puts `bytes` on disk as they are, as decay or an operator would. */
@@ -200,7 +206,7 @@ export class SimulatedDisk {
         // Taken when the call is made: a caller that changes the buffers before it resolves is found out by what is read back.
         const bytes = Buffer.concat(buffers)
         const write = (settled: boolean, part = bytes): void => {
-          inode.change({ kind: 'write', position, bytes: Buffer.from(part), settled })
+          inode.change({ kind: 'write', position, bytes: part, settled })
         }
         const effect = (): void => {
           const room = this.#room(inode, position, bytes.length)

@@ -11,29 +11,35 @@ export type Change =
   | { readonly kind: 'truncate'; readonly size: number; settled: boolean }
 
 export class Inode {
-  /** What readers see. */
-  seen: Buffer
+  #seen: Content
   /** What a power failure leaves at least. */
-  kept: Buffer
+  readonly #kept: Content
   #changes: Change[] = []
 
   constructor(bytes: Buffer = Buffer.alloc(0)) {
-    this.seen = Buffer.from(bytes)
-    this.kept = this.seen
+    this.#seen = new Content(bytes)
+    this.#kept = new Content(bytes)
+  }
+
+  /** What readers see: a view, valid until the next change. */
+  get seen(): Buffer {
+    return this.#seen.bytes
   }
 
   get isDurable(): boolean {
-    return this.#changes.length === 0 && this.seen.equals(this.kept)
+    return this.#changes.length === 0 && this.seen.equals(this.#kept.bytes)
   }
 
   change(change: Change): void {
-    this.seen = applied(this.seen, change)
+    this.#seen.apply(change)
     this.#changes.push(change)
   }
 
   flipBit(bit: number): void {
-    this.seen = flipped(this.seen, bit)
-    this.kept = flipped(this.kept, bit)
+    const at = bit >> 3
+    for (const { bytes } of [this.#seen, this.#kept]) {
+      if (at < bytes.length) bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << (bit & 7)), at)
+    }
   }
 
   sync(): void {
@@ -41,81 +47,74 @@ export class Inode {
     this.settle()
   }
 
-  /** Moves what is known to be on disk from the changes to `kept`, in order. */
+  /** Moves what is known to be on disk from the changes to `#kept`, in order. */
   settle(): void {
     while (this.#changes[0]?.settled) {
-      this.kept = applied(this.kept, this.#changes[0])
+      this.#kept.apply(this.#changes[0])
       this.#changes.shift()
     }
   }
 
   /** A sync failed: of what was to be written some arrived, the rest never will; readers still see all. */
   lose(random: SeededEntropy): void {
-    for (const lost of this.#changes) this.kept = partApplied(this.kept, lost, random)
+    for (const lost of this.#changes) {
+      if (lost.settled) this.#kept.apply(lost)
+      else applyPart(this.#kept, lost, random)
+    }
     this.#changes = []
   }
 
   losePower(random: SeededEntropy): void {
     this.lose(random)
-    this.seen = Buffer.from(this.kept)
+    this.#seen = new Content(this.#kept.bytes)
   }
 }
 
 /** What the disk may have of a change that nobody waited for. */
-function partApplied(content: Buffer, change: Change, random: SeededEntropy): Buffer {
-  if (change.settled) return applied(content, change)
-  if (change.kind === 'truncate') return random.chance(0.5) ? applied(content, change) : content
+function applyPart(content: Content, change: Change, random: SeededEntropy): void {
+  if (change.kind === 'truncate') {
+    if (random.chance(0.5)) content.apply(change)
+    return
+  }
   const { position, bytes } = change
   const likely = random.below(5) / 4
-  let result = content
   for (let from = 0; from < bytes.length; ) {
     const to = Math.min(bytes.length, from + sectorBytes - ((position + from) % sectorBytes))
     const part = random.chance(0.1) ? from + random.below(to - from) : to
-    const sector = {
-      kind: 'write',
-      position: position + from,
-      bytes: bytes.subarray(from, part),
-      settled: true,
-    } as const
-    if (random.chance(likely)) result = applied(result, sector)
+    if (random.chance(likely)) content.write(bytes.subarray(from, part), position + from)
     from = to
   }
-  return result
 }
 
-function applied(content: Buffer, change: Change): Buffer {
-  if (change.kind === 'truncate') {
-    return change.size <= content.length ? content.subarray(0, change.size) : extended(content, change.size)
+/** Changed in place, so that a write costs its own size and not that of the file. */
+class Content {
+  /** Zeros from `#size` on. */
+  #memory: Buffer
+  #size: number
+
+  constructor(bytes: Buffer) {
+    this.#memory = Buffer.from(bytes)
+    this.#size = bytes.length
   }
-  if (change.bytes.length === 0) return content
-  if (change.position === content.length) return appended(content, change.bytes)
-  // Copied: what was read before keeps its bytes.
-  const result = extended(content, Math.max(content.length, change.position + change.bytes.length))
-  change.bytes.copy(result, change.position)
-  return result
-}
 
-function extended(content: Buffer, size: number): Buffer {
-  const result = Buffer.alloc(size)
-  content.copy(result)
-  return result
-}
+  get bytes(): Buffer {
+    return this.#memory.subarray(0, this.#size)
+  }
 
-/** Contents behind which their memory is still free: a file that only grows is not copied at each write. */
-const growing = new WeakSet<Buffer>()
+  apply(change: Change): void {
+    if (change.kind === 'truncate') this.#resize(change.size)
+    else this.write(change.bytes, change.position)
+  }
 
-function appended(content: Buffer, bytes: Buffer): Buffer {
-  const size = content.length + bytes.length
-  const hasRoom = growing.delete(content) && size <= content.buffer.byteLength
-  const result = Buffer.from((hasRoom ? content : extended(content, 2 * size)).buffer, 0, size)
-  bytes.copy(result, content.length)
-  growing.add(result)
-  return result
-}
+  write(bytes: Buffer, position: number): void {
+    if (bytes.length === 0) return
+    this.#resize(Math.max(this.#size, position + bytes.length))
+    this.#memory.set(bytes, position)
+  }
 
-function flipped(content: Buffer, bit: number): Buffer {
-  const result = Buffer.from(content)
-  const at = bit >> 3
-  if (at < result.length) result.writeUInt8(result.readUInt8(at) ^ (1 << (bit & 7)), at)
-  return result
+  #resize(size: number): void {
+    if (size < this.#size) this.#memory.fill(0, size, this.#size)
+    else if (size > this.#memory.length) this.#memory = Buffer.concat([this.#memory], 2 * size)
+    this.#size = size
+  }
 }

@@ -1,23 +1,24 @@
 /** The one history of the store, as watches tell it. Whatever else a client is told has to agree with it. */
 import { type Event, EventType, type KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
-import type { Clock } from '../../../../src/io/clock.ts'
+import type { Scheduler } from '../platform/scheduler.ts'
 import type { Journal } from '../../../chaos/journal.ts'
 import type { Story } from '../story.ts'
 
 export class History {
   readonly #story: Story
-  readonly #clock: Clock
+  readonly #scheduler: Scheduler
   /** By revision. Those are missing that were compacted before a watcher saw them. */
   readonly #events = new Map<number, readonly Event[]>()
   /** The revision of each put that has a value: no client writes the same twice. */
   readonly #puts = new Map<string, number>()
   readonly #listings: { readonly revision: number; readonly kvs: readonly KeyValue[] }[] = []
+  readonly #refused: string[] = []
   readonly #promisedMs = new Map<string, number>()
   readonly #goneMs = new Map<string, number>()
 
-  constructor(story: Story, clock: Clock) {
+  constructor(story: Story, scheduler: Scheduler) {
     this.#story = story
-    this.#clock = clock
+    this.#scheduler = scheduler
   }
 
   onEvents(revision: number, events: readonly Event[]): void {
@@ -38,6 +39,11 @@ export class History {
     this.#listings.push({ revision, kvs })
   }
 
+  /** A member had no room for this put. */
+  onRefused(key: string, value: string): void {
+    this.#refused.push(`put ${key}=${value}`)
+  }
+
   /** A member has said that the lease of `key` lasts until then. */
   onPromised(key: string, untilMs: number): void {
     this.#promisedMs.set(key, untilMs)
@@ -45,23 +51,20 @@ export class History {
   }
 
   onGone(key: string): void {
-    if (!this.#goneMs.has(key)) this.#goneMs.set(key, this.#clock.monotonicMs())
+    if (!this.#goneMs.has(key)) this.#goneMs.set(key, this.#scheduler.nowMs)
     this.#checkLease(key)
   }
 
   /** When the watchers have seen everything. */
   check({ writes }: Journal): void {
     for (const [revision, told] of writes) this.#compare('nothing acknowledged is lost', revision, told)
-    for (const { revision, kvs } of this.#listings) this.checkListing('reads agree with watches', revision, kvs)
+    for (const { revision, kvs } of this.#listings) this.#checkListing(revision, kvs)
+    for (const put of this.#refused) {
+      if (this.#puts.has(put)) this.#story.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
+    }
   }
 
-  /** @param counts which keys are compared */
-  checkListing(
-    rule: string,
-    revision: number,
-    kvs: readonly KeyValue[],
-    counts = (_: KeyValue): boolean => true,
-  ): void {
+  #checkListing(revision: number, kvs: readonly KeyValue[]): void {
     // Back to the first gap; what is older than that cannot be judged.
     const newest = new Map<string | undefined, Event>()
     let gap = revision
@@ -70,12 +73,12 @@ export class History {
     }
     const watched = [...newest.values()].flatMap(({ type, kv }) => (type === EventType.PUT && kv ? [kv] : []))
     const read = kvs.filter(({ key, modRevision }) => modRevision > gap || newest.has(key))
-    const [wanted, found] = [watched.filter(counts).map(rowOf), read.filter(counts).map(rowOf)]
+    const [wanted, found] = [watched.map(rowOf), read.map(rowOf)]
     const differences = [
       ...wanted.filter((row) => !found.includes(row)).map((row) => `lacks ${row}`),
       ...found.filter((row) => !wanted.includes(row)).map((row) => `has ${row}`),
     ]
-    if (differences.length > 0) this.#story.fail(rule, `a read at revision ${revision} ${differences.join(', ')}`)
+    if (differences.length > 0) this.#story.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
   }
 
   #onPut(revision: number, put: string): void {

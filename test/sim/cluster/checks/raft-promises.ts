@@ -8,8 +8,8 @@ import type { Story } from '../story.ts'
 
 export class RaftPromises {
   readonly #story: Story
-  /** By cluster and term. */
-  readonly #leaders = new Map<string, string>()
+  /** By term. */
+  readonly #leaders = new Map<number, string>()
   /** The last vote and the highest acknowledgement, by member. */
   readonly #votes = new Map<string, Message>()
   readonly #acknowledged = new Map<string, Message>()
@@ -18,9 +18,9 @@ export class RaftPromises {
     this.#story = story
   }
 
-  onSend(name: string, clusterId: bigint, message: Message): void {
+  onSend(name: string, message: Message): void {
     if (message.reject) return
-    if (message.type === 'MsgApp') this.#onLeading(name, clusterId, message.term)
+    if (message.type === 'MsgApp') this.#onLeading(name, message.term)
     else if (message.type === 'MsgFastVote') this.#story.count('fast votes')
     else if (message.type === 'MsgVoteResp') this.#onVote(name, message)
     else if (message.type === 'MsgAppResp') {
@@ -52,11 +52,11 @@ export class RaftPromises {
     this.#votes.set(name, message)
   }
 
-  #onLeading(name: string, clusterId: bigint, term: number): void {
-    const known = this.#leaders.get(`${clusterId} ${term}`)
+  #onLeading(name: string, term: number): void {
+    const known = this.#leaders.get(term)
     if (known === name) return
     if (known !== undefined) this.#story.fail('one leader a term', `${known} and ${name} lead term ${term}`)
-    this.#leaders.set(`${clusterId} ${term}`, name)
+    this.#leaders.set(term, name)
     this.#story.tell(`${name} leads term ${term}`)
     this.#story.count('leaders')
   }

@@ -1,13 +1,12 @@
 /** What must come true, and how soon, once the faults have stopped. */
-import { EtcdDatabase } from '../../../../src/server/etcd-files/database.ts'
-import { SimulatedDisk } from '../../io/disk.ts'
-import { allKeys, CallFailed, type Client, cluster, kv, lease, maintenance, outcomeOf } from '../clients/client.ts'
+import { allKeys, CallFailed, Client, cluster, kv, lease, maintenance, outcomeOf } from '../clients/client.ts'
 import { longestTtlSeconds } from '../clients/leases.ts'
 import type { Watcher } from '../clients/watcher.ts'
 import type { Machine } from '../machine.ts'
 import { brief } from '../story.ts'
 import { electionTimeoutMs, type World } from '../world.ts'
-import { compareHashes, isDrained } from './members.ts'
+import { compareHashes } from './members.ts'
+import { isDrained } from './queues.ts'
 
 /** A sync that began slow, a dead connection, a start and some split votes, one after the other. */
 const firstWriteMs = 25 * electionTimeoutMs
@@ -25,7 +24,7 @@ export async function awaitRecovery(client: Client): Promise<void> {
 /** When the clients have ended. */
 export async function checkAtRest(client: Client, watchers: readonly Watcher[]): Promise<void> {
   const { world } = client
-  await within(world, longestTtlSeconds * 1000 + firstWriteMs, 'no lease lives for ever', async () => {
+  await within(world, longestTtlSeconds * 1000 * world.profile.stretch + firstWriteMs, 'no lease lives for ever', async () => {
     if ((await client.call(lease.leaseLeases, {})).leases.length > 0) return false
     const { header, kvs } = await client.call(kv.range, allKeys)
     world.history.onListing(header?.revision ?? 0, kvs)
@@ -43,29 +42,30 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
     async () => (await client.call(maintenance.alarm, {})).alarms.length === 0,
   )
   await within(world, firstWriteMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
+  await checkRemovedEnd(world)
 }
 
-/** All machines are lost. A new cluster begins with the backup, and loses power while it does. */
-export async function checkRestore(client: Client, file: Buffer): Promise<void> {
-  const { world, random } = client
-  for (const machine of world.machines) {
-    machine.retired = true
-    machine.crash('power', 'for good')
-  }
-  const disk = new SimulatedDisk(0)
-  disk.poke('/backup', file)
-  const backup = (): Promise<EtcdDatabase> => EtcdDatabase.open(disk.start(), '/backup', { bytes: file.length })
-  const revision = await (await backup()).revision()
-  world.story.tell(`a new cluster is restored from the backup of revision ${revision}`)
-  for (const at of world.found({ backup })) at.crashAtFileCall('power', random.between(1, 100))
-  await within(world, everyMemberMs, 'a restored cluster serves', async () => {
-    for (const at of world.inService) {
-      const { kvs } = await client.call(kv.range, allKeys, { at })
-      world.history.checkListing('a backup holds one revision', revision, kvs, (each) => each.lease === 0n)
-    }
+/** What a restored cluster begins with is what the old one had at that revision. */
+export async function checkRestored(world: World): Promise<void> {
+  const { origin } = world
+  if (origin === undefined) return
+  const client = new Client(world, 'restorer')
+  const revision = world.firstRevision
+  await client.repeat(async () => {
+    origin.world.history.onListing(origin.revision, (await client.call(kv.range, { ...allKeys, revision })).kvs)
+    world.story.count('restored keys compared')
+    await client.pause(5_000)
   })
-  await awaitRecovery(client)
-  world.story.count('restores')
+}
+
+/** Those that know of their removal, and still know a voter that can confirm it. */
+async function checkRemovedEnd(world: World): Promise<void> {
+  const voters = world.newestMember?.machine.confState.voters ?? []
+  const removed = world.machines
+    .filter(({ member }) => member?.machine.membership.isRemoved(member.memberId))
+    .filter(({ member }) => member?.machine.confState.voters.some((id) => voters.includes(id)))
+    .map(({ process }) => process)
+  await within(world, firstWriteMs, 'a removed member ends', async () => removed.every((process) => !process?.alive))
 }
 
 async function listedMachines(client: Client): Promise<Machine[]> {

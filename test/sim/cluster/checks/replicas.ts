@@ -2,10 +2,12 @@
 import type { Machine } from '../machine.ts'
 import type { Story } from '../story.ts'
 
+const counters = ['revision', 'compacted revision', 'number of leases', 'auth revision', 'number of voters']
+
 export class Replicas {
   readonly #story: Story
-  /** By cluster and index. */
-  readonly #first = new Map<string, { readonly name: string; readonly state: string }>()
+  /** By index. */
+  readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
 
   constructor(story: Story) {
     this.#story = story
@@ -15,17 +17,14 @@ export class Replicas {
   onApplied({ name, member }: Machine): void {
     if (member === undefined) return
     const { appliedIndex, store, leases, auth, confState } = member.machine
-    const state =
-      `revision ${store.revision}, compacted ${store.compactRevision}, ${leases.size} leases, ` +
-      `auth revision ${auth.revision}, ${confState.voters.length} voters`
-    const entry = `${member.clusterId} ${appliedIndex}`
-    const first = this.#first.get(entry)
-    if (first === undefined) this.#first.set(entry, { name, state })
-    else if (first.state !== state) {
-      this.#story.fail(
-        'members agree',
-        `after entry ${appliedIndex + 1} ${name} has ${state}; ${first.name} had ${first.state}`,
-      )
-    }
+    const state = [store.revision, store.compactRevision, leases.size, auth.revision, confState.voters.length]
+    const first = this.#first.get(appliedIndex) ?? { name, state }
+    this.#first.set(appliedIndex, first)
+    const i = state.findIndex((value, at) => value !== first.state[at])
+    if (i < 0) return
+    this.#story.fail(
+      'members agree',
+      `after entry ${appliedIndex + 1} the ${counters[i]} is ${state[i]} at ${name}, and was ${first.state[i]} at ${first.name}`,
+    )
   }
 }

@@ -86,6 +86,7 @@ export class Client {
   ): Promise<void> {
     const { story, outside } = this.world
     const server = at.process
+    story.count('requests')
     story.trace(() => `${this.name} asks ${at.name}: ${method.name} ${brief(request)}`)
     if (server === undefined) throw new CallFailed('connection refused')
     const error = await new Promise<string | undefined>((resolve) => {

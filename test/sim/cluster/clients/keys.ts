@@ -9,7 +9,7 @@ const clients = 4
 
 export async function useKeys(world: World): Promise<void> {
   const shared = { entropy: world.outside.entropy, journal: world.journal }
-  const workloads = [new Registers({ prefix: 'register/', ...shared }), new Lists({ prefix: 'list/', ...shared })]
+  const workloads = [new Registers({ prefix: `register${world.generation}/`, ...shared }), new Lists({ prefix: `list${world.generation}/`, ...shared })]
   await Promise.all([churn(world), ...Array.from({ length: clients }, (_, i) => work(world, i, workloads))])
   for (const workload of workloads) {
     const problem = workload.problem()
@@ -39,7 +39,7 @@ function churn(world: World): Promise<void> {
   let puts = 0
   return client.repeat(async () => {
     const key = `churn/${random.below(8)}`
-    const value = `${puts++}`.padEnd(random.chance(0.05) ? 6_000 : 10, '.')
+    const value = `${world.generation}.${puts++}`.padEnd(random.chance(0.05) ? 6_000 : 10, '.')
     const { header } = await client.call(
       kv.put,
       { key, value: Buffer.from(value), prevKv: true },

@@ -8,13 +8,13 @@ export const longestTtlSeconds = 5
 export function holdLeases(world: World, name: string): Promise<void> {
   const client = new Client(world, name)
   let held = 0
-  return client.repeat(() => hold(client, `lease/${name}/${held++}`))
+  return client.repeat(() => hold(client, `lease${world.generation}/${name}/${held++}`))
 }
 
 async function hold(client: Client, key: string): Promise<void> {
   const { world, random } = client
   let askedMs = world.nowMs
-  const { id, ttl } = await client.call(lease.leaseGrant, { ttl: random.between(2, longestTtlSeconds) })
+  const { id, ttl } = await client.call(lease.leaseGrant, { ttl: random.between(2, longestTtlSeconds * world.profile.stretch) })
   world.history.onPromised(key, askedMs + ttl * 1000)
   await client.call(kv.put, { key, lease: id })
   for (let renewals = random.below(6); renewals > 0 && world.busy; renewals--) {

@@ -1,9 +1,12 @@
 /** What an operator does to a cluster, at any moment: rows of the fault table. Each may be refused, or stay without an answer. */
+import { EtcdDatabase } from '../../../../src/server/etcd-files/database.ts'
+import { SimulatedDisk } from '../../io/disk.ts'
 import type { Fault, Strike } from '../faults.ts'
 import { peerOf } from '../machine.ts'
 import { CallFailed, Client, cluster, kv, maintenance, outcomeOf } from './client.ts'
 
 const machinesMax = 6
+const restoresMax = 2
 
 export const operations = {
   moveLeader: operation(async (client, { world, random, target, tell }) => {
@@ -20,16 +23,7 @@ export const operations = {
     tell(`${target.name} is defragmented`)
     await client.call(maintenance.defragment, {}, { at: target })
   }),
-  backUp: operation(async (client, { world, target, tell }) => {
-    tell(`a backup is taken from ${target.name}`)
-    const pieces: Buffer[] = []
-    await client.stream(maintenance.snapshot, {}, { at: target }, ({ blob }) => {
-      pieces.push(blob)
-      return 'more'
-    })
-    // The last piece is the digest.
-    world.backup = Buffer.concat(pieces.slice(0, -1))
-  }),
+  restore: operation(restore),
   join: operation(join),
   addVoter: operation(addVoter),
   removeMember: operation(remove),
@@ -46,6 +40,26 @@ function operation(work: (client: Client, strike: Strike) => Promise<void>): Fau
   }
 }
 
+async function restore(client: Client, { world, random, target, tell }: Strike): Promise<void> {
+  tell(`a backup is taken from ${target.name}`)
+  const pieces: Buffer[] = []
+  await client.stream(maintenance.snapshot, {}, { at: target }, ({ blob }) => {
+    pieces.push(blob)
+    return 'more'
+  })
+  // The last piece is the digest.
+  const file = Buffer.concat(pieces.slice(0, -1))
+  const disk = new SimulatedDisk(0)
+  disk.poke('/backup', file)
+  const backup = (): Promise<EtcdDatabase> => EtcdDatabase.open(disk.start(), '/backup', { bytes: file.length })
+  const revision = await (await backup()).revision()
+  if (world.successor !== undefined || world.generation >= restoresMax) return
+  const { machines } = world.restore({ backup, revision })
+  tell(`${machines.map(({ name }) => name).join(', ')}: a new cluster, restored at revision ${revision}`)
+  world.story.count('restores')
+  for (const machine of machines) if (random.chance(0.5)) machine.crashAtFileCall('power', random.between(1, 60))
+}
+
 async function join(_: Client, { world, tell }: Strike): Promise<void> {
   if (world.inService.length >= machinesMax) return
   const urls = world.inService.flatMap(({ peerUrls }) => peerUrls)
@@ -54,7 +68,7 @@ async function join(_: Client, { world, tell }: Strike): Promise<void> {
 
 async function addVoter(client: Client, { world, tell }: Strike): Promise<void> {
   if (world.inService.length >= machinesMax) return
-  const self = peerOf(world.machines.length + 1)
+  const self = peerOf(world.nextNumber)
   tell(`${self.name} is added as a voter`)
   world.addMachine({
     config: {
@@ -71,10 +85,11 @@ async function addVoter(client: Client, { world, tell }: Strike): Promise<void> 
   await client.call(cluster.memberAdd, { peerUrls: [...self.peerUrls] })
 }
 
-async function remove(client: Client, { target, tell }: Strike): Promise<void> {
+async function remove(client: Client, { random, target, tell }: Strike): Promise<void> {
   const { members } = await client.call(cluster.memberList, { linearizable: true })
   const leaving = members.find(({ peerUrls }) => peerUrls[0] === target.peerUrls[0])
   if (leaving === undefined || members.filter(({ isLearner }) => !isLearner).length < 2) return
   tell(`${target.name} is removed`)
   await client.call(cluster.memberRemove, { id: leaving.id })
+  if (random.chance(0.3)) target.scrap()
 }

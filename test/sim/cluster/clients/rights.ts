@@ -22,7 +22,7 @@ export function changeRights(world: World): Promise<void> {
   return client.repeat(async () => {
     if (!enabled) await enable(client)
     enabled = true
-    await grantAndWithdraw(client, `user${rounds++}`)
+    await grantAndWithdraw(client, `user${world.generation}.${rounds++}`)
   })
 }
 

@@ -5,7 +5,7 @@ import { allKeys, Client, outcomeOf } from './client.ts'
 
 export class Watcher {
   /** It has seen everything up to here. */
-  revision = 1
+  revision: number
   readonly #client: Client
   readonly #rewinds: boolean
   #stopped = false
@@ -14,12 +14,13 @@ export class Watcher {
   constructor(world: World, { rewinds }: { readonly rewinds: boolean }) {
     this.#client = new Client(world, rewinds ? 'rewinding watcher' : 'watcher')
     this.#rewinds = rewinds
+    this.revision = world.revision
   }
 
   async follow(): Promise<void> {
     const client = this.#client
     while (!this.#stopped) {
-      if (this.#rewinds && client.world.busy) this.revision = Math.max(1, this.revision - client.random.below(20))
+      if (this.#rewinds && client.world.busy) this.revision = Math.max(client.world.firstRevision, this.revision - client.random.below(20))
       const value = { ...allKeys, startRevision: this.revision + 1, progressNotify: true, prevKv: this.#rewinds }
       const request = { requestUnion: { case: 'createRequest', value } } as const
       const deadlineMs = client.random.between(500, 5_000)

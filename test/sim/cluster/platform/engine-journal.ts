@@ -1,4 +1,4 @@
-/** The changes of a simulated engine as a file on the simulated disk, a checksummed line each. A crash leaves a prefix of them. */
+/** The changes of a simulated engine as a file on the simulated disk, a checksummed record each. A crash leaves a prefix of them. */
 import { join } from 'node:path'
 import { crc32c } from '../../../../src/base/crc32c.ts'
 import type { Files, OpenFile } from '../../../../src/io/files.ts'
@@ -6,6 +6,9 @@ import type { EngineWrite } from '../../../../src/storage/engine.ts'
 
 /** The name by which a start knows a folder of RocksDB. */
 const name = 'CURRENT'
+const headerBytes = 8
+
+type Fields = Partial<Record<'key' | 'value' | 'laid' | 'note', Buffer | undefined>>
 
 export class EngineJournal {
   readonly #file: OpenFile
@@ -20,8 +23,7 @@ export class EngineJournal {
   static async open(files: Files, directory: string): Promise<{ journal: EngineJournal; found: EngineWrite[] }> {
     const path = join(directory, name)
     await files.makeDirectory(directory)
-    const text = (await files.stat(path)) === undefined ? '' : (await files.readFile(path)).toString('latin1')
-    const found = wholePrefix(text)
+    const found = (await files.stat(path)) === undefined ? [] : wholePrefix(await files.readFile(path))
     await files.remove(`${path}.new`)
     const journal = new EngineJournal(await files.open(`${path}.new`, { mode: 'create' }), 0)
     await journal.append(found)
@@ -32,10 +34,9 @@ export class EngineJournal {
   }
 
   async append(ops: readonly EngineWrite[]): Promise<void> {
-    const body = JSON.stringify(ops.map((op) => mapFields(op, (bytes: Buffer) => bytes.toString('base64'))))
-    const line = Buffer.from(`${checksum(body)} ${body}\n`)
-    await this.#file.write([line], this.bytes)
-    this.bytes += line.length
+    const record = encodeRecord(ops)
+    await this.#file.write([record], this.bytes)
+    this.bytes += record.length
   }
 
   sync(): Promise<void> {
@@ -43,24 +44,33 @@ export class EngineJournal {
   }
 }
 
-function wholePrefix(text: string): EngineWrite[] {
-  const ops: EngineWrite[] = []
-  for (const line of text.split('\n')) {
-    const [sum, body] = line.split(' ')
-    if (body === undefined || sum !== checksum(body)) break
-    for (const op of JSON.parse(body) as object[]) {
-      ops.push(mapFields(op, (field: string) => Buffer.from(field, 'base64')) as EngineWrite)
-    }
+/** | crc32c of the rest u32 | size u32 | for each of the four fields of each write: length i32 (-1: absent), bytes | */
+function encodeRecord(ops: readonly Fields[]): Buffer {
+  const fields: (Buffer | undefined)[] = []
+  for (const { key, value, laid, note } of ops) fields.push(key, value, laid, note)
+  const record = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), headerBytes))
+  let at = record.writeUInt32LE(record.length, 4)
+  for (const field of fields) {
+    at = record.writeInt32LE(field?.length ?? -1, at)
+    at += field?.copy(record, at) ?? 0
   }
-  return ops
+  record.writeUInt32LE(crc32c(record.subarray(4)))
+  return record
 }
 
-function mapFields<From, To>(op: object, convert: (field: From) => To): object {
-  const { key, value, laid, note } = op as Record<string, From | undefined>
-  const of = (field: From | undefined): To | undefined => (field === undefined ? undefined : convert(field))
-  return { key: of(key), value: of(value), laid: of(laid), note: of(note) }
-}
-
-function checksum(body: string): string {
-  return String(crc32c(Buffer.from(body)))
+function wholePrefix(file: Buffer): EngineWrite[] {
+  const ops: Fields[] = []
+  let at = 0
+  const field = (): Buffer | undefined => {
+    const length = file.readInt32LE(at)
+    at += 4 + Math.max(0, length)
+    return length < 0 ? undefined : file.subarray(at - length, at)
+  }
+  while (at + headerBytes <= file.length) {
+    const end = at + file.readUInt32LE(at + 4)
+    if (end < at + headerBytes || file.readUInt32LE(at) !== crc32c(file.subarray(at + 4, end))) break
+    at += headerBytes
+    while (at < end) ops.push({ key: field(), value: field(), laid: field(), note: field() })
+  }
+  return ops as EngineWrite[]
 }

@@ -30,6 +30,7 @@ export class Network {
   /** By address. */
   readonly listeners = new Map<string, Listener>()
   readonly withoutPower = new Set<string>()
+  readonly #ofEndedProcesses: Socket[] = []
   readonly #links = new Map<string, Link>()
   readonly #latencyMs: number
 
@@ -67,7 +68,16 @@ export class Network {
     for (const socket of this.sockets) {
       if (socket.owner !== owner) continue
       this.sockets.delete(socket)
+      this.#ofEndedProcesses.push(socket)
       if (!this.withoutPower.has(owner.address)) socket.peer?.fail('ECONNRESET')
+    }
+  }
+
+  /** Node.js holds an HTTP parser until it is closed, and through it the whole run. */
+  closeParsers(): void {
+    for (const { parser } of [...this.sockets, ...this.#ofEndedProcesses]) {
+      parser?.remove()
+      parser?.close()
     }
   }
 
@@ -94,6 +104,8 @@ class Socket extends Duplex {
   readonly remoteAddress: string
   connecting: boolean
   peer: Socket | undefined
+  /** Set by Node's HTTP. */
+  parser: { remove(): void; close(): void } | null = null
   readonly #network: Network
   readonly #incoming: Link
   readonly #inbox: Inbox
@@ -146,9 +158,11 @@ class Socket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.#network.sockets.delete(this)
     this.#sendEnd()
-    this.owner.soon(() => done(error))
+    this.owner.soon(() => {
+      this.#network.sockets.delete(this)
+      done(error)
+    })
   }
 
   // What Node's HTTP asks of a socket. Idle connections are not timed out here.
@@ -172,7 +186,7 @@ class Socket extends Duplex {
     peer.receive(() => {
       this.#unreadBytes -= bytes.length
       if (!hasRoom) this.receive(done)
-      peer.push(bytes.subarray(split))
+      peer.push(split > 0 ? bytes.subarray(split) : bytes)
     })
     if (hasRoom) done()
   }

@@ -16,21 +16,35 @@ export interface Runtime {
   readonly wal: Pick<WalOptions, 'segmentBytes' | 'preparedBytes'>
 }
 
-const { open, create } = Wal
+let current: Runtime
+let isInstalled = false
+let lastPid = 0
 
-export function installRuntime({ scheduler, network, engines, wal }: Runtime): void {
+export function useRuntime(runtime: Runtime): void {
+  current = runtime
+  lastPid = 0
+  // Only once: V8 throws optimised code away whenever a global or a prototype changes.
+  if (!isInstalled) install()
+  isInstalled = true
+}
+
+function install(): void {
+  const { open, create } = Wal
   Object.assign(globalThis, {
     setImmediate: (run: () => void) => runningProcess().soon(run),
     setTimeout: refuse('setTimeout'),
     setInterval: refuse('setInterval'),
     // Read by `src/storage/open.ts` as `runner/bundle.ts` patches it.
-    simulatedEngines: engines,
+    simulatedEngines: () => current.engines,
   })
+  // Node's own wraps each callback in an AsyncResource.
+  const resolved = Promise.resolve()
+  globalThis.queueMicrotask = (run) => void resolved.then(run) // a rejection ends the run
   Math.random = refuse('Math.random')
-  performance.now = () => scheduler.nowMs
-  Wal.open = (options) => open({ ...options, ...wal })
-  Wal.create = (options) => create({ ...options, ...wal })
-  installNetwork(network)
+  performance.now = () => current.scheduler.nowMs
+  Wal.open = (options) => open({ ...options, ...current.wal })
+  Wal.create = (options) => create({ ...options, ...current.wal })
+  installNetwork()
   installProcessIds()
 }
 
@@ -40,19 +54,19 @@ function refuse(name: string): () => never {
   }
 }
 
-function installNetwork(network: Network): void {
+function installNetwork(): void {
   Object.assign(Agent.prototype, {
-    createConnection: ({ host }: { host: string }) => network.connect(runningProcess(), host),
+    createConnection: ({ host }: { host: string }) => current.network.connect(runningProcess(), host),
   })
   Object.assign(Server.prototype, {
     listen(this: Server, { port }: { port: number }, onListening: () => void): void {
       const owner = runningProcess()
-      network.listeners.set(owner.address, { owner, accept: (socket) => this.emit('connection', socket) })
+      current.network.listeners.set(owner.address, { owner, accept: (socket) => this.emit('connection', socket) })
       this.address = () => ({ address: owner.address, family: 'IPv4', port })
       owner.soon(onListening)
     },
     close(onClosed: () => void): void {
-      network.listeners.delete(runningProcess().address)
+      current.network.listeners.delete(runningProcess().address)
       runningProcess().soon(onClosed)
     },
   })
@@ -60,7 +74,6 @@ function installNetwork(network: Network): void {
 
 /** A machine runs one process at a time, so whoever else left a lock file is dead. */
 function installProcessIds(): void {
-  let pid = 0
-  Object.defineProperty(realProcesses, 'self', { get: () => ({ pid: ++pid, startTicks: 1, boot: 'simulated' }) })
+  Object.defineProperty(realProcesses, 'self', { get: () => ({ pid: ++lastPid, startTicks: 1, boot: 'simulated' }) })
   realProcesses.isAlive = () => false
 }

@@ -11,9 +11,22 @@ import type { Clock, Timer } from '../../../../src/io/clock.ts'
 import { ExpiryHeap, type Queued } from '../../../../src/lease/expiry-heap.ts'
 import { SeededEntropy } from '../../io/entropy.ts'
 
-interface Task extends Queued {
+class Task implements Queued, Timer {
+  at = Number.NaN
+  slot = -1
   readonly owner: Process
   run: (() => void) | undefined
+
+  constructor(owner: Process, at: number, run: () => void) {
+    this.owner = owner
+    this.at = at
+    this.run = run
+  }
+
+  cancel(): void {
+    this.run = undefined
+    this.owner.scheduler.remove(this)
+  }
 }
 
 const tasksPerTurn = 256
@@ -31,18 +44,26 @@ export class Scheduler {
   nowMs = 0
   tasksRun = 0
   readonly #tasks = new ExpiryHeap<Task>()
-  #waitsForRealWork = false
+  #realWork: Promise<unknown> | undefined
   #stopped = false
 
   add(task: Task): void {
     this.#tasks.push(task)
   }
 
+  remove(task: Task): void {
+    if (task.slot >= 0) this.#tasks.remove(task)
+  }
+
   /** Resolves after `stop`. What a task throws is an uncaught exception, as in a real process. */
   async run(): Promise<void> {
-    while (!this.#stopped || this.#waitsForRealWork) {
-      if (!this.#waitsForRealWork) for (let i = 0; i < tasksPerTurn; i++) realImmediate(this.#step)
+    let tasks = 1
+    while (!this.#stopped) {
+      for (let i = 0; i < tasks; i++) realImmediate(this.#step)
       await new Promise((resolve) => realImmediate(resolve))
+      // Real work wastes the rest of a turn.
+      tasks = this.#realWork === undefined ? Math.min(2 * tasks, tasksPerTurn) : 8
+      await this.#realWork
     }
   }
 
@@ -51,17 +72,16 @@ export class Scheduler {
   }
 
   /** Simulated time stands still during real I/O, so how long that takes changes nothing. To be called as a task of its own. */
-  async standStill<T>(work: () => Promise<T>): Promise<T> {
-    this.#waitsForRealWork = true
-    try {
-      return await work()
-    } finally {
-      this.#waitsForRealWork = false
-    }
+  standStill<T>(work: () => Promise<T>): Promise<T> {
+    const done = work().finally(() => {
+      this.#realWork = undefined
+    })
+    this.#realWork = Promise.allSettled([done])
+    return done
   }
 
   readonly #step = (): void => {
-    if (this.#stopped || this.#waitsForRealWork) return
+    if (this.#stopped || this.#realWork !== undefined) return
     const task = defined(this.#tasks.first(), 'something is left to happen')
     this.#tasks.remove(task)
     const { owner, run } = task
@@ -106,13 +126,9 @@ export class Process implements Clock {
 
   /** Exactly `ms` from now. */
   after(ms: number, run: () => void): Timer {
-    const task: Task = { at: this.scheduler.nowMs + ms, slot: -1, owner: this, run }
+    const task = new Task(this, this.scheduler.nowMs + ms, run)
     this.scheduler.add(task)
-    return {
-      cancel: () => {
-        task.run = undefined
-      },
-    }
+    return task
   }
 
   /** `setImmediate`: in the order of the calls, and other things may arrive before it. */
@@ -163,8 +179,10 @@ export class Inbox {
 
   post(delayMs: number, deliver: () => void): void {
     this.#waiting.push(deliver)
-    this.#owner.after(delayMs, () => this.#waiting.shift()?.())
+    this.#owner.after(delayMs, this.#deliverNext)
   }
+
+  readonly #deliverNext = (): void => this.#waiting.shift()?.()
 }
 
 /** Holds work back while at least one fault keeps it shut. */

@@ -22,7 +22,7 @@ const seams: readonly Patch[] = [
   {
     file: 'src/storage/open.ts',
     find: "await import('./rocksdb.ts')",
-    put: '{ openRocksDb: () => simulatedEngines.open(directory, files) }',
+    put: '{ openRocksDb: () => simulatedEngines().open(directory, files) }',
   },
   {
     file: 'src/api/watch.ts',
@@ -31,6 +31,13 @@ const seams: readonly Patch[] = [
   },
   // A run has hundreds of rows, and should still start from copies of the key index.
   { file: 'src/mvcc/index-keeper.ts', find: 'const rowsMin = 50_000', put: 'const rowsMin = 50' },
+  // Lets `checks/queues.ts` make this queue smaller than a largest request.
+  { file: 'src/server/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
+  { file: 'src/server/open-member.ts', find: 'maxSizePerMessage: 1024 * 1024', put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)' },
+  // Smaller buffers, so that their ends are reached too.
+  { file: 'src/storage/kept-copy.ts', find: 'const pieceBytes = 2 << 20', put: 'const pieceBytes = 2 << 10' },
+  { file: 'src/mvcc/key-slots.ts', find: 'const pageBits = 12', put: 'const pageBits = 5' },
+  { file: 'src/wal/wal.ts', find: 'const firstBufferBytes = 64 * 1024', put: 'const firstBufferBytes = 1024' },
 ]
 
 /** The patched texts, by path. @throws Error when the place of a patch is gone, or is there twice */

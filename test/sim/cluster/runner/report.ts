@@ -30,6 +30,9 @@ export class Totals {
   toString(): string {
     const counts = Object.entries(this.census).map(([name, count]) => `${name} ${count}`)
     const time = `${Math.round(this.#simulated)} simulated seconds in ${Math.round(this.#processor)} s of processor time`
-    return `${this.#runs} seeds, ${time}: ${Math.round(this.#simulated / this.#processor)} a second\n${counts.sort().join(', ')}`
+    const { requests, faults } = this.census
+    const rate = (count = 0): number => Math.round(count / this.#processor)
+    const rates = `${rate(this.#simulated)} simulated seconds, ${rate(requests)} requests, ${rate(faults)} faults`
+    return `${this.#runs} seeds, ${time}\nin each second: ${rates}\n${counts.sort().join(', ')}`
   }
 }

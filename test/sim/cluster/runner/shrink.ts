@@ -2,23 +2,23 @@
 import type { Outcome } from '../run.ts'
 import type { Simulator } from './simulator.ts'
 
-export async function shrink(simulator: Simulator, failed: Outcome): Promise<Outcome> {
+export async function shrink(simulator: Simulator, failed: Outcome, mutant?: string): Promise<Outcome> {
   let best = failed
   for (let size = best.plan.faults.length; size > 1; size = Math.ceil(size / 2))
-    best = await leaveOut(simulator, best, size)
+    best = await leaveOut(simulator, best, size, mutant)
   for (;;) {
-    const smaller = await leaveOut(simulator, best, 1)
+    const smaller = await leaveOut(simulator, best, 1, mutant)
     if (smaller === best) return best
     best = smaller
   }
 }
 
 /** From the end: up to the first fault that is left out, the run stays the same. */
-async function leaveOut(simulator: Simulator, failed: Outcome, size: number): Promise<Outcome> {
+async function leaveOut(simulator: Simulator, failed: Outcome, size: number, mutant?: string): Promise<Outcome> {
   let best = failed
   for (let end = best.plan.faults.length; end > 0; end -= size) {
     const only = best.plan.faults.filter((_, i) => i < end - size || i >= end).map(({ number }) => number)
-    const outcome = await simulator.run({ seed: best.plan.seed, only })
+    const outcome = await simulator.run({ seed: best.plan.seed, only, mutant })
     if (outcome.violation?.rule === failed.violation?.rule) best = outcome
   }
   return best

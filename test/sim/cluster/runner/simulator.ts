@@ -2,23 +2,24 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
-import { bundleWorker, type Patch, root } from './bundle.ts'
+import { bundleWorker, root } from './bundle.ts'
 import type { Order } from './worker.ts'
 
-/** Node.js keeps the HTTP parsers of processes that were "killed", and with them their members. */
-const runsPerWorker = 200
+const execArgv = ['--enable-source-maps', '--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', '--no-flush-bytecode']
 
 export class Simulator implements Disposable {
   readonly #folder: string
   #worker: ChildProcess | undefined
-  #runs = 0
 
   private constructor(folder: string) {
     this.#folder = folder
   }
 
-  static async open(patches: readonly Patch[] = []): Promise<Simulator> {
+  /** @param mutants those that an order may name */
+  static async open(mutants: readonly string[] = []): Promise<Simulator> {
+    const patches = patchesOf(mutants)
     // Inside the project, where the bundle finds the packages.
     const cache = join(root, 'node_modules', '.cache')
     mkdirSync(cache, { recursive: true })
@@ -32,10 +33,7 @@ export class Simulator implements Disposable {
 
   /** One at a time. */
   run(order: Order): Promise<Outcome> {
-    if (++this.#runs % runsPerWorker === 0) this.restart()
-    this.#worker ??= fork(this.#program, {
-      execArgv: ['--enable-source-maps', '--max-semi-space-size=32', '--single-threaded-gc'],
-    })
+    this.#worker ??= fork(this.#program, { execArgv })
     const worker = this.#worker
     return new Promise((resolve, reject) => {
       const onExit = (code: number | null, signal: string | null): void =>

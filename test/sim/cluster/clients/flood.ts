@@ -1,0 +1,26 @@
+/** A burst of writes, more than small queues hold: a row of the fault table. */
+import { errorTable } from '../../../../src/base/errors.ts'
+import { inspectQueues } from '../checks/queues.ts'
+import type { Strike } from '../faults.ts'
+import { CallFailed, Client, kv, outcomeOf } from './client.ts'
+
+export async function flood({ world, random, target, tell }: Strike): Promise<void> {
+  const client = new Client(world, 'flooder', random)
+  const puts = random.between(30, 80)
+  const withinMs = random.pick([1, 10, 200])
+  const name = random.below(2 ** 32)
+  tell(`${puts} puts within ${withinMs} ms, most of them at ${target.name}`)
+  const put = async (i: number): Promise<void> => {
+    await client.pause(withinMs)
+    const at = random.chance(0.7) ? target : random.pick(world.machines)
+    const [key, value] = [`churn/${random.below(40)}`, `${name}.${i}`.padEnd(random.below(500), '.')]
+    const answer = await outcomeOf(client.call(kv.put, { key, value: Buffer.from(value) }, { at }))
+    if (!(answer instanceof CallFailed)) world.journal.acknowledge(answer.header?.revision ?? 0, [{ key, value }])
+    else if (answer.message === errorTable.TooManyRequests.text) {
+      world.story.count('writes refused')
+      world.history.onRefused(key, value)
+    }
+    if (random.chance(0.2)) for (const machine of [at, world.leader ?? at]) inspectQueues(world, machine)
+  }
+  await Promise.all(Array.from({ length: puts }, (_, i) => put(i)))
+}
