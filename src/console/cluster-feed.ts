@@ -106,7 +106,7 @@ export class ClusterFeed {
     } catch (error) {
       if (error instanceof BrokenInvariant || !(error instanceof Error)) throw error
       const isOlder = error instanceof PeerCallError && error.status === 404
-      const trouble = isOlder ? olderText : error.message
+      const trouble = isOlder ? olderText : error.message.replace(`${known.endpoint}: `, '')
       return { ...known, status: undefined, metrics: undefined, http: undefined, trouble, isOlder }
     }
   }

@@ -70,7 +70,7 @@ async function besidePuts({ endpoint }: KeelsonProcess, phase: string, rounds: n
   const visitor = await Visitor.open(endpoint)
   const p99Ms = async (until: Promise<unknown>) => (await pacedPuts(client, { perSecond, until })).p99Ms
   // Until the code of a put is compiled, its latency would hide what the work adds.
-  await pacedPuts(client, { perSecond: 10 * perSecond, until: pause(3000) })
+  for (let i = 0; i < 1000; i++) await Promise.all(Array.from({ length: 5 }, () => client.put(`paced/${i}`, 'warm')))
   const table = new Table(`${whole(keys)} keys ${phase}, beside ${perSecond} puts a second; milliseconds`, [
     { title: 'work', width: 18, align: 'left' },
     ...['takes', 'at most', 'put p99', 'alone', 'ratio'].map((title) => ({ title, width: 8 })),

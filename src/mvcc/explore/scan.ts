@@ -44,7 +44,7 @@ class Scan {
 
   async *batches(): AsyncGenerator<Batch> {
     const survey = this.#survey
-    yield* this.#fill(survey.slices(prefixSpan(this.#query.prefix)), (slot) => this.#addSlot(slot))
+    yield* this.#fill(survey.slicesInAnyOrder(prefixSpan(this.#query.prefix)), (slot) => this.#addSlot(slot))
     if (this.#onDiskBytes * passedPerLookup > survey.index.rowBytes) {
       yield* this.#fill(allRows(survey), (row) => this.#addRow(row))
     } else {

@@ -86,7 +86,7 @@ test('a scan has each readable key once with the value of its revision, wherever
     }),
   ))
 
-test('a batch keeps its keys and values, long ones too, while the next one is filled', async () => {
+test('a large scan has only the readable keys, and a batch keeps them while the next one is filled', async () => {
   for (const valueCacheBytes of [0, 100_000_000]) {
     const made = await TestStore.open({ valueCacheBytes })
     const written = Array.from({ length: 7000 }, (_, i) => {
@@ -95,14 +95,14 @@ test('a batch keeps its keys and values, long ones too, while the next one is fi
       return `${key}=${value}`
     })
     await made.flush()
-    const survey = new Survey(made.store.state, everything, () => undefined)
+    const survey = new Survey(made.store.state, [{ from: '1', to: '6' }], () => undefined)
     const found: string[] = []
     let before = new Batch()
     for await (const batch of scan(survey, { prefix: '', values: true, deleted: false })) {
       found.push(...pairsOf(before))
       before = batch
     }
-    assert.deepEqual([...found, ...pairsOf(before)].sort(), written.sort())
+    assert.deepEqual([...found, ...pairsOf(before)].sort(), written.filter((pair) => /^[1-5]/.test(pair)).sort())
   }
 })
 

@@ -9,6 +9,7 @@ import { keyRange, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
 import { revisionKey } from '../../storage/keyspace.ts'
 import { type KeyIndex, none } from '../key-index.ts'
+import { pageSlots } from '../key-slots.ts'
 import type { Span } from '../key-tree.ts'
 import type { KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
@@ -93,6 +94,27 @@ export class Survey {
         from = this.index.collect({ from, to: part.to }, sliceKeys, slots)
         yield slots
       }
+    }
+  }
+
+  /** As `slices`, in any order. Where a span is much of a large store, that of the slots is faster: it reads memory from end to end. */
+  async *slicesInAnyOrder(span: Span): AsyncGenerator<readonly number[]> {
+    const { used } = this.index.slots
+    for (const part of this.within(span)) {
+      const isLarge = this.index.countLive(part) > Math.max(pageSlots, used / 4)
+      yield* isLarge ? this.#bySlot(part, used) : this.slices(part)
+    }
+  }
+
+  async *#bySlot({ from, to }: Span, used: number): AsyncGenerator<readonly number[]> {
+    for (let slot = 0; slot < used; ) {
+      await this.pause()
+      const slots: number[] = []
+      for (const end = Math.min(used, slot + sliceKeys); slot < end; slot++) {
+        const key = this.index.slots.keyOf(slot)
+        if (key >= from && (to === undefined || key < to)) slots.push(slot)
+      }
+      yield slots
     }
   }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import type { Timeline } from '../../../src/console/messages.ts'
 import { type Steps, write } from './step.ts'
 
 export const readingSteps: Steps = {
@@ -103,6 +104,19 @@ export const readingSteps: Steps = {
     }
     await Promise.all([second.election('/elections/shop').campaign('web-2'), revokeLeader()])
     await tab.sees('leads', tab.row('web-2'))
+  },
+
+  async 'a button goes back by an hour'({ tab }) {
+    // The member is not that old, so its answer is given a mark of yesterday.
+    await tab.page.route('**/api/timeline', async (route) => {
+      const timeline: Timeline = await (await route.fetch()).json()
+      await route.fulfill({ json: { ...timeline, marks: [{ revision: 2, atMs: timeline.atMs - 86_400_000 }] } })
+    })
+    await tab.go('keys//shop/')
+    await tab.click('1 hour ago')
+    await tab.sees('You are looking at revision 2.')
+    await tab.inspect('steps-back')
+    await tab.page.unrouteAll({ behavior: 'wait' })
   },
 
   async 'a wrong address says what is wrong with it'({ tab }) {

@@ -57,7 +57,6 @@ export const writingSteps: Steps = {
     await tab.page.locator(`[type=range][max="${revision + 2}"]`).fill(String(revision))
     await tab.sees(`You are looking at revision ${revision}`)
     assert.ok(tab.page.url().endsWith(`#/keys//app/?rev=${revision}`))
-    await tab.inspect('past')
     await tab.page.getByText('What has changed since').click()
     await tab.sees('3 events')
     await tab.page.goBack()

@@ -18,6 +18,8 @@ const charts: readonly [title: string, field: keyof Sample, format: (value: numb
   ['Lag in entries', 'lag', formatCount],
 ]
 
+const chartMsMin = 60_000
+
 export function Role({ member }: { member: ClusterMember }) {
   return (
     <Badge tone={({ leader: 'good', follower: 'plain', learner: 'warn' } as const)[member.role]}>{member.role}</Badge>
@@ -104,7 +106,7 @@ function seriesOf(member: ClusterMember, field: keyof Sample) {
 
 function Charts({ members, atMs }: ClusterUpdate) {
   const times = members.flatMap(({ samples }) => samples.map((sample) => sample.atMs))
-  const span = { fromMs: Math.min(atMs, ...times), toMs: times.length === 0 ? atMs : Math.max(...times) }
+  const span = { fromMs: Math.min(atMs - chartMsMin, ...times), toMs: times.length === 0 ? atMs : Math.max(...times) }
   return (
     <section class="charts" aria-label="The last hour">
       {charts.map(([title, field, format]) => (

@@ -189,7 +189,7 @@ export function KeysScreen({ path, query }: Address) {
           Show deleted keys
         </Check>
       </AddressForm>
-      <Timeline revision={place.revision} onChange={(revision) => location.replace(addressAt(revision))} />
+      <Timeline key={path} revision={place.revision} onChange={(revision) => location.replace(addressAt(revision))} />
       {place.revision && (
         <Notice tone="warn">
           <p>

@@ -14,7 +14,7 @@ function Region({ region, members }: { region: ClusterRegion; members: readonly 
     'Global commit': formatCount(region.commit),
   }
   return (
-    <Card title={region.name} actions={<Badge tone={tones[region.role] ?? 'warn'}>{region.role}</Badge>}>
+    <Card title={`Region ${region.name}`} actions={<Badge tone={tones[region.role] ?? 'warn'}>{region.role}</Badge>}>
       <Facts facts={facts} />
     </Card>
   )

@@ -1,10 +1,11 @@
 /** A slider over the revisions that are not compacted, with their times: people remember when it still worked, not at which revision. */
 import { Clock } from 'lucide-preact'
+import { useState } from 'preact/hooks'
 import { type Timeline as Known, routes } from '../../messages.ts'
 import { describeRevision, stepsBack } from '../formats/moments.ts'
 import { call } from '../server/requests.ts'
 import { useInput } from './form.tsx'
-import { useLoad } from './load.tsx'
+import { refresh, useLoad } from './load.tsx'
 import { Button, Failure } from './parts.tsx'
 
 interface TimelineProps {
@@ -13,13 +14,11 @@ interface TimelineProps {
   readonly onChange: (revision: number | undefined) => void
 }
 
-const reloadMs = 10_000
-
 function Slider({ known, revision, onChange }: TimelineProps & { known: Known }) {
   const [held, setHeld] = useInput(revision)
   const newest = Math.max(known.revision, revision ?? 0)
   const chosen = ({ valueAsNumber }: HTMLInputElement) => (valueAsNumber === newest ? undefined : valueAsNumber)
-  const text = held === undefined ? 'Now' : describeRevision(known, held)
+  const text = held === undefined ? 'Now. Slide to go back in time.' : describeRevision(known, held)
   return (
     <>
       <input
@@ -35,21 +34,39 @@ function Slider({ known, revision, onChange }: TimelineProps & { known: Known })
       <span>
         <Clock /> {text}
       </span>
-      {stepsBack(known).map((step) => (
-        <Button key={step.name} kind="quiet" onClick={() => onChange(step.revision)}>
-          {step.name}
+    </>
+  )
+}
+
+function StepsBack({ known, onChange }: TimelineProps & { known: Known }) {
+  const [error, setError] = useState<Error>()
+  // Asked anew, since the page may have been open for hours.
+  const go = async (name: string) => {
+    setError(undefined)
+    const step = stepsBack(await call<Known>(routes.timeline)).find((each) => each.name === name)
+    refresh()
+    if (step === undefined) throw new Error(`The revision of ${name} has been compacted.`)
+    onChange(step.revision)
+  }
+  return (
+    <>
+      {stepsBack(known).map(({ name }) => (
+        <Button key={name} kind="quiet" onClick={() => go(name).catch(setError)}>
+          {name}
         </Button>
       ))}
+      <Failure error={error} />
     </>
   )
 }
 
 export function Timeline(props: TimelineProps) {
-  const { value, error } = useLoad((signal) => call<Known>(routes.timeline, {}, signal), 'timeline', reloadMs)
+  const { value, error } = useLoad((signal) => call<Known>(routes.timeline, {}, signal), 'timeline')
   return (
     <div class="row timeline">
       <Failure error={error} />
       {value && <Slider known={value} {...props} />}
+      {value && <StepsBack known={value} {...props} />}
     </div>
   )
 }
