@@ -33,12 +33,14 @@ export interface Runner {
 }
 
 const choicesMax = 8
+const lengthMax = 200
 
 /**
  * The time to compile grows with the number of paths through a pattern. Each choice multiplies them, and V8 makes copies of a
  * repeated group. Signs that are escaped or in a class count too, which errs on the safe side.
  */
 export function compilesQuickly(source: string): boolean {
+  if (source.length > lengthMax) return false
   return !/\)[*+{]/.test(source) && (source.match(/[|?*+{]/g)?.length ?? 0) <= choicesMax
 }
 

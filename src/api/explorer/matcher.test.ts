@@ -12,9 +12,9 @@ function batchOf(value: string): Batch {
   return batch
 }
 
-test('everyday patterns need no process; many choices and repeated groups do', () => {
+test('everyday patterns need no process; long ones, many choices and repeated groups do', () => {
   const everyday = ['^/app/.*(prod|staging)\\d+$', 'https?://\\S+', '\\d{1,3}\\.\\d{1,3}']
-  const others = ['(|)'.repeat(9), '.?'.repeat(9), 'a{0,3}'.repeat(9), '((|)(|)){3}', '(a|b)+']
+  const others = ['(|)'.repeat(9), '.?'.repeat(9), 'a{0,3}'.repeat(9), '((|)(|)){3}', '(a|b)+', '()'.repeat(101)]
   assert.deepEqual([...everyday, ...others].filter(compilesQuickly), everyday)
 })
 
