@@ -15,6 +15,7 @@ export interface CRaftConfig {
   readonly batchBytesMax: number
   readonly batchIntervalMs: number
   readonly inflightBatchesMax: number
+  readonly compression: boolean
 }
 
 /** Of a request and of a batch: several of them must fit into one message between members. */
@@ -40,6 +41,7 @@ export function cRaftConfig(
     batchBytesMax: values['c-raft-batch-max-bytes'],
     batchIntervalMs: values['c-raft-batch-interval'],
     inflightBatchesMax: values['c-raft-max-inflight-batches'],
+    compression: values['c-raft-compression'],
   }
   const founds = values['initial-cluster-state'] === 'new' && given('initial-cluster') !== undefined
   const names = initialCluster.map(({ name }) => name)

@@ -7,7 +7,22 @@
  */
 import { fastPathLimits } from '../raft/fast/options.ts'
 import type { Kind } from './kinds.ts'
-import { bool, bytes, choice, duration, gates, int, list, nonNegativeDuration, some, text, uint, uint32, upTo, urls } from './kinds.ts'
+import {
+  bool,
+  bytes,
+  choice,
+  duration,
+  gates,
+  int,
+  list,
+  nonNegativeDuration,
+  some,
+  text,
+  uint,
+  uint32,
+  upTo,
+  urls,
+} from './kinds.ts'
 import { parseUrls } from './urls.ts'
 
 export type Section =
@@ -224,6 +239,7 @@ export const flags = {
   'c-raft-batch-max-entries': keelson(uint, 1024, 'Most writes in one batch that a region proposes.'),
   'c-raft-batch-max-bytes': keelson(bytes, MiB, 'Most bytes of writes in one message between regions; a larger write goes alone.'),
   'c-raft-batch-interval': keelson(duration, 2, 'Least time between two batches of a region that are not full.'),
+  'c-raft-compression': keelson(bool, true, 'Compress the batches that this member sends to other regions.'),
   'c-raft-max-inflight-batches': keelson(uint, 256, 'Batches that the leading region sends to another one before it waits for an answer.'),
   'http-api': keelson(some(['vault', 'meta']), [], 'Serve keys over plain HTTP, in the words of VaultDB (vault), metaStore (meta), or both.'),
   'http-api-prefix': keelson(text, '', 'Stands before every key of --http-api in the store.'),

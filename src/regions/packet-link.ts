@@ -1,12 +1,13 @@
 /** Packets over the peer transport. Members that were founded with different topologies do not hear each other. */
 import { hexId } from '../base/bytes.ts'
 import { crc32c } from '../base/crc32c.ts'
-import { Packet as WirePacket } from '../generated/keelson/regions.ts'
+import { type PacketInit, Packet as WirePacket } from '../generated/keelson/regions.ts'
 import { DecodeError } from '../generated/runtime/codec.ts'
 import type { Message } from '../raft/message.ts'
 import { peerCodec } from '../server/peers/peer-codec.ts'
 import { isUrgent, type PeerLink } from '../server/peers/peer-link.ts'
 import type { Logger } from '../telemetry/log.ts'
+import { decompress, tryCompress } from './compression.ts'
 import type { Packet } from './tiers/ports.ts'
 
 export class PacketLink {
@@ -16,11 +17,18 @@ export class PacketLink {
   readonly #peers: Pick<PeerLink, 'sendParcel'>
   readonly #logger: Pick<Logger, 'error'>
   readonly #topology: string
+  readonly #compression: boolean
   readonly #checksum: number
   readonly #reported = new Set<bigint>()
 
   /** @param topology '' while this member has no state */
-  constructor(peers: Pick<PeerLink, 'sendParcel'>, logger: Pick<Logger, 'error'>, topology: string) {
+  constructor(
+    peers: Pick<PeerLink, 'sendParcel'>,
+    logger: Pick<Logger, 'error'>,
+    topology: string,
+    { compression }: { readonly compression: boolean },
+  ) {
+    this.#compression = compression
     this.#peers = peers
     this.#logger = logger
     this.#topology = topology
@@ -28,10 +36,19 @@ export class PacketLink {
   }
 
   send(to: bigint, packet: Packet): void {
-    const body = hasMessage(packet) ? { case: packet.case, value: peerCodec.encode(packet.value) } : packet
-    const bytes = WirePacket.encode({ topology: this.#checksum, body })
+    const bytes = WirePacket.encode({ topology: this.#checksum, body: this.#bodyOf(packet) })
     if (packet.case === 'global') this.globalBytes += bytes.length
-    this.#peers.sendParcel(to, bytes, !hasMessage(packet) || isUrgent(packet.value))
+    const urgent =
+      packet.case === 'global' ? isUrgent(packet.value.message) : !hasMessage(packet) || isUrgent(packet.value)
+    this.#peers.sendParcel(to, bytes, urgent)
+  }
+
+  #bodyOf(packet: Packet): PacketInit['body'] {
+    if (hasMessage(packet)) return { case: packet.case, value: peerCodec.encode(packet.value) }
+    if (packet.case !== 'global') return packet
+    const plain = peerCodec.encode(packet.value.message)
+    const small = this.#compression ? tryCompress(plain) : undefined
+    return { case: 'global', value: { ...packet.value, message: small ?? plain, compressed: small !== undefined } }
   }
 
   /** Undefined: not to be taken. */
@@ -59,10 +76,16 @@ export class PacketLink {
 }
 
 function hasMessage(packet: Packet): packet is Extract<Packet, { value: Message }> {
-  return typeof packet.value === 'object' && packet.case !== 'announcement'
+  return packet.case === 'local' || packet.case === 'request' || packet.case === 'committed'
 }
 
 function packetOf(body: NonNullable<WirePacket['body']>): Packet {
   if (body.case === 'fetchAfter' || body.case === 'announcement' || body.case === 'takeLead') return body
-  return { case: body.case, value: peerCodec.decode(body.value, 0, body.value.length) }
+  if (body.case !== 'global') return { case: body.case, value: messageOf(body.value) }
+  const { message, compressed, ...rest } = body.value
+  return { case: 'global', value: { ...rest, message: messageOf(compressed ? decompress(message) : message) } }
+}
+
+function messageOf(bytes: Buffer): Message {
+  return peerCodec.decode(bytes, 0, bytes.length)
 }

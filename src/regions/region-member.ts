@@ -40,7 +40,7 @@ export class RegionMember implements RegionsPort {
     this.#observer = observer
     this.#askedForStateMs = parts.options.clock.monotonicMs() - parts.options.config.electionTimeoutMs
     this.electionTimeoutMs = config.electionTimeoutMs
-    this.link = new PacketLink(parts.peers, parts.options.logger, placed?.placement.initialTopology ?? '')
+    this.link = new PacketLink(parts.peers, parts.options.logger, placed?.placement.initialTopology ?? '', config)
     this.node = new GlobalView(parts.core, this)
     this.members = new Changes(parts, this)
   }
@@ -49,6 +49,8 @@ export class RegionMember implements RegionsPort {
     const placed = this.#placed
     if (placed !== undefined) this.tiers = new Tiers(this.#settings(placed), this.#ports(placed.wal), placed.log)
   }
+
+  readonly mayLag = (): boolean => (this.tiers?.speaker?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
 
   regions(): readonly Region[] {
     const rows = this.#parts.machine.membership.members()

@@ -25,6 +25,8 @@ export interface RegionsPort {
     remove(id: bigint): Promise<readonly MemberInfo[]>
     promote(id: bigint): Promise<readonly MemberInfo[]>
   }
+  /** At the leader: whether another region may have answered a write that is not applied here. */
+  readonly mayLag: () => boolean
   start(): void
   receive(from: bigint, parcel: Buffer): void
   /** Lets another member speak for the region. Resolves also when none does. */

@@ -1,98 +1,144 @@
 /**
  * Nine members in three regions, once as a plain cluster and once with C-Raft, over the same delayed links. The clients of a
  * region sit at a member that neither leads nor speaks. One cluster runs at a time: nine members fill a small machine.
+ * No two values are the same, since C-Raft compresses; that rules out h2load.
  */
-import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
+import { randomBytes, randomInt, randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defined } from '../../src/base/assert.ts'
 import { methods } from '../e2e/client.ts'
 import { TestCluster } from '../e2e/cluster.ts'
-import { temporaryDirectory } from '../e2e/keelson-process.ts'
-import { enableCRaft, speakerOf, spread } from '../e2e/regions.ts'
-import { decimal, Table, whole } from './figures.ts'
-import { timedRun, writeBody } from './h2load.ts'
+import { eventually } from '../e2e/eventually.ts'
+import { enableCRaft, limitBandwidth, speakerOf, spread } from '../e2e/regions.ts'
+import { decimal, median, Table, whole } from './figures.ts'
+import { GrpcSocket } from './grpc-socket.ts'
 import { cpuSeconds, serverEnvironment } from './subjects.ts'
 
 const latencyMs = 40
-const inFlight = 512
-const warmUpSeconds = 15
+const valueBytes = 256
+/** Nine processes compile the same code on the same cores. */
+const warmUpSeconds = 25
 const places = ['leading region', 'second region', 'third region']
 const { path, request } = methods.put
 
 type Figures = [name: string, value: number][]
 
-interface Client {
-  readonly endpoint: string
-  readonly bodyFile: string
+interface Load {
+  /** At each region. */
+  readonly inFlight: number
+  readonly values: keyof typeof values
+  /** Of the link between two regions, each way. */
+  readonly megabits?: number
 }
+
+let noise: Buffer = Buffer.alloc(0)
+
+const values = {
+  random(): Buffer {
+    noise = noise.length > valueBytes ? noise.subarray(valueBytes) : randomBytes(1024 * valueBytes)
+    return noise.subarray(0, valueBytes)
+  },
+  /** A made-up record of a service registry, of about the same size. */
+  JSON(): Buffer {
+    const record = {
+      id: randomUUID(),
+      service: `service-${randomInt(200)}`,
+      address: `10.${randomInt(256)}.${randomInt(256)}.${randomInt(256)}:${randomInt(1024, 65_536)}`,
+      session: randomUUID(),
+      version: `1.${randomInt(30)}.${randomInt(10)}`,
+      status: 'passing',
+      weight: randomInt(100),
+      renewedAt: new Date().toISOString(),
+    }
+    return Buffer.from(JSON.stringify(record))
+  },
+}
+
+const fullLoad: Load = { inFlight: 512, values: 'random' }
+const loads: readonly Load[] = [
+  fullLoad,
+  { ...fullLoad, values: 'JSON' },
+  { ...fullLoad, inFlight: 64 },
+  { ...fullLoad, inFlight: 1 },
+  { ...fullLoad, megabits: 20 },
+]
 
 export async function regions(seconds: number): Promise<void> {
   const plain = await measure(false, seconds)
   const cRaft = await measure(true, seconds)
-  const table = new Table(
-    `Puts of 256 bytes at all of 3 regions of 3 members, ${latencyMs} ms apart one way, on this machine`,
-    [
-      { title: 'in flight at each region: figure', width: 40 },
+  for (const [i, { inFlight, values, megabits }] of loads.entries()) {
+    const links = `${latencyMs} ms one way, ${megabits === undefined ? 'any bandwidth' : `${megabits} Mbit/s`}`
+    const table = new Table(`${inFlight} in flight at each of 3 regions of 3; ${values} values; links of ${links}`, [
+      { title: 'figure', width: 32 },
       ...['plain', 'C-Raft', 'ratio'].map((title) => ({ title, width: 9 })),
-    ],
-  )
-  for (const [i, [name, off]] of plain.entries()) {
-    const [, on] = defined(cRaft[i], 'both clusters have the same figures')
-    table.row([name, whole(off), whole(on), decimal(on / off)])
+    ])
+    for (const [row, [name, off]] of defined(plain[i], 'each load was run').entries()) {
+      const [, on] = defined(cRaft[i]?.[row], 'both clusters have the same figures')
+      table.row([name, whole(off), whole(on), decimal(on / off)])
+    }
   }
 }
 
-async function measure(cRaft: boolean, seconds: number): Promise<Figures> {
-  await using directory = await temporaryDirectory()
+async function measure(cRaft: boolean, seconds: number): Promise<Figures[]> {
   await using cluster = await TestCluster.create({ members: 9, proxied: true, env: serverEnvironment })
   const parts = spread(cluster)
   if (cRaft) enableCRaft(parts)
   cluster.setLatency(latencyMs)
   await cluster.startAll()
   const leader = await cluster.leader()
-  const clients: Client[] = []
+  const endpoints: string[] = []
   for (const region of parts.toSorted((a, b) => Number(b.includes(leader)) - Number(a.includes(leader)))) {
     const busy = cRaft ? await speakerOf(region) : leader
-    const { endpoint, name } = defined(
-      region.find((member) => member !== busy),
-      'a region has a follower',
-    )
-    const bodyFile = join(directory.path, name)
-    await writeBody(bodyFile, request.encode({ key: `bench/${name}`, value: randomBytes(256) }))
-    clients.push({ endpoint, bodyFile })
+    const follower = region.find((member) => member !== busy)
+    endpoints.push(defined(follower, 'a region has a follower').endpoint)
   }
-  await load(cluster, clients, inFlight, warmUpSeconds)
-  const figures = [...(await load(cluster, clients, inFlight, seconds)), ...(await load(cluster, clients, 1, seconds))]
+  await run(cluster, endpoints, fullLoad, warmUpSeconds)
+  const figures: Figures[] = []
+  for (const load of loads) {
+    limitBandwidth(parts, load.megabits ?? Number.POSITIVE_INFINITY)
+    figures.push(await run(cluster, endpoints, load, seconds))
+  }
   if ((await cluster.leader()) !== leader)
     throw new Error('the leader changed during the run: repeat it on a quieter machine')
   return figures
 }
 
-async function load(
-  cluster: TestCluster,
-  clients: readonly Client[],
-  streams: number,
-  seconds: number,
-): Promise<Figures> {
-  const counters = async (): Promise<Record<'writes' | 'bytes' | 'cpu', number>> => ({
-    writes: (await cluster.member(0).client.put('bench/mark', '')).header?.revision ?? 0,
-    bytes: cluster.members.reduce((sum, { proxy }) => sum + (proxy?.longBytes ?? 0), 0),
-    cpu: cpuSeconds(cluster.running.map(({ running }) => running.pid)),
-  })
-  const before = await counters()
-  const runs = await Promise.all(
-    clients.map((client) => timedRun({ ...client, path, seconds, load: { connections: 1, streams } })),
-  )
-  const after = await counters()
-  const writes = after.writes - before.writes
+async function run(cluster: TestCluster, endpoints: readonly string[], load: Load, seconds: number): Promise<Figures> {
+  const bytes = (): number => cluster.members.reduce((sum, { proxy }) => sum + (proxy?.longBytes ?? 0), 0)
+  const cpu = (): number => cpuSeconds(cluster.running.map(({ running }) => running.pid))
+  const [bytesBefore, cpuBefore] = [bytes(), cpu()]
+  const runs = await Promise.all(endpoints.map((endpoint) => putFor(seconds, endpoint, load)))
+  const puts = runs.reduce((sum, { latenciesMs }) => sum + latenciesMs.length, 0)
   return [
+    ['puts/s, all regions', runs.reduce((sum, { rate }) => sum + rate, 0)],
     ...runs.flatMap(
-      ({ rate, p50Ms }, i): Figures => [
-        [`${streams}: puts/s, ${places[i]}`, rate],
-        [`${streams}: p50 ms, ${places[i]}`, p50Ms],
+      ({ rate, latenciesMs }, i): Figures => [
+        [`puts/s, ${places[i]}`, rate],
+        [`p50 ms, ${places[i]}`, median(latenciesMs)],
       ],
     ),
-    [`${streams}: bytes between regions a put`, (after.bytes - before.bytes) / writes],
-    [`${streams}: CPU µs of all members a put`, ((after.cpu - before.cpu) * 1e6) / writes],
+    ['bytes between regions a put', (bytes() - bytesBefore) / puts],
+    ['CPU µs of all members a put', ((cpu() - cpuBefore) * 1e6) / puts],
   ]
+}
+
+/** Each caller writes a key of its own. The puts that are under way at the end count, and so does their time. */
+async function putFor(seconds: number, endpoint: string, load: Load): Promise<{ rate: number; latenciesMs: number[] }> {
+  using socket = await GrpcSocket.open(endpoint)
+  const latenciesMs: number[] = []
+  const beganMs = performance.now()
+  let [callers, answeredMs] = [load.inFlight, beganMs]
+  const put = (key: string): void => {
+    const sentMs = performance.now()
+    socket.unary(path, request.encode({ key, value: values[load.values]() }), () => {
+      answeredMs = performance.now()
+      latenciesMs.push(answeredMs - sentMs)
+      if (answeredMs - beganMs < seconds * 1000) put(key)
+      else callers--
+    })
+  }
+  for (let i = 0; i < load.inFlight; i++) put(`bench/${randomBytes(4).toString('hex')}`)
+  await sleep(seconds * 1000)
+  await eventually('all puts are answered', async () => callers === 0 || undefined).finally(() => socket.check())
+  return { rate: (1000 * latenciesMs.length) / (answeredMs - beganMs), latenciesMs }
 }

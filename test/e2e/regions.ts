@@ -14,10 +14,32 @@ export function spread({ members }: TestCluster): Regions {
   const size = members.length / regionNames.length
   const regions = regionNames.map((_, i) => members.slice(i * size, (i + 1) * size))
   for (const region of regions) {
-    const near = region.map(({ peerUrl }) => memberId([peerUrl], 'etcd-cluster').toString(16))
+    const near = region.map(founderId)
     for (const { proxy } of region) if (proxy !== undefined) proxy.isLong = (head) => !near.includes(callerOf(head))
   }
   return regions
+}
+
+function founderId({ peerUrl }: ClusterMember): string {
+  return memberId([peerUrl], 'etcd-cluster').toString(16)
+}
+
+/** All connections between two regions share one link, which carries so much in each direction. */
+export function limitBandwidth(regions: Regions, megabitsPerSecond: number): void {
+  const regionOf = new Map(regions.flatMap((region, i) => region.map((member) => [founderId(member), i] as const)))
+  const busyUntilMs = new Map<string, number>()
+  for (const [here, region] of regions.entries()) {
+    for (const { proxy } of region) {
+      defined(proxy, 'the cluster is proxied').queueMs = (head, direction, bytes) => {
+        const there = regionOf.get(callerOf(head))
+        const link = direction === 'toTarget' ? `${there}>${here}` : `${here}>${there}`
+        const nowMs = performance.now()
+        const sentMs = Math.max(nowMs, busyUntilMs.get(link) ?? 0) + (8 * bytes) / (1000 * megabitsPerSecond)
+        busyUntilMs.set(link, sentMs)
+        return sentMs - nowMs
+      }
+    }
+  }
 }
 
 export function enableCRaft(regions: Regions): void {

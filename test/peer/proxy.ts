@@ -49,6 +49,8 @@ export class TcpProxy {
   latencyMs = 0
   /** Which connections have that latency. */
   isLong: (head: string) => boolean = () => true
+  /** How long a chunk on such a connection waits for its share of a limited bandwidth. */
+  queueMs: (head: string, direction: Direction, bytes: number) => number = () => 0
   /** Carried by those, in both directions. */
   longBytes = 0
   /** Connections that were let through. */
@@ -160,8 +162,9 @@ export class TcpProxy {
       from.pause()
       later(() => {
         if (to.destroyed) return
-        if (this.isLong(link.head)) this.longBytes += chunk.length
-        line.add(latencyMs(), () => to.write(chunk))
+        const isLong = this.isLong(link.head)
+        if (isLong) this.longBytes += chunk.length
+        line.add(isLong ? this.latencyMs + this.queueMs(link.head, direction, chunk.length) : 0, () => to.write(chunk))
         if (to.writableNeedDrain) to.once('drain', () => from.resume())
         else from.resume()
       })

@@ -247,6 +247,8 @@ export interface GlobalWrite {
   readonly leadingRegion: bigint
   /** The member that speaks for `leading_region`. */
   readonly leader: bigint
+  /** With this write the global log is known to be committed up to here, though the leader may not have said so yet. */
+  readonly decided: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -256,6 +258,7 @@ export interface GlobalWriteInit {
   readonly base?: number | undefined
   readonly leadingRegion?: bigint | undefined
   readonly leader?: bigint | undefined
+  readonly decided?: number | undefined
 }
 
 export const GlobalWrite: Codec<GlobalWrite, GlobalWriteInit> = {
@@ -305,6 +308,9 @@ export function sizeGlobalWrite(m: GlobalWriteInit): number {
   if (m.leader !== undefined && m.leader !== 0n) {
     bytes += 1 + 8
   }
+  if (m.decided !== undefined && m.decided !== 0) {
+    bytes += 1 + sizeNumber(m.decided)
+  }
   return bytes
 }
 
@@ -330,10 +336,21 @@ export function writeGlobalWrite(m: GlobalWriteInit, buffer: Buffer, start: numb
     buffer[at++] = 41
     at = writeFixed64(buffer, at, m.leader)
   }
+  if (m.decided !== undefined && m.decided !== 0) {
+    buffer[at++] = 48
+    at = writeNumber(buffer, at, m.decided)
+  }
   return at
 }
 
-const fieldsOfGlobalWrite: FieldNames = { 1: 'content', 2: 'vote', 3: 'base', 4: 'leading_region', 5: 'leader' }
+const fieldsOfGlobalWrite: FieldNames = {
+  1: 'content',
+  2: 'vote',
+  3: 'base',
+  4: 'leading_region',
+  5: 'leader',
+  6: 'decided',
+}
 
 export function readGlobalWrite(r: Reader): GlobalWrite {
   let content: Buffer = noBytes
@@ -341,6 +358,7 @@ export function readGlobalWrite(r: Reader): GlobalWrite {
   let base: number = 0
   let leadingRegion: bigint = 0n
   let leader: bigint = 0n
+  let decided: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -360,11 +378,14 @@ export function readGlobalWrite(r: Reader): GlobalWrite {
       case 41:
         leader = r.fixed64()
         break
+      case 48:
+        decided = r.uint64Number()
+        break
       default:
         r.skip(tag, 'keelson.regions.GlobalWrite', fieldsOfGlobalWrite)
     }
   }
-  return { content, vote, base, leadingRegion, leader }
+  return { content, vote, base, leadingRegion, leader, decided }
 }
 
 export function createGlobalWrite(init?: GlobalWriteInit): GlobalWrite {
@@ -374,6 +395,7 @@ export function createGlobalWrite(init?: GlobalWriteInit): GlobalWrite {
     base: init?.base ?? 0,
     leadingRegion: init?.leadingRegion ?? 0n,
     leader: init?.leader ?? 0n,
+    decided: init?.decided ?? 0,
   }
 }
 
@@ -384,6 +406,7 @@ export function toJsonGlobalWrite(m: GlobalWriteInit, _lists?: ListsToJson): Jso
   if (m.base !== undefined && m.base !== 0) json['base'] = String(m.base)
   if (m.leadingRegion !== undefined && m.leadingRegion !== 0n) json['leading_region'] = String(m.leadingRegion)
   if (m.leader !== undefined && m.leader !== 0n) json['leader'] = String(m.leader)
+  if (m.decided !== undefined && m.decided !== 0) json['decided'] = String(m.decided)
   return json
 }
 
@@ -399,6 +422,193 @@ export function fromJsonGlobalWrite(json: unknown, depth = 0): GlobalWrite {
       'keelson.regions.GlobalWrite.leading_region',
     ),
     leader: fromUint64(pick(from, 'leader', 'leader'), 'keelson.regions.GlobalWrite.leader'),
+    decided: fromUint64Number(pick(from, 'decided', 'decided'), 'keelson.regions.GlobalWrite.decided'),
+  }
+}
+
+/** From one speaker to another. */
+export interface GlobalMessage {
+  /** A keelson.peer.RaftMessage whose `from` and `to` are regions. */
+  readonly message: Buffer
+  /** `message` is compressed with Brotli. */
+  readonly compressed: boolean
+  /** An append whose entries the leader has stored, and which are committed once the receiver has stored them too. */
+  readonly decisive: boolean
+  /** Of the speaker that gave the numbers. */
+  readonly localTerm: number
+  /** In a proposal: the number of its first entry. In an append: for each entry the number that stands for its data, or 0. */
+  readonly numbers: readonly number[]
+}
+
+/** To be encoded: what is missing has its default. */
+export interface GlobalMessageInit {
+  readonly message?: Uint8Array | undefined
+  readonly compressed?: boolean | undefined
+  readonly decisive?: boolean | undefined
+  readonly localTerm?: number | undefined
+  readonly numbers?: readonly number[] | undefined
+}
+
+export const GlobalMessage: Codec<GlobalMessage, GlobalMessageInit> = {
+  typeName: 'keelson.regions.GlobalMessage',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeGlobalMessage(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeGlobalMessage(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeGlobalMessage(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeGlobalMessage(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeGlobalMessage(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readGlobalMessage(new Reader(buffer, start, end))
+  },
+  create: createGlobalMessage,
+  toJson: toJsonGlobalMessage,
+  fromJson: (json) => fromJsonGlobalMessage(json),
+}
+
+export function sizeGlobalMessage(m: GlobalMessageInit): number {
+  let bytes = 0
+  if (m.message !== undefined && m.message.length > 0) {
+    bytes += 1 + sizeBytes(m.message)
+  }
+  if (m.compressed !== undefined && m.compressed) {
+    bytes += 1 + 1
+  }
+  if (m.decisive !== undefined && m.decisive) {
+    bytes += 1 + 1
+  }
+  if (m.localTerm !== undefined && m.localTerm !== 0) {
+    bytes += 1 + sizeNumber(m.localTerm)
+  }
+  if (m.numbers !== undefined && m.numbers.length > 0) {
+    const place = reserve()
+    let packed = 0
+    for (const item of m.numbers) packed += sizeNumber(item)
+    bytes += 1 + keep(place, packed)
+  }
+  return bytes
+}
+
+export function writeGlobalMessage(m: GlobalMessageInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.message !== undefined && m.message.length > 0) {
+    buffer[at++] = 10
+    at = writeBytes(buffer, at, m.message)
+  }
+  if (m.compressed !== undefined && m.compressed) {
+    buffer[at++] = 16
+    at = writeBool(buffer, at, m.compressed)
+  }
+  if (m.decisive !== undefined && m.decisive) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.decisive)
+  }
+  if (m.localTerm !== undefined && m.localTerm !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.localTerm)
+  }
+  if (m.numbers !== undefined && m.numbers.length > 0) {
+    buffer[at++] = 42
+    at = writeKept(buffer, at)
+    for (const item of m.numbers) at = writeNumber(buffer, at, item)
+  }
+  return at
+}
+
+const fieldsOfGlobalMessage: FieldNames = {
+  1: 'message',
+  2: 'compressed',
+  3: 'decisive',
+  4: 'local_term',
+  5: 'numbers',
+}
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readGlobalMessage(r: Reader, earlier?: GlobalMessage): GlobalMessage {
+  let message: Buffer = noBytes
+  let compressed: boolean = false
+  let decisive: boolean = false
+  let localTerm: number = 0
+  const numbers: number[] = earlier === undefined ? [] : (earlier.numbers as number[])
+  if (earlier !== undefined) {
+    message = earlier.message
+    compressed = earlier.compressed
+    decisive = earlier.decisive
+    localTerm = earlier.localTerm
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        message = r.bytes()
+        break
+      case 16:
+        compressed = r.bool()
+        break
+      case 24:
+        decisive = r.bool()
+        break
+      case 32:
+        localTerm = r.uint64Number()
+        break
+      case 40:
+        numbers.push(r.uint64Number())
+        break
+      case 42: {
+        const outer = r.enter()
+        while (r.position < r.end) numbers.push(r.uint64Number())
+        r.leave(outer)
+        break
+      }
+      default:
+        r.skip(tag, 'keelson.regions.GlobalMessage', fieldsOfGlobalMessage)
+    }
+  }
+  return { message, compressed, decisive, localTerm, numbers }
+}
+
+export function createGlobalMessage(init?: GlobalMessageInit): GlobalMessage {
+  return {
+    message: toBuffer(init?.message),
+    compressed: init?.compressed ?? false,
+    decisive: init?.decisive ?? false,
+    localTerm: init?.localTerm ?? 0,
+    numbers: [...(init?.numbers ?? [])],
+  }
+}
+
+export function toJsonGlobalMessage(m: GlobalMessageInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.message !== undefined && m.message.length > 0) json['message'] = toBase64(m.message)
+  if (m.compressed !== undefined && m.compressed) json['compressed'] = m.compressed
+  if (m.decisive !== undefined && m.decisive) json['decisive'] = m.decisive
+  if (m.localTerm !== undefined && m.localTerm !== 0) json['local_term'] = String(m.localTerm)
+  if (m.numbers !== undefined && m.numbers.length > 0) json['numbers'] = m.numbers.map((item) => String(item))
+  return json
+}
+
+export function fromJsonGlobalMessage(json: unknown, depth = 0): GlobalMessage {
+  const from = fromObject(json, 'keelson.regions.GlobalMessage', depth)
+
+  return {
+    message: fromBase64(pick(from, 'message', 'message'), 'keelson.regions.GlobalMessage.message'),
+    compressed: fromBool(pick(from, 'compressed', 'compressed'), 'keelson.regions.GlobalMessage.compressed'),
+    decisive: fromBool(pick(from, 'decisive', 'decisive'), 'keelson.regions.GlobalMessage.decisive'),
+    localTerm: fromUint64Number(pick(from, 'local_term', 'localTerm'), 'keelson.regions.GlobalMessage.local_term'),
+    numbers: fromList(pick(from, 'numbers', 'numbers'), 'keelson.regions.GlobalMessage.numbers', fromUint64Number),
   }
 }
 
@@ -560,7 +770,7 @@ export interface Packet {
   readonly topology: number
   readonly body:
     | { readonly case: 'local'; readonly value: Buffer }
-    | { readonly case: 'global'; readonly value: Buffer }
+    | { readonly case: 'global'; readonly value: GlobalMessage }
     | { readonly case: 'request'; readonly value: Buffer }
     | { readonly case: 'committed'; readonly value: Buffer }
     | { readonly case: 'fetchAfter'; readonly value: number }
@@ -574,7 +784,7 @@ export interface PacketInit {
   readonly topology?: number | undefined
   readonly body?:
     | { readonly case: 'local'; readonly value: Uint8Array }
-    | { readonly case: 'global'; readonly value: Uint8Array }
+    | { readonly case: 'global'; readonly value: GlobalMessageInit }
     | { readonly case: 'request'; readonly value: Uint8Array }
     | { readonly case: 'committed'; readonly value: Uint8Array }
     | { readonly case: 'fetchAfter'; readonly value: number }
@@ -625,7 +835,7 @@ export function sizePacket(m: PacketInit): number {
         break
       }
       case 'global': {
-        bytes += 1 + sizeBytes(m.body.value)
+        bytes += 1 + keep(reserve(), sizeGlobalMessage(m.body.value))
         break
       }
       case 'request': {
@@ -668,7 +878,8 @@ export function writePacket(m: PacketInit, buffer: Buffer, start: number): numbe
       }
       case 'global': {
         buffer[at++] = 26
-        at = writeBytes(buffer, at, m.body.value)
+        at = writeKept(buffer, at)
+        at = writeGlobalMessage(m.body.value, buffer, at)
         break
       }
       case 'request': {
@@ -726,9 +937,12 @@ export function readPacket(r: Reader): Packet {
       case 18:
         body = { case: 'local', value: r.bytes() }
         break
-      case 26:
-        body = { case: 'global', value: r.bytes() }
+      case 26: {
+        const outer = r.enter()
+        body = { case: 'global', value: readGlobalMessage(r, body?.case === 'global' ? body.value : undefined) }
+        r.leave(outer)
         break
+      }
       case 34:
         body = { case: 'request', value: r.bytes() }
         break
@@ -770,7 +984,7 @@ function createPacketCase(init: PacketInit['body']): Packet['body'] {
     case 'local':
       return { case: 'local', value: toBuffer(init.value) }
     case 'global':
-      return { case: 'global', value: toBuffer(init.value) }
+      return { case: 'global', value: createGlobalMessage(init.value) }
     case 'request':
       return { case: 'request', value: toBuffer(init.value) }
     case 'committed':
@@ -793,7 +1007,7 @@ export function toJsonPacket(m: PacketInit, lists: ListsToJson = allAtOnce): Jso
         json['local'] = toBase64(m.body.value)
         break
       case 'global':
-        json['global'] = toBase64(m.body.value)
+        json['global'] = toJsonGlobalMessage(m.body.value, lists)
         break
       case 'request':
         json['request'] = toBase64(m.body.value)
@@ -826,7 +1040,7 @@ export function fromJsonPacket(json: unknown, depth = 0): Packet {
   const json3 = pick(from, 'global', 'global')
   if (json3 !== undefined) {
     refuseSecond(body, 'keelson.regions.Packet.global')
-    body = { case: 'global', value: fromBase64(json3, 'keelson.regions.Packet.global') }
+    body = { case: 'global', value: fromJsonGlobalMessage(json3, depth + 1) }
   }
   const json4 = pick(from, 'request', 'request')
   if (json4 !== undefined) {

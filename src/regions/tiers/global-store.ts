@@ -21,9 +21,9 @@ export interface Lead {
 export const noLead: Lead = { leadingRegion: nobody, leader: nobody }
 
 /** @param write the fields of a `MsgStorageAppend` */
-export function encodeWrite(write: Partial<Message>, lead: Lead): Buffer {
+export function encodeWrite(write: Partial<Message>, lead: Lead, decided: Index = 0): Buffer {
   const content = peerCodec.encode(newMessage({ ...write, type: 'MsgApp', to: nobody, from: nobody }))
-  return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, ...lead })
+  return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, decided, ...lead })
 }
 
 /** Up to this index the write says that entries are committed without holding them; 0 for most. */
@@ -36,6 +36,8 @@ export class GlobalStore extends MemoryStorage {
   confState: ConfState = emptyConfState
   /** As the last write said. */
   lead = noLead
+  /** All up to here is committed. Ahead of the hard state after an early commit. */
+  decided: Index = 0
 
   override initialState(): ReturnType<MemoryStorage['initialState']> {
     return { ...super.initialState(), confState: this.confState }
@@ -46,12 +48,13 @@ export class GlobalStore extends MemoryStorage {
   }
 
   apply(write: Buffer): void {
-    const { content, vote, leadingRegion, leader } = GlobalWrite.decode(write)
+    const { content, vote, leadingRegion, leader, decided } = GlobalWrite.decode(write)
     const { snapshot, entries, slots, term, commit } = peerCodec.decode(content, 0, content.length)
     this.lead = { leadingRegion, leader }
     if (snapshot !== undefined && this.applySnapshot(snapshot)) this.confState = snapshot.confState
     this.append(entries)
     this.putSlots(slots)
+    this.decided = Math.max(this.decided, decided, commit)
     if (term === 0) return
     const before = this.hardState
     assert(term >= before.term, 'the term of a region never falls', term, before.term)
@@ -75,7 +78,11 @@ export class GlobalStore extends MemoryStorage {
     const { commit } = hardState
     if (commit > this.snapshot().index) this.createSnapshot({ index: commit, confState, data: noData })
     const entries = this.between(commit, this.lastIndex())
-    return encodeWrite({ ...hardState, snapshot: this.snapshot(), entries, slots: this.slots() }, this.lead)
+    return encodeWrite(
+      { ...hardState, snapshot: this.snapshot(), entries, slots: this.slots() },
+      this.lead,
+      this.decided,
+    )
   }
 }
 

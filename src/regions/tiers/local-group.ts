@@ -45,6 +45,11 @@ export function baseOfMessage({ snapshot, entries }: Message): Index {
   return base
 }
 
+/** Of a write without entries, in an unchanged term. */
+function repeatsEarlierAnswer({ type, reject }: Message): boolean {
+  return type === 'MsgStorageAppendResp' || (type === 'MsgAppResp' && !reject)
+}
+
 export class LocalGroup {
   readonly node: RawNode
   store = new GlobalStore()
@@ -56,6 +61,7 @@ export class LocalGroup {
   readonly #settings: Settings
   readonly #ports: Ports
   readonly #storage = new MemoryStorage()
+  #written: HardState
   #writesInFlight = 0
   #bytesSinceSnapshot = 0
   #globalConfAtSnapshot: ConfState = emptyConfState
@@ -66,6 +72,7 @@ export class LocalGroup {
   constructor(settings: Settings, ports: Ports, { hardState, snapshot, entries }: LocalLog) {
     this.#settings = settings
     this.#ports = ports
+    this.#written = hardState
     if (snapshot.index > 0) this.#restore(snapshot)
     this.#storage.append(entries)
     this.#storage.setHardState({ ...hardState, commit: Math.max(hardState.commit, snapshot.index) })
@@ -122,7 +129,11 @@ export class LocalGroup {
   #write({ entries, snapshot, term, vote, commit, responses }: Message): void {
     const hardState = term === 0 ? undefined : { term, vote, commit }
     if (snapshot !== undefined) this.#installing = snapshot.index
-    const mustSync = responses.length > 0
+    const onlyCommits =
+      entries.length === 0 && snapshot === undefined && term === this.#written.term && vote === this.#written.vote
+    if (hardState !== undefined) this.#written = hardState
+    // Each round ends with a new commit index. It needs no sync, and no answer: a leader that misses one asks again.
+    const mustSync = responses.length > 0 && !(onlyCommits && responses.every(repeatsEarlierAnswer))
     if (mustSync) this.#writesInFlight++
     this.#ports.disk.write({ entries, hardState, snapshot, mustSync }, () => {
       if (!mustSync) return

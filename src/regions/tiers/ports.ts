@@ -8,9 +8,18 @@ import type { HardState, Snapshot } from '../../raft/storage.ts'
 /** A region's id as a member of the global group. */
 export type RegionId = bigint
 
+/** See `keelson.regions.GlobalMessage`. */
+export interface GlobalMessage {
+  readonly message: Message
+  readonly decisive: boolean
+  readonly localTerm: number
+  readonly numbers: readonly number[]
+}
+
 /** See `keelson.regions.Packet`. */
 export type Packet =
-  | { readonly case: 'local' | 'global' | 'request' | 'committed'; readonly value: Message }
+  | { readonly case: 'local' | 'request' | 'committed'; readonly value: Message }
+  | { readonly case: 'global'; readonly value: GlobalMessage }
   | { readonly case: 'fetchAfter'; readonly value: Index }
   | { readonly case: 'announcement'; readonly value: Announcement }
   | { readonly case: 'takeLead'; readonly value: boolean }

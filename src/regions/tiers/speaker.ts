@@ -11,18 +11,15 @@ import { type Message, newMessage } from '../../raft/message.ts'
 import { RawNode } from '../../raft/raw-node.ts'
 import type { ReadState } from '../../raft/ready.ts'
 import { Confirmations } from './confirmations.ts'
+import { Offered, Offers } from './early-commit.ts'
+import { Echoes } from './echoes.ts'
 import { encodeWrite, type Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
 import { Outbox } from './outbox.ts'
-import { bounds, type Ports, type RegionId, type Settings } from './ports.ts'
+import { bounds, type GlobalMessage, type Ports, type RegionId, type Settings } from './ports.ts'
 import { reseat } from './seating.ts'
-
-interface Write {
-  /** Undefined: nothing is written, the responses only wait for the writes before. */
-  readonly data: Buffer | undefined
-  readonly responses: readonly Message[]
-  readonly sinceMs: number
-}
+import { takeWhile } from './take-while.ts'
+import { WriteQueue } from './write-queue.ts'
 
 export class Speaker {
   readonly node: RawNode
@@ -33,9 +30,11 @@ export class Speaker {
   readonly #ports: Ports
   readonly #local: LocalGroup
   readonly #speakerOf: (region: RegionId) => MemberId | undefined
-  /** The local group takes none while its leader hands over. */
-  readonly #unproposed: Write[] = []
-  readonly #proposed: { readonly localIndex: Index; readonly write: Write }[] = []
+  readonly #writes: WriteQueue
+  readonly #echoes: Echoes
+  readonly #offered = new Offered()
+  /** While it leads. */
+  #offers: Offers | undefined
   readonly #toApply: Message[] = []
   #writtenLead: Lead
   /** The member that last sent a leader's message. */
@@ -43,7 +42,9 @@ export class Speaker {
   #restoredIndex = 0
   /** A list of members older than this index may have been acted on by a predecessor. */
   #seatsKnownAt: Index
+  #heldAppends = 0
   #ticks = 0
+  #ticksAtReady = 0
   #sawLeader = false
 
   constructor(
@@ -58,8 +59,10 @@ export class Speaker {
     this.#local = local
     this.#speakerOf = speakerOf
     this.#writtenLead = store.lead
-    this.#seatsKnownAt = store.hardState.commit
+    this.#seatsKnownAt = store.decided
     this.localTerm = local.node.term
+    this.#writes = new WriteQueue(local, ports)
+    this.#echoes = new Echoes(this.localTerm)
     this.outbox = new Outbox(settings, ports)
     this.confirmations = new Confirmations(local.node, ports)
     this.node = new RawNode({
@@ -92,6 +95,11 @@ export class Speaker {
     return { leadingRegion, leader: leadingRegion === nobody ? nobody : this.#heardLeader }
   }
 
+  /** Other regions may have applied up to here before this one. */
+  get offeredIndex(): Index {
+    return this.#offers?.lastIndex ?? 0
+  }
+
   tick(): void {
     this.node.tick()
     this.#ticks++
@@ -110,7 +118,7 @@ export class Speaker {
 
   #reseat(): void {
     const applied = this.#ports.committed.appliedIndex()
-    if (applied < this.#seatsKnownAt || applied > this.#local.store.hardState.commit) return
+    if (applied < this.#seatsKnownAt || applied > this.#local.store.decided) return
     const regions = this.#ports.regions()
     const own = regions.find(({ id }) => id === this.#settings.region)
     const left = own === undefined ? [] : reseat(this.#local.node, own.members)
@@ -123,28 +131,35 @@ export class Speaker {
   }
 
   /** A message of the global group, from the member that speaks for `message.from`. */
-  step(sender: MemberId, message: Message): void {
+  step(sender: MemberId, received: GlobalMessage): void {
+    const message = this.#echoes.unpack(received)
+    if (message === undefined) return
+    if (received.decisive) this.#offered.onDecisive(message)
+    if (message.type === 'MsgReadIndex') this.#read(message.context, () => this.node.step(message))
+    else if (message.type === 'MsgReadIndexResp') this.#answerRead(message)
+    else if (message.type === 'MsgProp') this.outbox.add(message.entries, { fast: false })
+    else this.#stepCore(sender, message)
+  }
+
+  #stepCore(sender: MemberId, message: Message): void {
     const { type, term, snapshot } = message
-    if (type === 'MsgReadIndex') {
-      this.#read(() => this.node.step(message))
-      return
-    }
     const restores = this.node.needsSnapshot(message)
-    const stepped = this.node.step(message)
+    this.node.step(message)
     if (restores && this.node.basicStatus().commit === snapshot?.index) this.#restoredIndex = snapshot.index
-    if (type === 'MsgProp' && !stepped.ok) this.outbox.add(message.entries, { fast: false })
     const fromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap'
     if (fromLeader && term === this.node.term) this.#heardLeader = sender
   }
 
   /** A proposal or a read of a member of this region. */
   onRequest(member: MemberId, { type, entries, context, fast }: Message): void {
+    const tagged = `${member}/${context}`
     if (type === 'MsgProp') this.outbox.add(entries, { fast })
-    else this.#read(() => this.node.readIndex(`${member}/${context}`))
+    else this.#read(tagged, () => this.node.readIndex(tagged))
   }
 
   /** A leader counts its own region among those that confirm a read. */
-  #read(ask: () => void): void {
+  #read(context: string, ask: () => void): void {
+    this.#offers?.onRead(context)
     if (this.#leads) this.confirmations.after(ask)
     else ask()
   }
@@ -157,64 +172,89 @@ export class Speaker {
     else this.#ports.send(to, { case: 'request', value: newMessage({ type: 'MsgReadIndexResp', to, index, context }) })
   }
 
+  /**
+   * A local round costs every member of the region messages and a sync. So one write is under way at a time, and the next one takes
+   * all that gathered. Only a tick does not wait: a slow disk must not hold up heartbeats.
+   */
   work(): void {
-    do {
-      if (this.node.hasReady()) this.#takeReady()
-      this.#proposeWrites()
-      this.#finishWrites()
+    for (;;) {
+      this.#writes.work()
       this.#applyCommitted()
+      if (!this.#writes.isEmpty && this.#ticksAtReady === this.#ticks) break
       this.outbox.flush(this.node)
-    } while (this.node.hasReady())
+      if (!this.node.hasReady()) break
+      this.#ticksAtReady = this.#ticks
+      this.#takeReady()
+    }
     this.confirmations.ask()
   }
 
   #takeReady(): void {
-    const { messages, readStates, softState } = this.node.ready()
-    if (softState?.role === 'leader') this.#seatsKnownAt = this.node.basicStatus().lastIndex
-    for (const state of readStates) this.#answerRead(state)
-    for (const message of messages) this.#deliver(message)
+    const { messages, readStates } = this.node.ready()
+    this.#noteRole()
+    for (const state of readStates) this.#offers?.holdAnswer(state, (index) => this.#answerRead({ ...state, index }))
+    // The write first: decisive appends queue up behind it.
+    for (const message of messages) if (message.to === appendThread) this.#store(message)
+    for (const message of messages) if (message.to !== appendThread) this.#deliver(message)
+    this.#offers?.releaseAnswers()
     const { leader, leadingRegion } = this.lead
     if (leader !== nobody) this.#sawLeader = true
     if (leader !== this.#writtenLead.leader || leadingRegion !== this.#writtenLead.leadingRegion) this.#write({}, [])
   }
 
+  #noteRole(): void {
+    if (!this.#leads) this.#offers = undefined
+    else if (this.#offers?.term !== this.node.term) {
+      this.#offers = new Offers(this.node, this.#local.store)
+      this.#seatsKnownAt = this.node.basicStatus().lastIndex
+    }
+  }
+
   #deliver(message: Message): void {
     const { to, type, context } = message
-    if (to === appendThread) this.#write(changesStore(message) ? message : undefined, message.responses)
-    else if (to === applyThread) this.#toApply.push(message)
+    if (to === applyThread) this.#toApply.push(message)
     else if (to === this.#settings.region) this.node.step(message)
     else if (type === 'MsgHeartbeatResp' && context !== '') this.confirmations.after(() => this.#send(message))
+    else if (type === 'MsgReadIndexResp')
+      this.#offers?.holdAnswer(message, (index) => this.#send({ ...message, index }))
+    else if (type === 'MsgApp') this.#sendAppend(message)
     else this.#send(message)
   }
 
-  #send(message: Message): void {
+  /** Appends keep their order: one that overtook those that wait for a write would be refused. */
+  #sendAppend(append: Message): void {
+    if (this.#offers?.trySkip(append)) return
+    const decisive = this.#offers?.tryOffer(append) ?? false
+    if (!decisive && this.#heldAppends === 0) {
+      this.#send(append)
+      return
+    }
+    this.#heldAppends++
+    this.#writes.add(undefined, () => {
+      this.#heldAppends--
+      this.#send(append, { decisive })
+    })
+  }
+
+  #send(message: Message, { decisive = false } = {}): void {
     const speaker = this.#speakerOf(message.to)
-    if (speaker !== undefined) this.#ports.send(speaker, { case: 'global', value: message })
+    if (speaker !== undefined)
+      this.#ports.send(speaker, { case: 'global', value: { ...this.#echoes.pack(message), decisive } })
     // As in the local group: offered again until it is acknowledged.
     if (message.type === 'MsgSnap') this.node.reportSnapshot(message.to, false)
   }
 
+  #store(write: Message): void {
+    this.#offers?.onWrite(write)
+    this.#write(changesStore(write) ? write : undefined, write.responses)
+  }
+
   #write(content: Partial<Message> | undefined, responses: readonly Message[]): void {
     if (content !== undefined) this.#writtenLead = this.lead
-    const data = content && encodeWrite(content, this.#writtenLead)
-    this.#unproposed.push({ data, responses, sinceMs: this.#ports.nowMs() })
-  }
-
-  #proposeWrites(): void {
-    if (this.#unproposed.length === 0) return
-    const { node } = this.#local
-    if (!node.propose(this.#unproposed.flatMap(({ data }) => (data === undefined ? [] : [data]))).ok) return
-    const localIndex = node.basicStatus().lastIndex
-    for (const write of this.#unproposed.splice(0)) this.#proposed.push({ localIndex, write })
-  }
-
-  /** The index names the write: this speaker ends with its local term. */
-  #finishWrites(): void {
-    const { appliedIndex } = this.#local
-    for (const { write } of takeWhile(this.#proposed, ({ localIndex }) => localIndex <= appliedIndex)) {
-      if (write.data !== undefined) this.#ports.onLocalRound('write', this.#ports.nowMs() - write.sinceMs)
-      for (const response of write.responses) this.#deliver(response)
-    }
+    const data = content && encodeWrite(content, this.#writtenLead, this.#offered.decidedBy(responses, this.node.term))
+    this.#writes.add(data, () => {
+      for (const response of responses) this.#deliver(response)
+    })
   }
 
   /** A configuration takes effect here when it has in the store: the next speaker never starts with an older one. */
@@ -231,9 +271,4 @@ export class Speaker {
 
 function changesStore({ term, entries, slots, snapshot }: Message): boolean {
   return term !== 0 || entries.length > 0 || slots.length > 0 || snapshot !== undefined
-}
-
-function takeWhile<T>(queue: T[], isDue: (item: T) => boolean): T[] {
-  const waiting = queue.findIndex((item) => !isDue(item))
-  return queue.splice(0, waiting < 0 ? queue.length : waiting)
 }

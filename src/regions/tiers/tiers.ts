@@ -91,7 +91,7 @@ export class Tiers {
         this.#dropReplacedSpeaker()
         return
       case 'global':
-        if (this.fetcher.ensure(packet.value.snapshot?.index ?? 0, from)) this.speaker?.step(from, packet.value)
+        if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from)) this.speaker?.step(from, packet.value)
         return
       case 'request':
         if (packet.value.type === 'MsgReadIndexResp') this.#ports.onReadState(packet.value)
@@ -136,8 +136,8 @@ export class Tiers {
     } while (local.node.hasReady())
     if (this.lead.leader === this.#settings.id) this.#wantsLeadUntil = 0
     const { committed } = this.#ports
-    const { commit } = local.store.hardState
-    if (commit > committed.lastIndex()) committed.append(local.store.between(committed.lastIndex(), commit))
+    const { decided } = local.store
+    if (decided > committed.lastIndex()) committed.append(local.store.between(committed.lastIndex(), decided))
     local.trim()
   }
 
@@ -154,7 +154,7 @@ export class Tiers {
     const value = {
       region,
       localTerm: this.speaker.localTerm,
-      commit: this.local.store.hardState.commit,
+      commit: this.local.store.decided,
       initialTopology,
     }
     this.#onAnnouncement(self, value)

@@ -14,7 +14,7 @@ import type { Leases } from '../../lease/leases.ts'
 import type { LeasesPort } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, runOut } from './forwarded-renewals.ts'
-import type { Lessor } from './lessor.ts'
+import type { Lessor, LessorOptions } from './lessor.ts'
 
 /** What is heard from one that no longer leads: the next leader is asked, at the latest after so long. */
 const leaderless: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
@@ -32,6 +32,7 @@ export interface LeaseCallsOptions {
   readonly leasesSettled: () => Promise<void>
   /** Resolves when a quorum has confirmed the leader, and all it had committed is applied. @throws RequestError */
   readonly confirmLeader: () => Promise<void>
+  readonly mayLag: LessorOptions['mayLag']
   readonly stopping: () => boolean
 }
 
@@ -90,9 +91,9 @@ export class LeaseCalls {
    * @throws RequestError NoLeader when this is not the primary
    */
   async local(id: bigint): Promise<TimeToLive> {
-    const { leases, lessor, leasesSettled, confirmLeader } = this.#options
+    const { leases, lessor, leasesSettled, confirmLeader, mayLag } = this.#options
     // A new leader may not have applied the grant yet, and one that was replaced misses grants and renewals.
-    if (!leases.exists(id) || lessor.hasRunOut(id)) await confirmLeader()
+    if (!leases.exists(id) || lessor.hasRunOut(id) || mayLag?.()) await confirmLeader()
     await leasesSettled()
     const lease = leases.get(id)
     if (lease === undefined) return undefined

@@ -24,6 +24,8 @@ export interface LessorOptions {
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
   /** Resolves when a quorum has confirmed the leader, and all it had committed is applied. @throws RequestError */
   readonly confirmLeader: () => Promise<void>
+  /** Whether clients may know of writes that this leader has not applied. */
+  readonly mayLag?: (() => boolean) | undefined
   readonly onExpired: () => void
   readonly tracer?: Pick<Tracer, 'start'> | undefined
 }
@@ -133,8 +135,8 @@ export class Lessor {
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
-      if (renewed === 'unknown' && !looked) {
-        // A leader that is new has not applied all that others granted; then this is no word to end a lease with.
+      if (!looked && (renewed === 'unknown' || this.#options.mayLag?.())) {
+        // A new leader may not have applied the grant yet, and one that lags may not have applied the revoke.
         await this.#quorum.askAnew()
         looked = true
         continue

@@ -35,6 +35,7 @@ export class MemberLeases implements LeasesPort {
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.own),
       confirmLeader,
+      mayLag: parts.regions?.mayLag,
       onExpired: () => {
         this.expired++
       },
@@ -48,6 +49,7 @@ export class MemberLeases implements LeasesPort {
       requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
       leasesSettled: () => machine.store.leasesSettled(),
       confirmLeader,
+      mayLag: parts.regions?.mayLag,
       stopping,
     })
   }

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '../../../src/base/assert.ts'
+import type { ReadState } from '../../../src/raft/ready.ts'
 import { Confirmations } from '../../../src/regions/tiers/confirmations.ts'
+import { Offers } from '../../../src/regions/tiers/early-commit.ts'
 import { Fetcher } from '../../../src/regions/tiers/fetcher.ts'
 import { GlobalStore } from '../../../src/regions/tiers/global-store.ts'
+import { WriteQueue } from '../../../src/regions/tiers/write-queue.ts'
 import { type SimMember, tickMs } from './member.ts'
 import { estrange, runSeed } from './run-seed.ts'
 import { regionOf } from './truth.ts'
@@ -61,12 +64,76 @@ for (const shape of shapes) {
   })
 }
 
-test('the fast path saves a write one hop between regions', () => {
-  const [classic = 0, fast = 0] = [false, true].map((on) => {
-    const { world, proposer } = settled({ ...threeByThree, fast: on })
-    return timeWrite(world, proposer)
+test('a write outside the leading region takes 2 long hops of 3 regions; of 5 it takes 4, and 3 on the fast path', () => {
+  const hops = (regions: number, fast: boolean): number => {
+    const { world, proposer } = settled({ regions, members: 1, fast })
+    return Math.floor(timeWrite(world, proposer) / betweenRegionsMs)
+  }
+  assert.deepEqual([hops(3, false), hops(3, true), hops(5, false), hops(5, true)], [2, 2, 4, 3])
+})
+
+test('a write leaves its region after one local hop, where a local fast path would take two and a sync', () => {
+  const { world, proposer } = settled(threeByThree)
+  const beganMs = world.nowMs
+  const proposals: string[] = []
+  world.onSend = (_from, _to, packet) => {
+    const message = packet.case === 'global' ? packet.value.message : packet.case === 'local' ? packet.value : undefined
+    if (message?.type === 'MsgProp') proposals.push(`${packet.case} after ${world.nowMs - beganMs} ms`)
+  }
+  timeWrite(world, proposer)
+  assert.deepEqual(proposals, ['global after 1 ms'])
+})
+
+test('the data of a write enters each other region once, and is not sent back to its own', () => {
+  const { world, proposer, leader, otherSpeaker } = settled(threeByThree)
+  const receivers: bigint[] = []
+  world.onSend = (_from, to, packet) => {
+    if (packet.case === 'global' && packet.value.message.entries.some(({ data }) => data.length > 0)) receivers.push(to)
+  }
+  timeWrite(world, proposer)
+  world.run(200)
+  assert.deepEqual(receivers, [leader.id, otherSpeaker.id])
+})
+
+function readAtLeaderAfterEarlyCommit(): void {
+  const { world, leader, proposer } = settled({ ...threeByThree, members: 1 })
+  timeWrite(world, proposer)
+  assert.ok(leader.applied < proposer.applied)
+  world.runUntil('the read is answered', leader.read())
+}
+
+test('a read at the leader sees a write that another region committed early; its commit index alone is stale', (t) => {
+  readAtLeaderAfterEarlyCommit()
+  t.mock.method(Offers.prototype, 'holdAnswer', ({ index }: ReadState, answer: (index: number) => void) =>
+    answer(index),
+  )
+  assert.throws(readAtLeaderAfterEarlyCommit, /stale read/)
+})
+
+/** The leader reaches one other region only. Then that one is lost, and the leader, or its whole region. */
+function loseBothHolders(regions: number, lost: 'leader' | 'region'): void {
+  const { world, leader, speaker } = settled({ ...threeByThree, regions })
+  const isLost = (id: bigint): boolean =>
+    together({ id }, speaker) || (lost === 'leader' ? id === leader.id : together({ id }, leader))
+  world.isolate(isLost)
+  leader.write()
+  world.serve(world.members.filter(({ id }) => !isLost(id)))
+}
+
+test('nothing is committed early before the leading region has stored it', (t) => {
+  loseBothHolders(3, 'leader')
+  const { add } = WriteQueue.prototype
+  t.mock.method(WriteQueue.prototype, 'add', function (this: WriteQueue, data: Buffer | undefined, done: () => void) {
+    if (data === undefined) done()
+    else add.call(this, data, done)
   })
-  assert.equal(Math.round((classic - fast) / betweenRegionsMs), 1)
+  assert.throws(() => loseBothHolders(3, 'leader'), /has another entry/)
+})
+
+test('nothing is committed early where two regions are no majority', (t) => {
+  loseBothHolders(5, 'region')
+  t.mock.method(Offers.prototype, 'areMajority', () => true)
+  assert.throws(() => loseBothHolders(5, 'region'), /has another entry/)
 })
 
 /** The old leader can still reach a majority of regions, but in one of them only a speaker that was replaced. */

@@ -39,6 +39,7 @@ export class World {
   /** Each says which links carry nothing. */
   cuts: ((from: bigint, to: bigint) => boolean)[] = []
   trace: ((...parts: unknown[]) => void) | undefined
+  onSend: ((from: bigint, to: bigint, packet: Packet) => void) | undefined
   readonly #members = new Map<bigint, SimMember>()
   readonly #due = new Map<number, (() => void)[]>()
   #numbers = 0
@@ -109,7 +110,8 @@ export class World {
   }
 
   send(from: bigint, to: bigint, packet: Packet): void {
-    if (packet.case === 'global' && packet.value.type === 'MsgFastVote') this.counts.fastVotes++
+    this.onSend?.(from, to, packet)
+    if (packet.case === 'global' && packet.value.message.type === 'MsgFastVote') this.counts.fastVotes++
     this.carry(from, to, (member) => member.input((tiers) => tiers.receive(from, packet)))
   }
 

@@ -17,6 +17,7 @@ const config: CRaftConfig = {
   batchBytesMax: 1024,
   batchIntervalMs: 0,
   inflightBatchesMax: 4,
+  compression: true,
 }
 
 async function openRegions(parts: RegionsParts): Promise<RegionMember> {
