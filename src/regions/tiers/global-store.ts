@@ -8,7 +8,7 @@ import { decodeConfChange } from '../../raft/conf-change-codec.ts'
 import { type ConfState, emptyConfState, toConfChangeV2 } from '../../raft/conf-state.ts'
 import { type Entry, type Index, isConfChange, type MemberId, nobody, noData } from '../../raft/entry.ts'
 import { MemoryStorage } from '../../raft/memory-storage.ts'
-import { type Message, newMessage } from '../../raft/message.ts'
+import { draft, type Message } from '../../raft/message.ts'
 import type { HardState } from '../../raft/storage.ts'
 import { peerCodec } from '../../server/peers/peer-codec.ts'
 import type { RegionId } from './ports.ts'
@@ -21,9 +21,10 @@ export interface Lead {
 export const noLead: Lead = { leadingRegion: nobody, leader: nobody }
 
 /** @param write the fields of a `MsgStorageAppend` */
-export function encodeWrite(write: Partial<Message>, lead: Lead, decided: Index = 0): Buffer {
-  const content = peerCodec.encode(newMessage({ ...write, type: 'MsgApp', to: nobody, from: nobody }))
-  return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, decided, ...lead })
+export function encodeWrite(write: Partial<Message>, { leadingRegion, leader }: Lead, decided: Index = 0): Buffer {
+  const message = Object.assign(draft('MsgApp', nobody), write, { type: 'MsgApp', to: nobody, from: nobody } as const)
+  const content = peerCodec.encode(message)
+  return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, decided, leadingRegion, leader })
 }
 
 /** Up to this index the write says that entries are committed without holding them; 0 for most. */

@@ -46,6 +46,7 @@ export class Speaker {
   #ticks = 0
   #ticksAtReady = 0
   #sawLeader = false
+  #lastSeenTerm: number
 
   constructor(
     settings: Settings,
@@ -60,6 +61,7 @@ export class Speaker {
     this.#speakerOf = speakerOf
     this.#writtenLead = store.lead
     this.#seatsKnownAt = store.decided
+    this.#lastSeenTerm = store.hardState.term
     this.localTerm = local.node.term
     this.#writes = new WriteQueue(local, ports)
     this.#echoes = new Echoes(this.localTerm)
@@ -112,8 +114,11 @@ export class Speaker {
   #campaignEarly(): void {
     const { globalElectionTicks, globalHeartbeatTicks, region } = this.#settings
     if (this.#sawLeader || this.#ticks < 2 * globalHeartbeatTicks || this.#ticks > globalElectionTicks) return
+    // A new term means an election under way, whose winner a second one would depose.
+    const isElecting = this.node.term !== this.#lastSeenTerm
+    this.#lastSeenTerm = this.node.term
     const { voters } = this.#local.store.confState
-    if (voters.includes(region) && this.#ports.random(voters.length) === 0) this.node.campaign()
+    if (!isElecting && voters.includes(region) && this.#ports.random(voters.length) === 0) this.node.campaign()
   }
 
   #reseat(): void {
@@ -239,7 +244,7 @@ export class Speaker {
   #send(message: Message, { decisive = false } = {}): void {
     const speaker = this.#speakerOf(message.to)
     if (speaker !== undefined)
-      this.#ports.send(speaker, { case: 'global', value: { ...this.#echoes.pack(message), decisive } })
+      this.#ports.send(speaker, { case: 'global', value: { decisive, ...this.#echoes.pack(message) } })
     // As in the local group: offered again until it is acknowledged.
     if (message.type === 'MsgSnap') this.node.reportSnapshot(message.to, false)
   }
@@ -259,6 +264,7 @@ export class Speaker {
 
   /** A configuration takes effect here when it has in the store: the next speaker never starts with an older one. */
   #applyCommitted(): void {
+    if (this.#toApply.length === 0) return
     const { commit } = this.#local.store.hardState
     for (const message of takeWhile(this.#toApply, ({ entries }) => (entries.at(-1)?.index ?? 0) <= commit)) {
       for (const entry of message.entries) {

@@ -14,7 +14,7 @@ import { handOver } from './seating.ts'
 import { Speaker } from './speaker.ts'
 
 /** The newest word from a region's speaker. */
-export interface Heard extends Announcement {
+export interface Heard extends Omit<Announcement, 'initialTopology'> {
   readonly speaker: MemberId
   readonly atMs: number
 }
@@ -158,17 +158,17 @@ export class Tiers {
       initialTopology,
     }
     this.#onAnnouncement(self, value)
-    const listeners = new Set(this.#ports.regions().flatMap(({ members }) => members.map(({ id }) => id)))
+    const listeners = new Set<MemberId>()
+    for (const { members } of this.#ports.regions()) for (const { id } of members) listeners.add(id)
     // A region that was away may not have the leader on its list, and gets the new list from nobody else.
     for (const { speaker } of this.heard.values()) listeners.add(speaker)
     for (const id of listeners) if (id !== self) this.#ports.send(id, { case: 'announcement', value })
   }
 
-  #onAnnouncement(speaker: MemberId, announcement: Announcement): void {
-    const { region, localTerm } = announcement
+  #onAnnouncement(speaker: MemberId, { region, localTerm, commit }: Announcement): void {
     const before = this.heard.get(region)?.localTerm ?? 0
     if (localTerm < before) return
-    this.heard.set(region, { ...announcement, speaker, atMs: this.#ports.nowMs() })
+    this.heard.set(region, { region, localTerm, commit, speaker, atMs: this.#ports.nowMs() })
     if (localTerm > before && region !== this.#settings.region) this.speaker?.node.reportUnreachable(region)
   }
 

@@ -32,6 +32,7 @@ export class WriteQueue {
   }
 
   work(): void {
+    if (this.isEmpty) return
     if (this.#unproposed.length > 0) this.#propose()
     const { appliedIndex } = this.#local
     for (const { write } of takeWhile(this.#proposed, ({ localIndex }) => localIndex <= appliedIndex)) {
@@ -42,7 +43,7 @@ export class WriteQueue {
 
   #propose(): void {
     const { node } = this.#local
-    if (!node.propose(this.#unproposed.flatMap(({ data }) => (data === undefined ? [] : [data]))).ok) return
+    if (!node.propose(this.#unproposed.map(({ data }) => data).filter((data) => data !== undefined)).ok) return
     const localIndex = node.basicStatus().lastIndex
     for (const write of this.#unproposed.splice(0)) this.#proposed.push({ localIndex, write })
   }

@@ -1,0 +1,53 @@
+/** What the leader of a cluster of regions may say about a lease. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { defined } from '../../src/base/assert.ts'
+import { Client } from '../../src/client/index.ts'
+import { methods } from './client.ts'
+import { type ClusterMember, TestCluster } from './cluster.ts'
+import { eventually } from './eventually.ts'
+import { enableCRaft, spread } from './regions.ts'
+
+const electionTimeoutMs = 3000
+let cluster: TestCluster
+
+before(async () => {
+  cluster = await TestCluster.create({ proxied: true, args: [`--c-raft-election-timeout=${electionTimeoutMs}`] })
+  enableCRaft(spread(cluster))
+  await cluster.startAll()
+  cluster.setLatency(100)
+})
+after(() => cluster[Symbol.asyncDispose]())
+
+/** A lease that was renewed once at the leader. */
+async function renewedLease(leader: ClusterMember, client: Client): Promise<bigint> {
+  const { id } = await eventually('a lease', () => leader.client.call(methods.leaseGrant, { ttl: 600 }))
+  await eventually('a renewal', () => client.leases.keepAliveOnce(id))
+  return id
+}
+
+test('the leader knows of a put and of a revoke that another region has answered before it', async () => {
+  const leader = await cluster.leader()
+  const { client: other } = defined(
+    cluster.members.find((member) => member !== leader),
+    'a region follows',
+  )
+  await using client = new Client({ endpoints: [leader.endpoint] })
+  const id = await renewedLease(leader, client)
+  await eventually('a put', () => other.call(methods.put, { key: 'leased', lease: id }))
+  const { keys } = await eventually('an answer', () => leader.client.call(methods.leaseTimeToLive, { id, keys: true }))
+  assert.deepEqual(keys.map(String), ['leased'])
+  await other.call(methods.leaseRevoke, { id })
+  await assert.rejects(client.leases.keepAliveOnce(id), /lease not found/)
+})
+
+test('a leading region that is cut off promises no more time than its successor gives', async () => {
+  const leader = await cluster.leader()
+  await using client = new Client({ endpoints: [leader.endpoint] })
+  const id = await renewedLease(leader, client)
+  cluster.isolate(leader)
+  // A slow machine can only ask later, which makes the refusal more certain.
+  const coveredUntilMs = performance.now() + electionTimeoutMs
+  await eventually('the last confirmation has run out', () => performance.now() > coveredUntilMs || undefined)
+  await assert.rejects(client.leases.keepAliveOnce(id, { timeoutMs: 1000 }), /deadline|no leader/i)
+})
