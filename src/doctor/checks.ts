@@ -9,6 +9,7 @@ import { majoritySize } from '../raft/quorum/majority.ts'
 import { leaderOf, type MemberView, nameOf } from './cluster-view.ts'
 import { byHash, type Evidence } from './evidence.ts'
 import type { Finding, Severity } from './finding.ts'
+import { regionQuorum, votingRegions } from './region-quorum.ts'
 
 type Check = (evidence: Evidence) => readonly Finding[]
 
@@ -42,33 +43,35 @@ export const checks: readonly Check[] = [
   hashes,
 ]
 
-function quorum({ view: { members } }: Evidence): readonly Finding[] {
+function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
+  const [whole, ...away] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
+  const down = members.filter(({ status }) => status === undefined)
+  return [whole, ...away, ...down.map((view) => downFinding(view, whole.severity !== 'critical'))]
+}
+
+function memberQuorum(members: readonly MemberView[]): Finding {
   const check = 'quorum'
   const voters = members.filter(({ member }) => !member.isLearner)
   const reached = voters.filter(({ status }) => status !== undefined).length
   const needed = majoritySize(voters.length)
   const answer = `${reached} of ${voters.length} voting members answer`
-  const dead = members.filter(({ status }) => status === undefined).map((view) => downFinding(view, reached >= needed))
   if (reached < needed) {
-    return [
-      {
-        check,
-        severity: 'critical',
-        finding: `${answer}, ${needed} are needed: nothing can be written`,
-        advice:
-          'start the members that are down, or the network between here and them; with members lost for good, restore a ' +
-          'snapshot, or start one survivor with --force-new-cluster',
-      },
-      ...dead,
-    ]
+    return {
+      check,
+      severity: 'critical',
+      finding: `${answer}, ${needed} are needed: nothing can be written`,
+      advice:
+        'start the members that are down, or the network between here and them; with members lost for good, restore a ' +
+        'snapshot, or start one survivor with --force-new-cluster',
+    }
   }
   if (reached === needed && voters.length > 1) {
     const advice = 'bring back the members that do not answer, or replace them, before anything else is done'
-    return [{ check, severity: 'warning', finding: `${answer}: one more failure stops all writes`, advice }, ...dead]
+    return { check, severity: 'warning', finding: `${answer}: one more failure stops all writes`, advice }
   }
   const spare = reached - needed
   const finding = voters.length === 1 ? answer : `${answer}: ${spare} more may fail`
-  return [{ check, severity: 'ok', finding }, ...dead]
+  return { check, severity: 'ok', finding }
 }
 
 function downFinding(view: MemberView, quorate: boolean): Finding {
@@ -81,24 +84,26 @@ function downFinding(view: MemberView, quorate: boolean): Finding {
   }
 }
 
-function size({ view: { members } }: Evidence): readonly Finding[] {
+function size({ view: { members, regions } }: Evidence): readonly Finding[] {
   const check = 'size'
-  const voters = members.filter(({ member }) => !member.isLearner).length
+  const unit = regions === undefined ? 'member' : 'region'
+  const voters = (regions === undefined ? members.filter(({ member }) => !member.isLearner) : votingRegions(regions))
+    .length
   const tolerated = Math.floor((voters - 1) / 2)
   if (voters === 1) {
-    const advice = 'run three members, or five, for anything that must stay up'
-    return [{ check, severity: 'note', finding: 'there is one voting member: when it fails, all stops', advice }]
+    const advice = `run three ${unit}s, or five, for anything that must stay up`
+    return [{ check, severity: 'note', finding: `there is one voting ${unit}: when it fails, all stops`, advice }]
   }
   if (voters % 2 === 0) {
-    const finding = `${voters} voting members tolerate ${tolerated} failed, no more than ${voters - 1} would`
+    const finding = `${voters} voting ${unit}s tolerate ${tolerated} failed, no more than ${voters - 1} would`
     const advice = `add one or remove one: an even number only makes a majority larger`
     return [{ check, severity: voters === 2 ? 'warning' : 'note', finding, advice }]
   }
   if (voters > 7) {
-    const advice = 'five members are enough for nearly all: every write waits for a majority'
-    return [{ check, severity: 'note', finding: `${voters} voting members make writes slow`, advice }]
+    const advice = `five ${unit}s are enough for nearly all: every write waits for a majority`
+    return [{ check, severity: 'note', finding: `${voters} voting ${unit}s make writes slow`, advice }]
   }
-  return [{ check, severity: 'ok', finding: `${voters} voting members tolerate ${tolerated} failed` }]
+  return [{ check, severity: 'ok', finding: `${voters} voting ${unit}s tolerate ${tolerated} failed` }]
 }
 
 function leader({ view }: Evidence): readonly Finding[] {
@@ -145,7 +150,7 @@ function hoursUp({ metrics, http }: MemberView): number | undefined {
   return ((http.memberMs ?? http.localMs) / 1000 - start) / 3600
 }
 
-function learners({ view: { members } }: Evidence): readonly Finding[] {
+function learners({ view: { members, regions } }: Evidence): readonly Finding[] {
   const highest = Math.max(0, ...members.map(({ status }) => status?.raftIndex ?? 0))
   return members.flatMap(({ member, status }) => {
     if (!member.isLearner || status === undefined) return []
@@ -153,7 +158,10 @@ function learners({ view: { members } }: Evidence): readonly Finding[] {
     const name = nameOf(member)
     const ready = behind <= highest / 10
     const finding = ready ? 'is a learner that has caught up' : `is a learner, ${behind} entries behind`
-    const advice = ready ? `keelsonctl member promote ${member.id.toString(16)}` : 'promote it when it has caught up'
+    const region = regions?.find((each) => each.members.some(({ id }) => id === member.id))
+    const promote =
+      region?.role === 'learner' ? `region promote ${region.name}` : `member promote ${member.id.toString(16)}`
+    const advice = ready ? `keelsonctl ${promote}` : 'promote it when it has caught up'
     return [{ check: 'learners', severity: 'note', member: name, finding, advice }]
   })
 }

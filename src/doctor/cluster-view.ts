@@ -1,6 +1,7 @@
 /** All members of a cluster at one moment, as `keelsonctl` or the console of a member has found them. */
 import type { Member } from '../generated/etcdserverpb/cluster.ts'
 import type { AlarmMember, StatusResponse } from '../generated/etcdserverpb/maintenance.ts'
+import type { Region } from '../generated/keelson/region_admin.ts'
 import type { MetricsText } from './metrics-text.ts'
 
 export interface ClockReading {
@@ -33,6 +34,8 @@ export interface ClusterView {
   readonly members: readonly MemberView[]
   /** Undefined when they could not be asked for. */
   readonly alarms: readonly AlarmMember[] | undefined
+  /** Only in a cluster of regions. */
+  readonly regions?: readonly Region[] | undefined
 }
 
 /** A member that never started has no name yet. */

@@ -9,6 +9,7 @@ import type { AlarmMember, Client, Member, Members, StatusResponse, TlsOptions }
 import { type ClusterView, type MemberView, nameOf } from '../../../doctor/cluster-view.ts'
 import { MetricsText } from '../../../doctor/metrics-text.ts'
 import { type HttpAnswer, httpGet } from './member-http.ts'
+import { regionsAt } from './regions.ts'
 
 interface Asked {
   readonly endpoint: string
@@ -42,7 +43,15 @@ export class ClusterObserver {
     const given = await Promise.all(this.#given.map((endpoint) => this.#ask(endpoint)))
     const views = await Promise.all(members.map((member) => this.#view(member, given.filter(isAnswer))))
     const byName = views.toSorted((a, b) => (nameOf(a.member) < nameOf(b.member) ? -1 : 1))
-    return { atMs, clusterId: header.clusterId, members: byName, alarms: await this.#alarms(byName) }
+    const [alarms, regions] = await Promise.all([this.#alarms(byName), this.#regions(byName)])
+    return { atMs, clusterId: header.clusterId, members: byName, alarms, regions }
+  }
+
+  /** From a member that knows a leader, if any does: one that is cut off hears no other region. */
+  async #regions(views: readonly MemberView[]): Promise<ClusterView['regions']> {
+    const reached = views.filter(({ status }) => status !== undefined)
+    const asked = reached.find(({ status }) => status?.leader !== 0n) ?? reached[0]
+    return asked && regionsAt(this.#client, { endpoint: asked.endpoint, timeoutMs: this.#timeoutMs })
   }
 
   async #list(): Promise<Members> {

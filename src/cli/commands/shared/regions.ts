@@ -26,10 +26,19 @@ export function lagOf(region: Region, all: readonly Region[]): number {
 
 /** Of the region of the member at `endpoint`; undefined when it names none. */
 export async function standingOf(client: Client, endpoint: string, memberId: bigint): Promise<Standing | undefined> {
+  const regions = (await regionsAt(client, { endpoint })) ?? []
+  const own = regions.find(({ members }) => members.some(({ id }) => id === memberId))
+  return own && { name: own.name, speaker: speakerOf(own), lag: lagOf(own, regions) }
+}
+
+/** Undefined when the member names none. */
+export async function regionsAt(
+  client: Client,
+  options: { endpoint: string; timeoutMs?: number },
+): Promise<readonly Region[] | undefined> {
   try {
-    const { regions } = await client.call(RegionsService.methods.regionList, {}, { endpoint })
-    const own = regions.find(({ members }) => members.some(({ id }) => id === memberId))
-    return own && { name: own.name, speaker: speakerOf(own), lag: lagOf(own, regions) }
+    const { regions } = await client.call(RegionsService.methods.regionList, {}, options)
+    return regions.length > 0 ? regions : undefined
   } catch (error) {
     // etcd, plain clusters and proxies each refuse an unknown service in their own way, and their status is whole without it.
     if (codeOf(error) !== undefined) return undefined
