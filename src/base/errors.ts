@@ -168,6 +168,10 @@ export const errorTable = {
     text: 'keelson: this change of the members is held: it would put the quorum at risk now',
   },
   /** Followed by the reason. */
+  DowngradeWithRegions: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: no earlier version runs a cluster of regions: restore a snapshot into a plain cluster, and downgrade that',
+  },
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: this change of the regions is refused' },
   NotAuthorized: {
     code: Code.PermissionDenied,

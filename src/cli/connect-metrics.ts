@@ -48,7 +48,7 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
     slowReadIndexes: of(({ reads }) => reads.slow),
     heartbeatSendFailures: of(({ consensus }) => consensus.lateHeartbeats),
     snapshotApplyInProgress: () => Number(host.receiving),
-    learnerPromoteSuccesses: of(({ cluster }) => cluster.promotions.succeeded),
+    learnerPromoteSuccesses: of(({ cluster }) => cluster.changes.promotions.succeeded),
     defragInflight: of(({ upkeep }) => upkeep.wholeState.underWay.defragment),
     dbOpenReadTransactions: of(({ upkeep }) => upkeep.wholeState.underWay.backup),
     dbCompactionKeys: of(({ machine }) => machine.store.stats.compactedRows),
@@ -111,7 +111,7 @@ export function refreshLabels(metrics: Metrics, host: Host): void {
   refreshReplication(metrics, member)
   refreshEngineMetrics(metrics, member)
   refreshFastPathMetrics(metrics, member)
-  for (const [reason, times] of member.cluster.promotions.failed)
+  for (const [reason, times] of member.cluster.changes.promotions.failed)
     metrics.learnerPromoteFailures.with(reason).value = times
 }
 

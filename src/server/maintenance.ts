@@ -23,9 +23,9 @@ export class Maintenance implements MaintenancePort {
   }
 
   get isLearner(): boolean {
-const { machine, memberId } = this.#parts
-return machine.membership.member(memberId)?.isLearner ?? false
-}
+    const { machine, memberId } = this.#parts
+    return machine.membership.member(memberId)?.isLearner ?? false
+  }
 
   alarms(): readonly Alarm[] {
     return this.#parts.machine.alarms.list()
@@ -95,7 +95,8 @@ return machine.membership.member(memberId)?.isLearner ?? false
     return version === lowestClusterVersion ? undefined : version
   }
 
-  downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string> {
+  async downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string> {
+    if (action !== 'cancel' && this.#parts.regions !== undefined) throw new RequestError('DowngradeWithRegions')
     return this.#versions.downgrade(action, version)
   }
 }

@@ -92,6 +92,7 @@ export async function openMember(options: OpenMemberOptions): Promise<Member> {
   try {
     const engine = await openStateEngine(options, stateFolders(options.directory.member).current)
     opened.push(() => engine.close())
+    if (options.openRegions === undefined) await refuseRegionMember(engine)
     const log = await Wal.open(walOptions(options))
     opened.push(() => log.wal.close())
     return await assemble(options, await readDisk(engine, log, options))
@@ -168,7 +169,6 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
   const core = coreConfig(assembly, machine)
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
-  if (regions === undefined) refuseRegionMember(machine.membership)
   node = regions?.node ?? new RawNode(core)
   const trimmer = createTrimmer(assembly, machine)
   const consensus = createLoop(assembly, node, machine, trimmer)

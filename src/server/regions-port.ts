@@ -2,11 +2,13 @@
  * Where the server meets C-Raft. `src/regions` stands above the server, which never imports it: it hands in a core that shows the
  * global log as if it were the log of a plain cluster, whose leader is the member that speaks for the leading region.
  */
-import type { Membership } from '../cluster/membership.ts'
+import { Membership } from '../cluster/membership.ts'
 import type { RawNode } from '../raft/raw-node.ts'
 import type { RaftConfig } from '../raft/ready.ts'
+import { Counts } from '../storage/applied.ts'
+import type { Engine } from '../storage/engine.ts'
 import type { Member } from './member.ts'
-import type { MemberInfo } from './member-port.ts'
+import type { MemberChanger } from './members/cluster-members.ts'
 import type { OpenMemberOptions } from './open-member.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { StartRefused } from './start/start-refused.ts'
@@ -16,15 +18,7 @@ export interface RegionsPort {
   readonly node: RawNode
   /** Of the global group: about so long may a deposed leader go on renewing leases. */
   readonly electionTimeoutMs: number
-  /** In the place of a plain cluster's changes; the caller's rights are checked already. */
-  readonly members: {
-    add(
-      peerUrls: readonly string[],
-      isLearner: boolean,
-    ): Promise<{ member: MemberInfo; members: readonly MemberInfo[] }>
-    remove(id: bigint): Promise<readonly MemberInfo[]>
-    promote(id: bigint): Promise<readonly MemberInfo[]>
-  }
+  readonly members: MemberChanger
   /** At the leader: whether another region may have answered a write that is not applied here. */
   readonly mayLag: () => boolean
   start(): void
@@ -44,9 +38,16 @@ export interface RegionsParts {
   readonly running: () => Member
 }
 
+/** To be asked before the log is opened: a log that is opened as a plain one drops the mark that keeps older releases out. */
+export async function isRegionMember(engine: Engine): Promise<boolean> {
+  const membership = new Membership(new Counts())
+  await membership.restore(engine)
+  return membership.members().some(({ placement }) => placement.length > 0)
+}
+
 /** @throws StartRefused for a member of a region: as a plain member it would vote with a log that lacks committed entries */
-export function refuseRegionMember(membership: Membership): void {
-  if (membership.members().every(({ placement }) => placement.length === 0)) return
+export async function refuseRegionMember(engine: Engine): Promise<void> {
+  if (!(await isRegionMember(engine))) return
   const text = 'this member belongs to a cluster of regions: start it with --enable-c-raft and --c-raft-cluster'
   throw new StartRefused('wrongCluster', text)
 }

@@ -82,6 +82,14 @@ test('the lead moves to another region, and keelsonctl and the metrics show the 
   assert.match(page, /^keelson_craft_region_up_count\{peer_region="east"\} 1$/m)
 })
 
+test('doctor counts regions, and a downgrade is refused', async () => {
+  await eventually(
+    'doctor sees all',
+    async () => /3 of 3 voting regions are up/.exec(await ctl(east, 'doctor')) ?? undefined,
+  )
+  assert.match(await ctl(east, 'downgrade', 'enable', '3.6'), /no earlier version runs a cluster of regions/)
+})
+
 test('a start that contradicts the data is refused, and a region that was away catches up by a state', async () => {
   await south.kill()
   await refusedStart(

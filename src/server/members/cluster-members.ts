@@ -11,8 +11,24 @@ import { changeHeld, type LeaderView, leaderView } from './leader-view.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberChanges } from './member-changes.ts'
 
+/** The changes that a plain cluster and a cluster of regions make differently. The caller's rights are checked already. */
+export interface MemberChanger {
+  add(peerUrls: readonly string[], isLearner: boolean): ReturnType<ClusterPort['addMember']>
+  remove(id: bigint): Promise<readonly MemberInfo[]>
+  promote(id: bigint): Promise<readonly MemberInfo[]>
+}
+
+function plainChanger(changes: MemberChanges): MemberChanger {
+  return {
+    add: (peerUrls, isLearner) => changes.add(peerUrls, isLearner),
+    remove: async (memberId) => (await changes.make({ kind: MemberChangeKind.REMOVE, memberId })).members,
+    promote: async (memberId) => (await changes.make({ kind: MemberChangeKind.PROMOTE, memberId })).members,
+  }
+}
+
 export class ClusterMembers implements ClusterPort {
   readonly changes: MemberChanges
+  readonly #changer: MemberChanger
   readonly #parts: MemberParts
   readonly #auth: Access
 
@@ -36,6 +52,7 @@ export class ClusterMembers implements ClusterPort {
       propose: (change, span) => consensus.proposeConfChange(change, span),
       tracer: parts.tracer,
     })
+    this.#changer = parts.regions?.members ?? plainChanger(this.changes)
   }
 
   stop(): void {
@@ -55,14 +72,12 @@ export class ClusterMembers implements ClusterPort {
     const wrong = checkPeerUrls(peerUrls.map((url) => url.trim()))
     if (wrong !== undefined) throw new RequestError(wrong)
     if (call !== undefined) await this.#auth.require(call, 'admin')
-    if (this.#parts.regions !== undefined) return this.#parts.regions.members.add(peerUrls, isLearner)
-    return this.changes.add(peerUrls, isLearner)
+    return this.#changer.add(peerUrls, isLearner)
   }
 
   async removeMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]> {
     if (call !== undefined) await this.#auth.require(call, 'admin')
-    if (this.#parts.regions !== undefined) return this.#parts.regions.members.remove(id)
-    return (await this.changes.make({ kind: MemberChangeKind.REMOVE, memberId: id })).members
+    return this.#changer.remove(id)
   }
 
   async updateMember(id: bigint, peerUrls: readonly string[], call: Call): Promise<readonly MemberInfo[]> {
@@ -72,18 +87,12 @@ export class ClusterMembers implements ClusterPort {
 
   async promoteMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]> {
     if (call !== undefined) await this.#auth.require(call, 'admin')
-    if (this.#parts.regions !== undefined) return this.#parts.regions.members.promote(id)
-    return (await this.changes.make({ kind: MemberChangeKind.PROMOTE, memberId: id })).members
+    return this.#changer.promote(id)
   }
 
   #isCaughtUp(id: bigint): boolean {
     const { progress, lastIndex } = this.#parts.consensus.fullStatus()
     return hasShareOfLog(progress.get(id)?.match ?? 0, lastIndex)
-  }
-
-  /** Promotions that were asked for here while this member led. */
-  get promotions(): MemberChanges['promotions'] {
-    return this.changes.promotions
   }
 
   /** What this member knows of the others while it leads. */

@@ -18,6 +18,7 @@ import { type Entry, isConfChange, noData } from '../../raft/entry.ts'
 import type { Logger } from '../../telemetry/log.ts'
 import { type OpenedWal, Wal } from '../../wal/wal.ts'
 import { type OpenMemberOptions, openStateEngine, stateMachineOptions, walOptions } from '../open-member.ts'
+import { isRegionMember } from '../regions-port.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
 import { StateMachine } from '../state/state-machine.ts'
 import { stateFolders } from '../transfer/incoming-state.ts'
@@ -43,7 +44,7 @@ export async function goingAlone(files: Files, member: string): Promise<Alone | 
 export async function goOnAlone(options: Omit<OpenMemberOptions, 'peers'>, how: Alone): Promise<void> {
   const { files, logger, onFatal, directory } = options
   const engine = await openStateEngine(options, stateFolders(directory.member).current)
-  const log = await Wal.open(walOptions(options))
+  const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
   const { memberId } = decodeIdentity(log.metadata)
   const nobody = (): undefined => undefined
   const checkVersion = (): void => refuseOlder(options.config.serverVersion, machine.membership)

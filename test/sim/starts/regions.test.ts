@@ -30,6 +30,8 @@ test('the log of a member of a region is closed to releases without regions, unt
   const isVersion2 = async (): Promise<boolean> => (await readLog(files, `${dataDir}/member/wal`)).fastPath.anywhere
   await live(files, { openRegions }, (host) => put(host, 'a', 'v'))
   assert.equal(await isVersion2(), true)
+  await assert.rejects(live(files, {}, keysOf), /belongs to a cluster of regions/)
+  assert.equal(await isVersion2(), true)
   assert.deepEqual(await live(files, { config: { forceNewCluster: true } }, keysOf), ['a=v@2'])
   assert.equal(await isVersion2(), false)
 })
