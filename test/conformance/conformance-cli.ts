@@ -3,19 +3,25 @@
  *
  *   npm run conformance -- --against http://127.0.0.1:2379    on a server that runs already: it is written to, compacted,
  *                                                             and must have no other users meanwhile
+ *   npm run conformance -- --regions 3                        on three regions of so many members, outside the leading one
  *   npm run conformance -- test/conformance/kv.test.ts        a part of it
  *   npm run conformance -- --random --minutes 60              random requests to Keelson and to that etcd, the answers compared
  *   npm run conformance -- --random --seed 8124               beginning with that sequence again
  */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { defined } from '../../src/base/assert.ts'
+import { TestCluster } from '../e2e/cluster.ts'
 import { etcdMissing } from '../e2e/etcd-process.ts'
+import { enableCRaft, regionNames, speakerOf, spread } from '../e2e/regions.ts'
 import { compareAtRandom } from './random/run.ts'
 
 const { values, positionals } = parseArgs({
   options: {
     against: { type: 'string' },
+    regions: { type: 'string' },
     random: { type: 'boolean' },
     seed: { type: 'string', default: String(Date.now() % 2 ** 31) },
     minutes: { type: 'string', default: '10' },
@@ -50,10 +56,35 @@ if (values.against !== undefined && !/^http:\/\/[^/]+\/?$/.test(values.against))
   console.error(`--against takes an address such as http://127.0.0.1:2379, not ${values.against}`)
   process.exit(2)
 }
-const env = values.against === undefined ? {} : { KEELSON_CONFORMANCE_AGAINST: values.against }
-// One file after the other: on a server that is shared they would see each other's revisions.
-const child = spawn(process.execPath, [runner, '--test-concurrency=1', ...places], {
-  stdio: 'inherit',
-  env: { ...process.env, ...env },
-})
-child.on('exit', (code, signal) => process.exit(signal === null ? (code ?? 1) : 1))
+if (values.regions !== undefined && (!/^[1-5]$/.test(values.regions) || values.against !== undefined)) {
+  console.error(`--regions=${values.regions}: give the number of members in a region, 1 to 5, and no --against`)
+  process.exit(2)
+}
+process.exit(await (values.regions === undefined ? runTests(values.against) : onRegions(Number(values.regions))))
+
+/** @returns the exit code */
+async function runTests(against: string | undefined): Promise<number> {
+  const env = against === undefined ? {} : { KEELSON_CONFORMANCE_AGAINST: against }
+  // One file after the other: on a server that is shared they would see each other's revisions.
+  const child = spawn(process.execPath, [runner, '--test-concurrency=1', ...places], {
+    stdio: 'inherit',
+    env: { ...process.env, ...env },
+  })
+  await once(child, 'exit')
+  return child.exitCode ?? 1
+}
+
+/** At a member as far from the leader as there is: in another region, and not its speaker. */
+async function onRegions(size: number): Promise<number> {
+  await using cluster = await TestCluster.create({ members: size * regionNames.length })
+  const regions = spread(cluster)
+  enableCRaft(regions)
+  await cluster.startAll()
+  const leader = await cluster.leader()
+  const region = defined(
+    regions.find((members) => !members.includes(leader)),
+    'a region follows',
+  )
+  const speaker = await speakerOf(region)
+  return await runTests(`http://${(region.find((member) => member !== speaker) ?? speaker).endpoint}`)
+}

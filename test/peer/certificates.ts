@@ -43,10 +43,13 @@ export class TestAuthority {
   }
 
   /** For a member on loopback. */
-  issue(commonName: string): Pair {
+  issue(commonName: string, hosts: readonly string[] = ['localhost']): Pair {
     const name = `member${this.#count++}`
     const path = (end: string): string => join(this.#folder, `${name}.${end}`)
-    writeFileSync(path('ext'), 'subjectAltName=IP:127.0.0.1,DNS:localhost\nextendedKeyUsage=serverAuth,clientAuth\n')
+    writeFileSync(
+      path('ext'),
+      `subjectAltName=IP:127.0.0.1,DNS:${hosts.join(',DNS:')}\nextendedKeyUsage=serverAuth,clientAuth\n`,
+    )
     this.#openssl(
       'req',
       '-new',

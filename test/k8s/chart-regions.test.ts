@@ -1,0 +1,76 @@
+/** `helm/keelson/examples/regions.yaml`, installed as its header says: three releases that form one cluster. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { Client } from '../../src/client/index.ts'
+import { RegionsService } from '../../src/generated/keelson/region_admin.ts'
+import { eventually } from '../e2e/eventually.ts'
+import { regionNames } from '../e2e/regions.ts'
+import { at, chartFolder } from '../helm/chart.ts'
+import { TestAuthority } from '../peer/certificates.ts'
+import { ControlPlane, skipLong as skip } from './control-plane.ts'
+
+async function makePeerSecret(plane: ControlPlane): Promise<void> {
+  const authority = new TestAuthority()
+  const { cert, key } = authority.issue(
+    'keelson',
+    regionNames.map((region) => `*.keelson-${region}-peers.default.svc`),
+  )
+  authority.remove()
+  const files = [`tls.crt=${cert}`, `tls.key=${key}`, `ca.crt=${authority.ca}`]
+  await plane.kubectl(
+    'create',
+    'secret',
+    'generic',
+    'keelson-regions-peer',
+    ...files.map((file) => `--from-literal=${file}`),
+  )
+}
+
+function install(plane: ControlPlane, region: string): Promise<string> {
+  return plane.helm(
+    ...['install', `keelson-${region}`, chartFolder, '-f', join(chartFolder, 'examples/regions.yaml')],
+    `--set=extraFlags.c-raft-cluster=${region}`,
+    `--set=nodeSelector.topology\\.kubernetes\\.io/region=${region}`,
+  )
+}
+
+/** Of the region's Service, once all its pods are ready. */
+async function clientOf(plane: ControlPlane, region: string): Promise<Client> {
+  await plane.kubectl(
+    'wait',
+    '--for=jsonpath={.status.readyReplicas}=3',
+    `statefulset/keelson-${region}`,
+    '--timeout=3m',
+  )
+  return new Client({
+    endpoints: [`${at(await plane.json('service', `keelson-${region}`), 'spec', 'clusterIP')}:2379`],
+  })
+}
+
+test('three releases are one key space, which outlives one of them and takes it back', { skip }, async () => {
+  await using plane = await ControlPlane.up()
+  const nodes = (await plane.kubectl('get', 'nodes', '-o', 'name')).trimEnd().split('\n')
+  for (const [i, node] of nodes.entries()) {
+    await plane.kubectl(
+      'label',
+      '--overwrite',
+      node,
+      `topology.kubernetes.io/region=${regionNames[i % regionNames.length]}`,
+    )
+  }
+  await makePeerSecret(plane)
+  for (const region of regionNames) await install(plane, region)
+  await using east = await clientOf(plane, 'east')
+  const sizes = await eventually('all regions are heard', async () => {
+    const { regions } = await east.call(RegionsService.methods.regionList, {})
+    return regions.every(({ speaker }) => speaker !== 0n) ? regions.map(({ members }) => members.length) : undefined
+  })
+  assert.deepEqual(sizes, [3, 3, 3])
+  await plane.helm('test', 'keelson-south')
+  await plane.helm('uninstall', 'keelson-south', '--cascade=foreground', '--wait')
+  await eventually('a put without south', () => east.kv.put('greeting', 'hello'))
+  await install(plane, 'south')
+  await using south = await clientOf(plane, 'south')
+  assert.equal(String((await eventually('a read in south', () => south.kv.get('greeting'))).kvs[0]?.value), 'hello')
+})
