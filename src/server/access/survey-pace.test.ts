@@ -30,7 +30,7 @@ const rows = [
   { name: 'does not wait without writes', isWritingAt: () => false, wantMs: 100 },
   { name: 'waits until a write is done', isWritingAt: (ms: number) => ms >= 50 && ms < 56, wantMs: 106 },
   { name: 'saves up no more than 10 ms', isWritingAt: (ms: number) => ms >= 100, wantMs: 110 },
-  { name: 'keeps half of the time under writes without end', isWritingAt: () => true, wantMs: 200 },
+  { name: 'keeps two thirds of the time under writes without end', isWritingAt: () => true, wantMs: 150 },
   { name: 'adds no wait to long turns of the event loop', isWritingAt: () => true, turnMs: 1, wantMs: 500 },
 ]
 for (const { name, isWritingAt, turnMs, wantMs } of rows) {

@@ -1,12 +1,14 @@
 /**
  * When a long read takes its next slice. A write needs several turns of the event loop and a free processor for the disk's thread,
  * so the read stands back while this member has writes under way. It earns that time by working, and so cannot starve: under
- * writes without end it takes about twice as long.
+ * writes without end it stands back for a third of the time.
  */
 import type { Clock } from '../../io/clock.ts'
 
 /** The longest that it stands back at a time. */
 const creditMsMax = 10
+/** More made a search of a million keys slower, and the p99 of puts no better. */
+const creditPerWorkMs = 0.5
 const pollMs = 1
 
 export interface PacePorts {
@@ -21,7 +23,7 @@ export function surveyPace({ clock, yieldToLoop, isWriting }: PacePorts): () => 
   let resumedMs = clock.monotonicMs()
   return async () => {
     const pausedMs = clock.monotonicMs()
-    const untilMs = pausedMs + Math.min(creditMsMax, creditMs + pausedMs - resumedMs)
+    const untilMs = pausedMs + Math.min(creditMsMax, creditMs + (pausedMs - resumedMs) * creditPerWorkMs)
     await yieldToLoop()
     while (isWriting() && clock.monotonicMs() + pollMs <= untilMs) {
       await new Promise<void>((resolve) => clock.setTimer(pollMs, resolve))
