@@ -87,7 +87,8 @@ async function connections(start: Start, directory: string): Promise<Round> {
   const ca = await replaceFile(join(directory, `ca-${randomBytes(4).toString('hex')}.pem`), authority.cert)
   const pair = await authority.issue({ hosts: ['127.0.0.1'] })
   const files = await writePair(directory, pair.serial, pair)
-  const context = createSecureContext({ ca: authority.cert, ...(await authority.issue()) })
+  // Named, since Node's choice follows the machine's OpenSSL configuration, and the cost depends on it.
+  const context = createSecureContext({ ecdhCurve: 'X25519', ca: authority.cert, ...(await authority.issue()) })
   const serve = async (name: string, flags: readonly string[]) => {
     const [plain = '', secure = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
     const urls = `--listen-client-urls=http://${plain},https://${secure}`
