@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { isToItself, listen } from './listen.ts'
@@ -79,4 +81,20 @@ test('a port at which another server listens is not waited for', async (t) => {
   for (const at of [host, '0.0.0.0']) {
     await assert.rejects(listen(createServer(), { host: at, port }, { onWait: assert.fail }), /address already in use/)
   }
+})
+
+test('a burst of connections waits for a server that is busy', async (t) => {
+  const count = 600
+  const limit = '/proc/sys/net/core/somaxconn'
+  if (!existsSync(limit) || Number(readFileSync(limit, 'utf8')) < count) return t.skip('the system lets fewer wait')
+  const server = createServer((socket) => socket.destroy())
+  t.after(() => server.close())
+  await listen(server, { host, port: 0 }, { onWait: assert.fail })
+  const connectAll = `
+    let connected = 0
+    const next = () => net.connect(${portOf(server)}, '${host}', () => (++connected < ${count} ? next() : process.exit()))
+    process.on('exit', () => process.stdout.write(String(connected)))
+    next()`
+  // This process accepts nothing until the other one has ended.
+  assert.equal(execFileSync(process.execPath, ['-e', connectAll], { encoding: 'utf8' }), String(count))
 })

@@ -11,6 +11,8 @@ import { listenPlace } from './every-address.ts'
 /** Longer than the system keeps the port of a connection that has ended. */
 const patienceMs = 75_000
 const retryMs = 250
+/** As many waiting connections as the system allows (`net.core.somaxconn`), as in etcd. Beyond Node's 511 a burst is dropped. */
+const backlog = 65_535
 
 export interface ListenPatience {
   /** The port is taken by a connection: called once, when the waiting begins. */
@@ -46,7 +48,7 @@ export async function listen(server: Server, at: ListenOptions, options: ListenP
 function listenNow(server: Server, at: ListenOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen(listenPlace(at), () => {
+    server.listen({ ...listenPlace(at), backlog }, () => {
       server.off('error', reject)
       resolve()
     })

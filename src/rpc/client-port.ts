@@ -185,6 +185,7 @@ export class ClientPort {
     const server = createTlsServer({
       ...shown,
       ...keepAlive,
+      noDelay: true,
       ALPNProtocols: protocols,
       handshakeTimeout: this.#firstBytesMs,
     })
