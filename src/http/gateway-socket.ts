@@ -4,8 +4,9 @@
  * subprotocol (`Bearer, TOKEN`).
  */
 import type { IncomingMessage } from 'node:http'
+import { createRequire } from 'node:module'
 import type { Duplex } from 'node:stream'
-import { type WebSocket, WebSocketServer } from 'ws'
+import type { WebSocket, WebSocketServer } from 'ws'
 import type { Log } from '../api/service.ts'
 import { brokeOff, type GatewayWire } from './gateway-wire.ts'
 import type { JsonText } from './json-text.ts'
@@ -24,26 +25,34 @@ export function wantsWebSocket({ headers }: IncomingMessage): boolean {
 
 /** Agrees on WebSockets with those who ask for one; a wrong request is answered with 400. */
 export class SocketOffer {
-  readonly #server: WebSocketServer
+  #server: WebSocketServer | undefined
+  readonly #messageBytesMax: number
   readonly #log: Log
 
   /** `messageBytesMax`: a client whose message is longer is cut off (close code 1009). */
   constructor(messageBytesMax: number, log: Log) {
     this.#log = log
-    this.#server = new WebSocketServer({
-      noServer: true,
-      clientTracking: false,
-      perMessageDeflate: false,
-      maxPayload: messageBytesMax,
-      handleProtocols: (protocols) => (protocols.has('Bearer') ? 'Bearer' : false),
-    })
+    this.#messageBytesMax = messageBytesMax
   }
 
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, onWire: (wire: GatewayWire) => void): void {
+    this.#server ??= createServer(this.#messageBytesMax)
     this.#server.handleUpgrade(request, socket, head, (webSocket) =>
       onWire(new SocketWire(request, webSocket, this.#log)),
     )
   }
+}
+
+/** The package is loaded here: most members never see a WebSocket. */
+function createServer(messageBytesMax: number): WebSocketServer {
+  const ws: typeof import('ws') = createRequire(import.meta.url)('ws')
+  return new ws.WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    perMessageDeflate: false,
+    maxPayload: messageBytesMax,
+    handleProtocols: (protocols) => (protocols.has('Bearer') ? 'Bearer' : false),
+  })
 }
 
 class SocketWire implements GatewayWire {

@@ -6,7 +6,8 @@
  * answers, thousands of times a second when they are busy, and there is no other limit for that. After two strikes the next one ends
  * the connection with GOAWAY, ENHANCE_YOUR_CALM and `too_many_pings`, and the client slows down.
  */
-import { constants, type Http2Server, type Http2Session } from 'node:http2'
+import type { Http2Server, Http2Session } from 'node:http2'
+import { ErrorCode } from './http2/frames.ts'
 
 const strikesMax = 2
 /** A connection without calls may be asked about as often as any TCP connection is. */
@@ -23,8 +24,8 @@ export function enforcePingPolicy(server: Http2Server, minTimeMs: number, nowMs:
     session.on('ping', () => {
       const tooMany = policy.onPing(nowMs(), session.socket.bytesWritten)
       if (!tooMany || session.destroyed) return
-      session.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, undefined, Buffer.from('too_many_pings'))
-      session.destroy(undefined, constants.NGHTTP2_ENHANCE_YOUR_CALM)
+      session.goaway(ErrorCode.EnhanceYourCalm, undefined, Buffer.from('too_many_pings'))
+      session.destroy(undefined, ErrorCode.EnhanceYourCalm)
     })
   })
   server.on('stream', (stream) => {

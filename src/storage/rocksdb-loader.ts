@@ -39,8 +39,8 @@ export function loadRocksDb(): RocksDbBinding {
 function load(): RocksDbBinding {
   const home = packageFolder()
   const file = chosenBinary(home)
-  const binary = readFileSync(file)
-  const needsCure = nodeMajor() > 20 && sha256(binary) === curablePrebuild
+  const binary = nodeMajor() > 20 ? readFileSync(file) : undefined
+  const needsCure = binary !== undefined && sha256(binary) === curablePrebuild
   if (!needsCure) return createRequire(import.meta.url)(file) as RocksDbBinding
 
   const cured = markSymbolic(binary)
