@@ -57,6 +57,13 @@ test('a state is sent at full speed while nobody writes, and at a quarter of it 
   assert.ok(quiet.tookMs < quiet.pieces * workMs * 4, `${quiet.tookMs} ms for ${quiet.pieces} pieces`)
 })
 
+test('a single write, such as that of the receiver when it starts, costs one pause', async () => {
+  let asked = 0
+  const pieceMs = 100
+  const { tookMs, pieces } = await sendingTime(() => (++asked > 2 ? 10 : 9), pieceMs)
+  assert.equal(Math.floor(tookMs / pieceMs), pieces + 3)
+})
+
 test('a receiver that stood still for long is not left without a piece for longer: it would give up', async () => {
   let index = 9
   const stillMs = 20_000

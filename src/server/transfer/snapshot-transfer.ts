@@ -50,8 +50,8 @@ export async function sendState(source: SnapshotSource, message: TracedMessage, 
 
 /** While clients write, pauses are this many times as long as the work between them. */
 const pausePerWork = 3
-/** So long after a write more are expected. */
-const writesFollowMs = 1_000
+/** So long after a write more are expected. Short, since the receiver itself writes once when it starts. */
+const writesFollowMs = 50
 
 /**
  * The same pieces, at full speed only while nobody writes. Otherwise a state that is read, sent and received as fast as two

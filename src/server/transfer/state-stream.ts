@@ -70,7 +70,7 @@ function sizeOf({ key, value }: Row): number {
 
 /** @param bytes that `rows` take */
 function join(rows: readonly Row[], bytes: number): Buffer {
-  const piece = Buffer.allocUnsafe(bytes)
+  const piece = Buffer.alloc(bytes)
   let at = 0
   for (const { key, value } of rows) {
     const from = at + lengthBytes
