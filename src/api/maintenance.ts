@@ -153,14 +153,16 @@ async function* recut(pieces: AsyncIterable<Buffer>, pieceBytes: number): AsyncG
   let held: Buffer[] = []
   let heldBytes = 0
   for await (const piece of pieces) {
-    held.push(piece)
-    heldBytes += piece.length
-    if (heldBytes < pieceBytes) continue
-    const whole = held.length === 1 ? piece : Buffer.concat(held)
-    const cut = heldBytes - (heldBytes % pieceBytes)
-    for (let at = 0; at < cut; at += pieceBytes) yield whole.subarray(at, at + pieceBytes)
-    held = cut === heldBytes ? [] : [whole.subarray(cut)]
-    heldBytes -= cut
+    let at = 0
+    for (let end = pieceBytes - heldBytes; end <= piece.length; end += pieceBytes) {
+      const part = piece.subarray(at, end)
+      yield heldBytes === 0 ? part : Buffer.concat([...held, part])
+      held = []
+      heldBytes = 0
+      at = end
+    }
+    held.push(piece.subarray(at))
+    heldBytes += piece.length - at
   }
   if (heldBytes > 0) yield Buffer.concat(held)
 }

@@ -12,6 +12,8 @@ import { noteIn, openRow } from './row-envelope.ts'
  * one: 64 KiB scanned a quarter faster than 1 MiB.
  */
 export const chunkBytes = 64 << 10
+/** A view is read whole, and each of its chunks also costs a write to a socket. */
+export const viewChunkBytes = 256 << 10
 
 const noValue = Buffer.alloc(0)
 
@@ -65,7 +67,7 @@ export class RocksDbView implements EngineView {
     this.#scanning = true
     try {
       for await (const rows of steps(this.#cursor, false, this.#directory)) {
-        const inside = rows.filter(({ key }) => key.compare(to) < 0)
+        const inside = rows.slice(0, rows.findLastIndex(({ key }) => key.compare(to) < 0) + 1)
         yield* slices(inside, chunkEntries)
         if (inside.length < rows.length) return
       }

@@ -19,7 +19,7 @@ import { fileOfDatabase } from './rocksdb-files.ts'
 import { type Cursor, RocksDbHandle } from './rocksdb-handle.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
 import { cutAt, findHole } from './rocksdb-log.ts'
-import { chunkBytes, countAll, RocksDbView, scanAll } from './rocksdb-scan.ts'
+import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
 import { keyIn, noteIn, openValue, RowSealer } from './row-envelope.ts'
 import { StorageError, writeFailed } from './storage-error.ts'
@@ -193,7 +193,7 @@ class RocksDbEngine implements Engine {
   }
 
   view(range: KeyRange = everything): EngineView {
-    return new RocksDbView(this.#cursor({ ...range, columns: 'values' }), range, this.directory)
+    return new RocksDbView(this.#cursor({ ...range, columns: 'values' }, viewChunkBytes), range, this.directory)
   }
 
   deleteRange({ from, to }: KeyRange): Promise<void> {
@@ -244,7 +244,10 @@ class RocksDbEngine implements Engine {
     return this.close()
   }
 
-  #cursor({ from, to, reverse = false, columns }: KeyRange & { reverse?: boolean; columns: Columns }): Cursor {
+  #cursor(
+    { from, to, reverse = false, columns }: KeyRange & { reverse?: boolean; columns: Columns },
+    stepBytes = chunkBytes,
+  ): Cursor {
     this.#mustBeOpen()
     return this.#handle.cursor({
       gte: from,
@@ -256,7 +259,7 @@ class RocksDbEngine implements Engine {
       valueAsBuffer: columns === 'values',
       // A scan of everything would throw out of the cache what reads want there.
       fillCache: false,
-      highWaterMark: chunkBytes,
+      highWaterMark: stepBytes,
     })
   }
 

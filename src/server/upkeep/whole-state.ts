@@ -60,8 +60,12 @@ export class WholeState {
   /** @param version storage version, '' before the members agreed on one */
   async snapshot(version: string): ReturnType<MaintenancePort['snapshot']> {
     const { machine } = this.#options
+    const { store } = machine
+    const compacted = store.finishedCompactRevision
     await machine.drain()
-    const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version)
+    // The store counts every row that the engine has, except during a compaction: the engine drops them later than the store.
+    const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
+    const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version, knownBytes)
     return { bytes, version, pieces: this.#timedPieces(pieces) }
   }
 

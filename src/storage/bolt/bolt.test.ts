@@ -85,6 +85,39 @@ test('bolt: a tree of several levels', async () => {
   assert.deepEqual(await readAll(bytesOf({ key: many, nothing: [] })), { key: many, nothing: [] })
 })
 
+function sizedBytesOf(key: readonly Row[], bytesOff = 0): Buffer {
+  const bytes = key.reduce((sum, row) => sum + row.key.length + row.value.length, bytesOff)
+  const size = { rows: key.length, bytes, keyBytes: key[0]?.key.length ?? 0 }
+  const counter = new BoltWriter()
+  counter.beginBucket('key', size)
+  const shape = counter.finish()
+  const writer = new BoltWriter(shape)
+  writer.beginBucket('key', size)
+  for (const row of key) writer.add(row.key, row.value)
+  writer.finish()
+  const file = Buffer.concat(writer.take())
+  assert.equal(file.length, boltFileBytes(shape))
+  return file
+}
+
+test('bolt: a bucket of known size fits the pages that were counted without its rows', async () => {
+  // With the key, the element and the header, one byte more than whole pages: the most that a leaf wastes.
+  const worst = 33 * 4096 + 1 - 1_500 - 32
+  const sizes = fc.array(fc.oneof(size, fc.constant(worst), fc.nat(300_000)), { maxLength: 30, size: 'max' })
+  await fc.assert(
+    fc.asyncProperty(sizes, async (valueBytes) => {
+      const key = valueBytes.map((bytes, i) => ({ key: Buffer.alloc(1_500, i), value: Buffer.alloc(bytes, i) }))
+      assert.deepEqual(await readAll(sizedBytesOf(key)), { key })
+    }),
+    { numRuns: 30, examples: [[[]], [Array(30).fill(worst)]] },
+  )
+  assert.ok(sizedBytesOf(many).length < 1.05 * bytesOf({ key: many }).length)
+})
+
+test('bolt: a bucket that is larger than announced is an error', () => {
+  assert.throws(() => sizedBytesOf(many, -500_000), /the bucket key is \d+ pages larger than announced/)
+})
+
 test('bolt: damage is an error of its own, or changes values only; a cut file is refused', async () => {
   const bytes = bytesOf({ key: many.slice(0, 300) })
   await fc.assert(
@@ -94,7 +127,7 @@ test('bolt: damage is an error of its own, or changes values only; a cut file is
       await readAll(damaged).catch((error: unknown) => assert.ok(error instanceof BoltDamaged, String(error)))
     }),
     // The example makes the page of a bucket shorter than its header.
-    { numRuns: 300, examples: [[28_692, 1]] },
+    { numRuns: 300, examples: [[24_596, 1]] },
   )
   for (const end of [0, 10, 4096, bytes.length - 1]) {
     await assert.rejects(BoltReader.open(fileOf(bytes.subarray(0, end)), end), BoltDamaged, `cut at ${end}`)

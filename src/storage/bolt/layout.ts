@@ -27,6 +27,8 @@ const magic = 0xed0cdaed
 const fileVersion = 2
 const metaBytes = 64
 const checksumAt = 56
+/** In the place of the free list's page, as in etcd's own files: every page that no bucket reaches is free. */
+const noFreelist = 2n ** 64n - 1n
 
 export interface Meta {
   readonly pageBytes: number
@@ -38,8 +40,8 @@ export interface Meta {
 }
 
 /** A meta page, whole. Its place is its transaction's: even ones stand on page 0. */
-export function encodeMeta({ pageBytes, root, pages, transaction }: Meta, freelist: number): Buffer {
-  assert(root < pages && freelist < pages, 'a meta page names pages of its file', root, pages)
+export function encodeMeta({ pageBytes, root, pages, transaction }: Meta): Buffer {
+  assert(root < pages, 'a meta page names pages of its file', root, pages)
   const page = Buffer.alloc(pageBytes)
   page.writeBigUInt64LE(BigInt(transaction % 2), 0)
   page.writeUInt16LE(pageKind.meta, 8)
@@ -48,7 +50,7 @@ export function encodeMeta({ pageBytes, root, pages, transaction }: Meta, freeli
   meta.writeUInt32LE(fileVersion, 4)
   meta.writeUInt32LE(pageBytes, 8)
   meta.writeBigUInt64LE(BigInt(root), 16)
-  meta.writeBigUInt64LE(BigInt(freelist), 32)
+  meta.writeBigUInt64LE(noFreelist, 32)
   meta.writeBigUInt64LE(BigInt(pages), 40)
   meta.writeBigUInt64LE(BigInt(transaction), 48)
   meta.writeBigUInt64LE(fnv1a(meta.subarray(0, checksumAt)), checksumAt)

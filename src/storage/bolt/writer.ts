@@ -3,7 +3,8 @@
  * numbers, and no more is held than one page of each level of the tree.
  *
  * Only the first pages need to know how the file ends: where the root is, and how many pages there are. So the same rows go
- * through twice, first through a writer that only counts (`countPages`), then through one that begins with what was found.
+ * through twice, first through a writer that only counts, then through one that begins with what was found. A bucket whose size is
+ * known need not be read for the count: it gets as many pages as it could take at worst, and those left over stay free.
  */
 import { assert, defined } from '../../base/assert.ts'
 import {
@@ -16,11 +17,23 @@ import {
   pageKind,
 } from './layout.ts'
 
-const freelistPage = 2
-const firstPage = 3
+const firstPage = 2
 const countMax = 0xfffe
 /** A branch with a single child would lead nowhere. */
 const childrenMin = 2
+/** A leaf of a bucket of known size holds at least this, so that its last page, which may be nearly empty, is a small part of it. */
+const longLeafBytes = 32 * defaultPageBytes
+const freePage = Buffer.alloc(defaultPageBytes)
+const noValue = Buffer.alloc(0)
+
+/** Upper bounds of a bucket. */
+export interface BucketSize {
+  readonly rows: number
+  /** Of all keys and values. */
+  readonly bytes: number
+  /** Of one key. */
+  readonly keyBytes: number
+}
 
 /** What is found out by counting. */
 export interface BoltShape {
@@ -36,26 +49,27 @@ export class BoltWriter {
   readonly #shape: BoltShape | undefined
   #next = firstPage
   #written: Buffer[] = []
-  #writtenBytes = 0
   readonly #buckets: { readonly name: Buffer; readonly root: number }[] = []
   #tree: Tree | undefined
+  /** The page after the current bucket, if its size is known. */
+  #bucketEnd: number | undefined
 
   /** @param shape undefined: only counts, and writes nothing */
   constructor(shape?: BoltShape) {
     this.#shape = shape
     if (shape === undefined) return
     const meta = { ...shape, pageBytes: defaultPageBytes }
-    for (const transaction of [0, 1]) this.#push(encodeMeta({ ...meta, transaction }, freelistPage))
-    const freelist = Buffer.alloc(defaultPageBytes)
-    writeHeader(freelist, { id: freelistPage, kind: pageKind.freelist, count: 0 })
-    this.#push(freelist)
+    for (const transaction of [0, 1]) this.#written.push(encodeMeta({ ...meta, transaction }))
   }
 
-  /** Ends the bucket before. Names may come in any order. */
-  beginBucket(name: string): void {
+  /**
+   * Ends the bucket before. Names may come in any order.
+   * @param size with it, a writer that only counts needs none of the rows
+   */
+  beginBucket(name: string, size?: BucketSize): void {
     this.#endBucket()
-    const tree = new Tree((node) => this.#put(node))
-    this.#tree = tree
+    this.#tree = new Tree((node) => this.#put(node), size === undefined ? 0 : longLeafBytes)
+    this.#bucketEnd = size === undefined ? undefined : this.#next + pagesAtMost(size)
     this.#buckets.push({ name: Buffer.from(name), root: -1 })
   }
 
@@ -84,15 +98,9 @@ export class BoltWriter {
     return shape
   }
 
-  /** Bytes that wait to be taken. */
-  get waitingBytes(): number {
-    return this.#writtenBytes
-  }
-
   take(): Buffer[] {
     const written = this.#written
     this.#written = []
-    this.#writtenBytes = 0
     return written
   }
 
@@ -101,6 +109,9 @@ export class BoltWriter {
     if (this.#tree === undefined || last === undefined) return
     this.#buckets[this.#buckets.length - 1] = { name: last.name, root: this.#tree.finish() }
     this.#tree = undefined
+    const end = this.#bucketEnd ?? this.#next
+    if (this.#next > end) throw new Error(`the bucket ${last.name} is ${this.#next - end} pages larger than announced`)
+    for (; this.#next < end; this.#next++) if (this.#shape !== undefined) this.#written.push(freePage)
   }
 
   /** Gives the node its page. */
@@ -108,14 +119,19 @@ export class BoltWriter {
     const id = this.#next
     const pages = Math.ceil(node.bytes / defaultPageBytes)
     this.#next += pages
-    if (this.#shape !== undefined) this.#push(encodeNode(node, id, pages))
+    if (this.#shape !== undefined) this.#written.push(encodeNode(node, id, pages))
     return id
   }
+}
 
-  #push(page: Buffer): void {
-    this.#written.push(page)
-    this.#writtenBytes += page.length
-  }
+function pagesAtMost({ rows, bytes, keyBytes }: BucketSize): number {
+  const contentBytes = bytes + rows * elementBytes
+  const leaves = Math.min(rows, Math.floor(contentBytes / longLeafBytes)) + 1
+  let pages = Math.floor((contentBytes + leaves * pageHeaderBytes) / defaultPageBytes) + leaves
+  const children = Math.floor((defaultPageBytes - pageHeaderBytes) / (elementBytes + keyBytes))
+  assert(children >= childrenMin, 'a branch of a bucket of known size is one page', keyBytes)
+  for (let nodes = leaves; nodes > 1; pages += nodes) nodes = Math.ceil(nodes / children)
+  return pages
 }
 
 /** A row of a leaf, or a child of a branch: then `page` is where it is, and there is no value. */
@@ -141,8 +157,10 @@ class Tree {
   readonly #put: (node: Node) => number
   /** The rightmost node of each level, leaves first. */
   readonly #levels: Node[] = []
+  readonly #leafBytesMin: number
 
-  constructor(put: (node: Node) => number) {
+  constructor(put: (node: Node) => number, leafBytesMin = 0) {
+    this.#leafBytesMin = leafBytesMin
     this.#put = put
   }
 
@@ -163,7 +181,8 @@ class Tree {
     const node = this.#level(level)
     const bytes = elementBytes + item.key.length + item.value.length
     const isFull = node.bytes + bytes > defaultPageBytes || node.items.length === countMax
-    if (isFull && node.items.length >= (node.isLeaf ? 1 : childrenMin)) this.#write(level)
+    const hasEnough = node.isLeaf ? node.bytes > pageHeaderBytes + this.#leafBytesMin : node.items.length >= childrenMin
+    if (isFull && hasEnough) this.#write(level)
     node.items.push(item)
     node.bytes += bytes
   }
@@ -183,7 +202,7 @@ class Tree {
     node.bytes = pageHeaderBytes
     node.written++
     node.lastPage = page
-    this.#addAt(level + 1, { key, value: Buffer.alloc(0), page })
+    this.#addAt(level + 1, { key, value: noValue, page })
   }
 }
 
