@@ -7,7 +7,7 @@
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMark } from './entry.ts'
 import { flushAlignment, flushMarkBytes, putFlushMark } from './flush-mark.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
-import { afterRestart, type LogState } from './replay.ts'
+import { afterEntry, afterRestart, type LogState } from './replay.ts'
 
 /** A larger buffer is given back after its flush. */
 const keptBytesMax = 4 * 1024 * 1024
@@ -128,7 +128,7 @@ export class Batch {
     this.#chain = chain
     this.#entries += entries.length
     this.#highestIndex = Math.max(this.#highestIndex, last.index)
-    this.#state = { ...this.#state, lastIndex: last.index }
+    this.#state = afterEntry(this.#state, last.index)
   }
 
   #addSlot(slot: LogSlot): void {
@@ -145,7 +145,7 @@ export class Batch {
     this.#reserve(size)
     this.#chain = putHardState(this.#bytes, this.#length, this.#chain, hardState)
     this.#length += size
-    this.#state = { ...this.#state, hardState }
+    this.#state = { hardState, snapshot: this.#state.snapshot, lastIndex: this.#state.lastIndex }
   }
 
   #reserve(bytes: number): void {

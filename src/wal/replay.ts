@@ -16,6 +16,10 @@ export interface LogState {
   readonly lastIndex: number
 }
 
+export function afterEntry({ hardState, snapshot }: LogState, lastIndex: number): LogState {
+  return { hardState, snapshot, lastIndex }
+}
+
 export function committedIndex({ hardState, snapshot }: LogState): number {
   return Math.max(hardState.commit, snapshot.index)
 }

@@ -24,6 +24,7 @@ import {
 import { LogClosed, LogFailed } from './errors.ts'
 import { type LogCut, type LogFound, listSegments, readLog, type SegmentFound } from './reader.ts'
 import {
+  afterEntry,
   afterRestart,
   committedIndex,
   faultOfEntry,
@@ -434,7 +435,7 @@ function checkWrite(state: LogState, { snapshot, entries, hardState }: LogWrite)
         entries[i]?.index,
       )
     }
-    after = { ...after, lastIndex: first.index + entries.length - 1 }
+    after = afterEntry(after, first.index + entries.length - 1)
   }
   if (hardState !== undefined) {
     const fault = faultOfHardState(after, hardState)
