@@ -41,7 +41,7 @@ import { compactionPace } from './upkeep/compaction-pace.ts'
 import { Trimmer } from './upkeep/trimmer.ts'
 
 /** How long a few applied rows wait for more before they go to the engine; until then they are read from memory. */
-const engineWritePauseMs = 20
+const engineWritePauseMs = 100
 
 /** What a member is told, beside what it does with requests. */
 export interface StorageConfig {

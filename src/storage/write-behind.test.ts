@@ -253,3 +253,12 @@ test('however batches are merged, the engine ends where applying them one by one
     { numRuns: 30 },
   )
 })
+
+test('a few large rows do not wait for more', async () => {
+  const { engine, push } = start({ afterPause: () => ({ cancel: () => undefined }) })
+  for (const index of [1, 2]) {
+    push(index, put('a', 'a'.repeat(600_000)))
+    await new Promise((resolve) => setImmediate(resolve))
+    assert.equal(engine.writes.length, index - 1)
+  }
+})

@@ -50,13 +50,14 @@ export interface WriteBehindOptions {
   readonly yieldToLoop?: () => Promise<void>
   /**
    * Runs `go` once a write of few ops has waited long enough for others; called for each such write. A write goes sooner
-   * when `gatheredOps` are there, it is full, or somebody waits for it. Default: no write waits.
+   * when enough has gathered, it is full, or somebody waits for it. Default: no write waits.
    */
   readonly afterPause?: (go: () => void) => { cancel(): void }
 }
 
-/** Ops that are worth a write at once. */
+/** Ops, or bytes, that are worth a write at once. */
 const gatheredOps = 256
+const gatheredBytes = 1 << 20
 
 interface Pending extends AppliedBatch {
   readonly bytes: number
@@ -199,7 +200,8 @@ export class WriteBehind implements AsyncDisposable {
 
   /** Whether what is queued may wait for more. */
   get #mayWait(): boolean {
-    return this.#queuedOps < gatheredOps && this.#waiters.length === 0 && !this.full
+    const isLittle = this.#queuedOps < gatheredOps && this.#pendingBytes < gatheredBytes
+    return isLittle && this.#waiters.length === 0 && !this.full
   }
 
   async #pause(afterPause: NonNullable<WriteBehindOptions['afterPause']>): Promise<void> {
