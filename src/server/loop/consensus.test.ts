@@ -42,9 +42,9 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
     storage,
     log: {
       append: async ({ entries, mustSync }) => {
-written.push(entries.length)
-if (mustSync) await disk.synced
-},
+        written.push(entries.length)
+        if (mustSync) await disk.synced
+      },
       markSnapshot: async () => undefined,
       release: async () => undefined,
       close: async () => undefined,
@@ -319,7 +319,12 @@ test('a change of members is applied only once its commit is on disk; other entr
   const applied: string[] = []
   const { consensus, settled, disk } = member((entries) => void applied.push(...entries.map(({ type }) => type)))
   const fromLeader = { from: 2n, to: 1n, term: 2 }
-  const entries = (['normal', 'confChangeV2'] as const).map((type, i) => ({ term: 2, index: 2 + i, type, data: Buffer.alloc(0) }))
+  const entries = (['normal', 'confChangeV2'] as const).map((type, i) => ({
+    term: 2,
+    index: 2 + i,
+    type,
+    data: Buffer.alloc(0),
+  }))
   consensus.step(newMessage({ ...fromLeader, type: 'MsgApp', index: 1, logTerm: 1, entries }))
   await settled()
   let endSync = (): void => undefined

@@ -18,7 +18,9 @@ function parseOptions(args: string[]) {
   const flags = { whole: flag, mutants: flag, trace: flag, shrink: flag, 'keep-going': flag }
   const { values } = parseArgs({ args, options: { ...texts, ...flags } })
   const { seed, only, mutant } = values
-  if (mutant !== undefined && !Object.hasOwn(mutants, mutant)) {
+  const alone = mutant === undefined ? [] : [mutant]
+  const bundled = values.mutants ? (mutant?.split(',') ?? Object.keys(mutants)) : alone
+  if (bundled.some((name) => !Object.hasOwn(mutants, name))) {
     throw new RangeError(`--mutant takes one of ${Object.keys(mutants).join(', ')}, got ${mutant}`)
   }
   if (seed === undefined && (only !== undefined || values.trace || values.shrink)) {
@@ -26,7 +28,7 @@ function parseOptions(args: string[]) {
   }
   return {
     ...values,
-    bundled: mutant !== undefined ? [mutant] : values.mutants ? Object.keys(mutants) : [],
+    bundled,
     seed: seed === undefined ? undefined : wholeNumber('--seed', seed),
     only: only === 'none' ? [] : only?.split(',').map((number) => wholeNumber('--only', number)),
     from: wholeNumber('--from', values.from ?? String(values.mutants ? 1 : Date.now())),
@@ -48,7 +50,9 @@ async function replay(seed: number, options: Options): Promise<boolean> {
   using simulator = await Simulator.open(options.bundled)
   const outcome = await simulator.run({ seed, only: options.only, mutant: options.mutant, verbose: options.trace })
   const passed = outcome.violation === undefined
-  print(reportOf(options.shrink && !passed ? await shrink(simulator, outcome, options.mutant) : outcome, options.mutant))
+  print(
+    reportOf(options.shrink && !passed ? await shrink(simulator, outcome, options.mutant) : outcome, options.mutant),
+  )
   return passed
 }
 
@@ -65,7 +69,8 @@ async function search(options: Options): Promise<boolean> {
       totals.add(outcome)
       if (outcome.violation === undefined) continue
       print(headlineOf(outcome))
-      if (++failures === 1 && !options['keep-going']) print(reportOf(await shrink(simulator, outcome, options.mutant), options.mutant))
+      if (++failures === 1 && !options['keep-going'])
+        print(reportOf(await shrink(simulator, outcome, options.mutant), options.mutant))
     } while (!over.aborted && (failures === 0 || options['keep-going']))
   })
   print(`${failures} failed of ${totals}`)

@@ -1,10 +1,10 @@
 /** What goes wrong, one row a kind. A new row is drawn from then on. Faults overlap, and each undoes itself before it resolves. */
 import type { Message, MessageType } from '../../../src/raft/message.ts'
-import type { Stop } from '../io/disk.ts'
-import type { Random } from '../raft/random.ts'
 import { hasProposalId } from '../../../src/server/loop/command-prefix.ts'
 import { keptCopyName } from '../../../src/storage/kept-copy.ts'
 import { dumpName } from '../../../src/storage/memory-dump.ts'
+import type { Stop } from '../io/disk.ts'
+import type { Random } from '../raft/random.ts'
 import { flood } from './clients/flood.ts'
 import { operations } from './clients/operator.ts'
 import type { Machine } from './machine.ts'
@@ -296,7 +296,10 @@ async function crashAfterRemoval(s: Strike): Promise<void> {
   let down: Promise<void> | undefined
   const looking = world.outside.every(1, () => {
     if (!witness.member?.machine.membership.isRemoved(id)) return
-    down ??= crash(s, world.inService.filter((machine) => machine !== target))
+    down ??= crash(
+      s,
+      world.inService.filter((machine) => machine !== target),
+    )
   })
   await operations.removeMember(s)
   await world.outside.sleep(50)

@@ -68,9 +68,15 @@ for (const { name, profile, faults, everyMs, forMs, times, runs = 1 } of finding
   test(name, async () => {
     const names = Array.from({ length: times / faults.length }, () => faults).flat()
     for (let seed = 1; seed <= runs; seed++) {
-    const planned = names.map((fault, i) => ({ number: i + 1, name: fault, atMs: (i + 1) * everyMs, forMs, seed: seed + i }))
-    const outcome = await simulator.run({ seed, plan: { profile: { ...plain, ...profile }, faults: planned } })
-    assert.equal(outcome.violation, undefined, storyOf(outcome))
-}
+      const planned = names.map((fault, i) => ({
+        number: i + 1,
+        name: fault,
+        atMs: (i + 1) * everyMs,
+        forMs,
+        seed: seed + i,
+      }))
+      const outcome = await simulator.run({ seed, plan: { profile: { ...plain, ...profile }, faults: planned } })
+      assert.equal(outcome.violation, undefined, storyOf(outcome))
+    }
   })
 }

@@ -31,13 +31,29 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       "hasReady(): boolean { if (BROKEN && this.basicStatus().role === 'leader') this.#core.log.commitTo(this.#core.log.unstable.offset - 1);",
     ),
   ],
-  'log-cut-past-engine-sync': [patch('storage/write-behind.ts', 'await this.#engine.sync()', 'if (!BROKEN) await this.#engine.sync()')],
-  'watch-without-catch-up': [patch('mvcc/watch-hub.ts', 'if (watcher.next > this.#store.revision) {', 'if (BROKEN || watcher.next > this.#store.revision) {')],
+  'log-cut-past-engine-sync': [
+    patch('storage/write-behind.ts', 'await this.#engine.sync()', 'if (!BROKEN) await this.#engine.sync()'),
+  ],
+  'watch-without-catch-up': [
+    patch(
+      'mvcc/watch-hub.ts',
+      'if (watcher.next > this.#store.revision) {',
+      'if (BROKEN || watcher.next > this.#store.revision) {',
+    ),
+  ],
   // It counts from the start of its process.
-  'lease-clock-reset-by-new-leader': [patch('lease/expiry.ts', 'fromMs: nowMs + extendMs', 'fromMs: BROKEN ? 0 : nowMs + extendMs')],
-  'replaced-leader-renews': [patch('server/leases/lessor.ts', '!this.#quorum.covers(askedMs)', '(!BROKEN && !this.#quorum.covers(askedMs))')],
-  'time-to-live-from-old-state': [patch('server/leases/lease-calls.ts', 'await confirmLeader()', 'await (BROKEN || confirmLeader())')],
-  'leases-forgotten-by-new-leader': [patch('lease/expiry.ts', 'rest: leases.list()', 'rest: BROKEN ? [].values() : leases.list()')],
+  'lease-clock-reset-by-new-leader': [
+    patch('lease/expiry.ts', 'fromMs: nowMs + extendMs', 'fromMs: BROKEN ? 0 : nowMs + extendMs'),
+  ],
+  'replaced-leader-renews': [
+    patch('server/leases/lessor.ts', '!this.#quorum.covers(askedMs)', '(!BROKEN && !this.#quorum.covers(askedMs))'),
+  ],
+  'time-to-live-from-old-state': [
+    patch('server/leases/lease-calls.ts', 'await confirmLeader()', 'await (BROKEN || confirmLeader())'),
+  ],
+  'leases-forgotten-by-new-leader': [
+    patch('lease/expiry.ts', 'rest: leases.list()', 'rest: BROKEN ? [].values() : leases.list()'),
+  ],
   'forwarded-write-done-twice': [patch('server/state/applied-proposals.ts', 'return isNew', 'return BROKEN || isNew')],
   'removed-member-votes': [
     patch(
@@ -53,15 +69,35 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (pause !== undefined) { if (BROKEN) this.appliedProposals.record(entry.data);',
     ),
   ],
-  'removal-applied-before-sync': [patch('server/loop/storage-work.ts', 'entries.some(isConfChange)', '!BROKEN && entries.some(isConfChange)')],
-  'removed-member-leaves-at-once': [patch('server/members/cluster-members.ts', 'const staysOn =', 'const staysOn = !BROKEN &&')],
-  'read-before-apply': [patch('server/loop/reads.ts', ' && first.index <= this.#applied', ' && (BROKEN || first.index <= this.#applied)')],
+  'removal-applied-before-sync': [
+    patch('server/loop/storage-work.ts', 'entries.some(isConfChange)', '!BROKEN && entries.some(isConfChange)'),
+  ],
+  'removed-member-leaves-at-once': [
+    patch('server/members/cluster-members.ts', 'const staysOn =', 'const staysOn = !BROKEN &&'),
+  ],
+  'read-before-apply': [
+    patch('server/loop/reads.ts', ' && first.index <= this.#applied', ' && (BROKEN || first.index <= this.#applied)'),
+  ],
   'rights-cached-for-ever': [patch('auth/auth-store.ts', 'this.#grants.clear()', 'if (!BROKEN) this.#grants.clear()')],
-  'lock-without-waiting': [patch('api/turns.ts', 'const olderKey = older.kv?.key', 'const olderKey = BROKEN ? undefined : older.kv?.key')],
-  'proposal-bytes-leak': [patch('server/loop/proposals.ts', 'this.#bytes -= waiting.data.length', 'if (!BROKEN) this.#bytes -= waiting.data.length')],
-  'proposals-without-bound': [patch('server/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)')],
-  'state-replaces-acknowledged-tail': [patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))')],
-  'install-not-finished-by-start': [patch('server/transfer/incoming-state.ts', 'if (decided) {', 'if (decided && !BROKEN) {')],
+  'lock-without-waiting': [
+    patch('api/turns.ts', 'const olderKey = older.kv?.key', 'const olderKey = BROKEN ? undefined : older.kv?.key'),
+  ],
+  'proposal-bytes-leak': [
+    patch(
+      'server/loop/proposals.ts',
+      'this.#bytes -= waiting.data.length',
+      'if (!BROKEN) this.#bytes -= waiting.data.length',
+    ),
+  ],
+  'proposals-without-bound': [
+    patch('server/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)'),
+  ],
+  'state-replaces-acknowledged-tail': [
+    patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
+  ],
+  'install-not-finished-by-start': [
+    patch('server/transfer/incoming-state.ts', 'if (decided) {', 'if (decided && !BROKEN) {'),
+  ],
 }
 
 /** `runner/worker.ts` sets `simulatedMutant` for each run. */

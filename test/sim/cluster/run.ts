@@ -2,15 +2,16 @@
 import { HistoryWrong } from '../../chaos/load.ts'
 import { Random } from '../raft/random.ts'
 import { compareHashes, inspectMembers } from './checks/members.ts'
+import { setLimits } from './checks/queues.ts'
 import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'
 import { Client } from './clients/client.ts'
 import { useKeys } from './clients/keys.ts'
 import { holdLeases } from './clients/leases.ts'
 import { compete } from './clients/locks.ts'
+import { askReplacedLeaders } from './clients/replaced-leader.ts'
 import { changeRights } from './clients/rights.ts'
 import { Watcher } from './clients/watcher.ts'
 import { faults } from './faults.ts'
-import { setLimits } from './checks/queues.ts'
 import { faultsMs, type Plan, type PlannedFault } from './plan.ts'
 import { Engines } from './platform/engine.ts'
 import { useRuntime } from './platform/runtime.ts'
@@ -70,6 +71,7 @@ async function direct(world: World, pending: PlannedFault[]): Promise<void> {
     holdLeases(world, 'holder1'),
     holdLeases(world, 'holder2'),
     compete(world),
+    askReplacedLeaders(world),
     checkRestored(world),
     world.profile.auth && changeRights(world),
     inspector.repeat(() => compareHashes(inspector, world.inService).then(() => inspector.pause(10_000))),

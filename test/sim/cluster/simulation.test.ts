@@ -91,4 +91,3 @@ test('a seed runs the same in another process, with its trace, and over a real R
   simulator.restart()
   assert.equal((await simulator.run({ seed: plan.seed, verbose: true })).fingerprint, first.fingerprint)
 })
-

@@ -1,7 +1,7 @@
 /** The one history of the store, as watches tell it. Whatever else a client is told has to agree with it. */
 import { type Event, EventType, type KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
-import type { Scheduler } from '../platform/scheduler.ts'
 import type { Journal } from '../../../chaos/journal.ts'
+import type { Scheduler } from '../platform/scheduler.ts'
 import type { Story } from '../story.ts'
 
 export class History {
@@ -60,7 +60,8 @@ export class History {
     for (const [revision, told] of writes) this.#compare('nothing acknowledged is lost', revision, told)
     for (const { revision, kvs } of this.#listings) this.#checkListing(revision, kvs)
     for (const put of this.#refused) {
-      if (this.#puts.has(put)) this.#story.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
+      if (this.#puts.has(put))
+        this.#story.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
     }
   }
 
@@ -78,7 +79,8 @@ export class History {
       ...wanted.filter((row) => !found.includes(row)).map((row) => `lacks ${row}`),
       ...found.filter((row) => !wanted.includes(row)).map((row) => `has ${row}`),
     ]
-    if (differences.length > 0) this.#story.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
+    if (differences.length > 0)
+      this.#story.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
   }
 
   #onPut(revision: number, put: string): void {

@@ -1,8 +1,9 @@
 /** What must hold of the members at any moment. */
-import { inspectQueues } from './queues.ts'
+
 import { CallFailed, type Client, maintenance, outcomeOf } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
 import type { World } from '../world.ts'
+import { inspectQueues } from './queues.ts'
 
 export function inspectMembers(world: World): void {
   for (const machine of world.machines) {

@@ -56,4 +56,3 @@ export function isDrained({ member, process }: Machine): boolean {
   if (member === undefined || process === undefined || member.reads.count > 0) return false
   return process.queueDepths().every(([queue, depth]) => depth === 0 || queue === 'logInMemory')
 }
-

@@ -24,12 +24,17 @@ export async function awaitRecovery(client: Client): Promise<void> {
 /** When the clients have ended. */
 export async function checkAtRest(client: Client, watchers: readonly Watcher[]): Promise<void> {
   const { world } = client
-  await within(world, longestTtlSeconds * 1000 * world.profile.stretch + firstWriteMs, 'no lease lives for ever', async () => {
-    if ((await client.call(lease.leaseLeases, {})).leases.length > 0) return false
-    const { header, kvs } = await client.call(kv.range, allKeys)
-    world.history.onListing(header?.revision ?? 0, kvs)
-    return kvs.every((each) => each.lease === 0n)
-  })
+  await within(
+    world,
+    longestTtlSeconds * 1000 * world.profile.stretch + firstWriteMs,
+    'no lease lives for ever',
+    async () => {
+      if ((await client.call(lease.leaseLeases, {})).leases.length > 0) return false
+      const { header, kvs } = await client.call(kv.range, allKeys)
+      world.history.onListing(header?.revision ?? 0, kvs)
+      return kvs.every((each) => each.lease === 0n)
+    },
+  )
   await within(world, firstWriteMs, 'watches catch up', async () =>
     watchers.every(({ revision }) => revision >= world.revision),
   )

@@ -9,7 +9,10 @@ const clients = 4
 
 export async function useKeys(world: World): Promise<void> {
   const shared = { entropy: world.outside.entropy, journal: world.journal }
-  const workloads = [new Registers({ prefix: `register${world.generation}/`, ...shared }), new Lists({ prefix: `list${world.generation}/`, ...shared })]
+  const workloads = [
+    new Registers({ prefix: `register${world.generation}/`, ...shared }),
+    new Lists({ prefix: `list${world.generation}/`, ...shared }),
+  ]
   await Promise.all([churn(world), ...Array.from({ length: clients }, (_, i) => work(world, i, workloads))])
   for (const workload of workloads) {
     const problem = workload.problem()

@@ -14,7 +14,9 @@ export function holdLeases(world: World, name: string): Promise<void> {
 async function hold(client: Client, key: string): Promise<void> {
   const { world, random } = client
   let askedMs = world.nowMs
-  const { id, ttl } = await client.call(lease.leaseGrant, { ttl: random.between(2, longestTtlSeconds * world.profile.stretch) })
+  const { id, ttl } = await client.call(lease.leaseGrant, {
+    ttl: random.between(2, longestTtlSeconds * world.profile.stretch),
+  })
   world.history.onPromised(key, askedMs + ttl * 1000)
   await client.call(kv.put, { key, lease: id })
   for (let renewals = random.below(6); renewals > 0 && world.busy; renewals--) {
@@ -31,7 +33,7 @@ async function hold(client: Client, key: string): Promise<void> {
 }
 
 /** What a leader promises after it was replaced, its successor has to keep, although it never hears of it. */
-function checkSuccessor(
+export function checkSuccessor(
   { leader, nowMs, story }: World,
   { header, id, ttl }: LeaseKeepAliveResponse,
   askedMs: number,

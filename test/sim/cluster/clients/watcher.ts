@@ -20,7 +20,8 @@ export class Watcher {
   async follow(): Promise<void> {
     const client = this.#client
     while (!this.#stopped) {
-      if (this.#rewinds && client.world.busy) this.revision = Math.max(client.world.firstRevision, this.revision - client.random.below(20))
+      if (this.#rewinds && client.world.busy)
+        this.revision = Math.max(client.world.firstRevision, this.revision - client.random.below(20))
       const value = { ...allKeys, startRevision: this.revision + 1, progressNotify: true, prevKv: this.#rewinds }
       const request = { requestUnion: { case: 'createRequest', value } } as const
       const deadlineMs = client.random.between(500, 5_000)

@@ -33,7 +33,11 @@ const seams: readonly Patch[] = [
   { file: 'src/mvcc/index-keeper.ts', find: 'const rowsMin = 50_000', put: 'const rowsMin = 50' },
   // Lets `checks/queues.ts` make this queue smaller than a largest request.
   { file: 'src/server/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
-  { file: 'src/server/open-member.ts', find: 'maxSizePerMessage: 1024 * 1024', put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)' },
+  {
+    file: 'src/server/open-member.ts',
+    find: 'maxSizePerMessage: 1024 * 1024',
+    put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)',
+  },
   // Smaller buffers, so that their ends are reached too.
   { file: 'src/storage/kept-copy.ts', find: 'const pieceBytes = 2 << 20', put: 'const pieceBytes = 2 << 10' },
   { file: 'src/mvcc/key-slots.ts', find: 'const pageBits = 12', put: 'const pageBits = 5' },

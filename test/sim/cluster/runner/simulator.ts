@@ -7,7 +7,14 @@ import type { Outcome } from '../run.ts'
 import { bundleWorker, root } from './bundle.ts'
 import type { Order } from './worker.ts'
 
-const execArgv = ['--enable-source-maps', '--min-semi-space-size=32', '--max-semi-space-size=32', '--single-threaded-gc', '--no-flush-bytecode']
+const execArgv = [
+  '--enable-source-maps',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--initial-old-space-size=256',
+  '--single-threaded-gc',
+  '--no-flush-bytecode',
+]
 
 export class Simulator implements Disposable {
   readonly #folder: string

@@ -1,0 +1,41 @@
+/** Two members take themselves for the leader only for moments, which other clients mostly miss. This one waits for them. */
+import type { Machine } from '../machine.ts'
+import type { World } from '../world.ts'
+import { Client, kv, lease, outcomeOf } from './client.ts'
+import { checkSuccessor } from './leases.ts'
+
+const deadlineMs = 300
+
+export async function askReplacedLeaders(world: World): Promise<void> {
+  const client = new Client(world, 'prober')
+  while (world.busy) {
+    await client.pause(300)
+    const { leader } = world
+    const old = world.machines.find((machine) => machine !== leader && machine.member?.isLeader)
+    if (leader === undefined || old === undefined) continue
+    world.story.count('replaced leaders asked')
+    await Promise.all([renew(client, old), askForNews(client, { leader, old })].map(outcomeOf))
+  }
+}
+
+async function renew(client: Client, at: Machine): Promise<void> {
+  const id = [...(at.member?.machine.leases.list() ?? [])].at(-1)?.id ?? 0n
+  const askedMs = client.world.nowMs
+  const renewed = await client.call(lease.leaseKeepAlive, { id }, { at, deadlineMs })
+  if (renewed.ttl > 0) checkSuccessor(client.world, renewed, askedMs)
+}
+
+/** A lease and a revision that the old leader may not have heard of. `Client` checks the revision. */
+async function askForNews(client: Client, { leader, old }: Record<'leader' | 'old', Machine>): Promise<void> {
+  const { id } = await client.call(lease.leaseGrant, { ttl: 2 }, { at: leader, deadlineMs })
+  await client.call(kv.put, { key: 'news' }, { at: leader, deadlineMs })
+  const [{ ttl }] = await Promise.all([
+    client.call(lease.leaseTimeToLive, { id }, { at: old, deadlineMs }),
+    outcomeOf(client.call(kv.range, { key: 'news' }, { at: old, deadlineMs })),
+  ])
+  if (ttl < 0)
+    client.world.story.fail(
+      'no lease ends early',
+      `${old.name} calls a lease gone that ${leader.name} has just granted`,
+    )
+}
