@@ -16,6 +16,8 @@ import { Matcher } from './matcher.ts'
 
 const patternLengthMax = 1000
 const progressMs = 200
+/** While others write. From memory a search is three times as fast, and then keeps two processors busy. */
+const keysPerMsMax = 450
 
 export interface Searching {
   readonly survey: Survey
@@ -47,7 +49,7 @@ async function sendMatches(request: SearchRequest, matcher: Matcher, searching: 
   const room = { matches: request.limit, bytes: 2 * listBytesMax }
   let sentMs = timers.nowMs()
   const batches = scan(survey, { prefix, deleted, values: target !== SearchTarget.KEYS })
-  for await (const { batch, hits } of matched(batches, matcher)) {
+  for await (const { batch, hits } of matched(throttled(batches, searching), matcher)) {
     const matches: SearchMatchInit[] = []
     progress.scanned += batch.live
     for (const { at, ...hit } of hits) {
@@ -66,6 +68,17 @@ async function sendMatches(request: SearchRequest, matcher: Matcher, searching: 
     sentMs = timers.nowMs()
   }
   stream.write({ ...progress, total: progress.scanned })
+}
+
+async function* throttled(source: AsyncIterable<Batch>, { survey, timers }: Searching): AsyncGenerator<Batch> {
+  let startMs = timers.nowMs()
+  for await (const batch of source) {
+    yield batch
+    const earlyMs = startMs + batch.count / keysPerMsMax - timers.nowMs()
+    const othersWrite = survey.state.revision > survey.revision
+    if (othersWrite && earlyMs >= 1) await new Promise<void>((resolve) => timers.after(earlyMs, resolve))
+    startMs = timers.nowMs()
+  }
 }
 
 /** The next batch is filled while the thread matches this one. */
