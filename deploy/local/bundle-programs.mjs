@@ -34,11 +34,16 @@ async function restoreConstants(esbuild, text) {
 
 /** @param root the folder that has `node_modules`, and `dist` as the compiler has just written it */
 export async function bundlePrograms(root) {
+  // Each by itself: built together, they are cut into more files, and each loads code that only the other one uses.
+  for (const program of ['cli/keelson.js', 'cli/keelsonctl.js']) await bundle(root, program)
+}
+
+async function bundle(root, program) {
   const dist = realpathSync(join(root, 'dist'))
   const esbuild = createRequire(join(root, 'package.json'))('esbuild')
   const { outputFiles } = await esbuild.build({
     absWorkingDir: dist,
-    entryPoints: ['cli/keelson.js', 'cli/keelsonctl.js'],
+    entryPoints: [program],
     outbase: '.',
     outdir: '.',
     chunkNames: 'chunks/[name]-[hash]',
