@@ -171,23 +171,25 @@ async function events(start: Start): Promise<Round> {
 
 /** From the start of the follower's process until it has the last write itself. */
 async function catchUp(start: Start): Promise<Round> {
-  const flags = await bootstrapFlags(3)
-  const startMember = (i: number) => start(`m${i}`, defined(flags[i], 'each member has flags'))
-  const members = await Promise.all(flags.map((_, i) => startMember(i)))
   return async (round) => {
+    const flags = await bootstrapFlags(3)
+    const startMember = (i: number) => start(`m${round}-${i}`, defined(flags[i], 'each member has flags'))
+    const members = await Promise.all(flags.map((_, i) => startMember(i)))
     const leader = await leaderOf(members.map(({ endpoint }) => endpoint))
     const away = members.findIndex(({ endpoint }) => endpoint !== leader)
     await members[away]?.stop()
     await putKeys(leader, { count: 50_000, valueBytes: 256, atOnce: 1_000 })
     using writer = new TestClient(leader)
-    const key = `last/${round}`
+    const key = 'last'
     await writer.put(key, 'v')
     const fromMs = performance.now()
     const back = await startMember(away)
     members[away] = back
     using reader = new TestClient(back.endpoint)
     await until(async () => (await reader.call(methods.range, { key, serializable: true })).count === 1)
-    return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': performance.now() - fromMs }
+    const tookMs = performance.now() - fromMs
+    for (const member of members) await member[Symbol.asyncDispose]()
+    return { 'a follower starts and catches up on 50,000 puts of 256 B, ms': tookMs }
   }
 }
 
