@@ -2,6 +2,7 @@
  * TLS with real certificates, a real server and clients that others wrote.
  */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import { get } from 'node:http'
 import { request as secureRequest } from 'node:https'
@@ -350,3 +351,15 @@ function isServing(msg: string): boolean {
 function trimmed(serial: string): string {
   return serial.toLowerCase().replace(/^0+/, '')
 }
+
+test('a client that offers an earlier session is served, and has to show its certificate again', async () => {
+  await using at = await scene()
+  await using server = await start(at, serverArgs(at, '--client-cert-auth', `--trusted-ca-file=${at.ca}`))
+  const { cert, key } = await at.authority.issue()
+  const ca = at.authority.cert
+  const first = connect({ host: '127.0.0.1', port: Number(server.endpoint.split(':')[1]), ca, cert, key })
+  const [session] = await once(first.resume(), 'session')
+  first.end()
+  assert.equal((await fetchSecurely(server.endpoint, '/health', { ca, cert, key, session })).status, 200)
+  await assert.rejects(fetchSecurely(server.endpoint, '/health', { ca, session }))
+})

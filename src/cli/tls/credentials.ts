@@ -1,7 +1,7 @@
 /**
  * What one side, clients' or members', needs for TLS, made from its files.
  */
-import { X509Certificate } from 'node:crypto'
+import { constants, X509Certificate } from 'node:crypto'
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 import { type PemKind, pemProblem, separateBlocks } from '../../base/pem.ts'
 import type { TlsConfig, TlsLimits } from '../../config/tls.ts'
@@ -34,6 +34,9 @@ export interface CredentialsOptions {
 
 /** Suites of TLS 1.3 are not for choice, as in Go; a list that named none of them would switch TLS 1.3 off. */
 const tls13Suites = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256']
+
+/** Without session tickets: OpenSSL decodes the client's certificate again for each, which is a quarter of the handshake. */
+const askForCertificates = { requestCert: true, rejectUnauthorized: true, secureOptions: constants.SSL_OP_NO_TICKET }
 
 /** @throws Error that names the flag and the file that cannot be used */
 export async function openCredentials(options: CredentialsOptions): Promise<WatchedFiles<Credentials>> {
@@ -82,7 +85,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     // An authority to check certificates with is reason enough to ask for them, as in etcd.
     const required = files.clientCertAuth || ca !== undefined
     return {
-      server: { ...shared, ...trusted, ...pair, requestCert: required, rejectUnauthorized: required },
+      server: { ...shared, ...trusted, ...pair, ...(required ? askForCertificates : { rejectUnauthorized: false }) },
       client: {
         secureContext: createSecureContext({ ...shared, ...trusted, ...shown }),
         rejectUnauthorized: !options.selfSigned,
