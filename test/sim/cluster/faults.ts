@@ -95,7 +95,9 @@ const networkFaults = {
       'messages overtake each other',
       meddle(s, () => (s.random.chance(0.3) ? [s.random.below(2_500)] : undefined)),
     ),
-  needlessState: (s) => last(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))),
+  needlessState: async (s) => {
+    await Promise.all([last(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))), flood(s)])
+  },
   doubleMessages: (s) => {
     const double: Meddler = (message) => {
       if (!mayComeTwice(message) || !s.random.chance(0.3)) return undefined
@@ -114,12 +116,15 @@ const processFaults = {
     s.target.crash(drawStop(s))
     return crashAtFileCall(s)
   },
-  crashWhileInstalling: (s) =>
-    last(
-      s,
-      'who receives a state may crash',
-      s.world.inService.map((machine) => crashNear(s, machine, 'state.next')),
-    ),
+  crashWhileInstalling: async (s) => {
+    await Promise.all([crash(s, [s.target]), flood({ ...s, target: s.random.pick(s.world.inService) })])
+    const traps = s.world.inService.map((machine) => crashAfterRename(s, machine, '/state.incoming'))
+    await last({ ...s, forMs: 3_000 }, 'who receives a state may crash', traps)
+  },
+  crashWhileReading: async (s) => {
+    await slowReads(s)
+    s.target.crash(drawStop(s))
+  },
   crashAfterVote: (s) => {
     s.world.leader?.crash('kill')
     return crashAfter(s, 'MsgVoteResp')
@@ -155,6 +160,7 @@ const diskFaults = {
       'all syncs take 400 ms more',
       s.world.machines.map(({ drive }) => raise(drive, 'extraMs', 400)),
     ),
+  slowReads,
   hangDisk: (s) => last(s, `the disk of ${s.target.name} hangs`, [s.target.drive.valve.shut()]),
   failDisk: (s) => {
     const call = s.random.pick(['write', 'write', 'sync', 'syncDirectory', 'rename', 'unlink'] as const)
@@ -241,6 +247,12 @@ function mayComeTwice({ type, entries }: Message): boolean {
   return type !== 'MsgProp' || entries.every((entry) => entry.type !== 'normal' || hasProposalId(entry.data))
 }
 
+function slowReads(s: Strike): Promise<void> {
+  const { name, process } = s.target
+  const ms = s.random.pick([50, 500])
+  return last(s, `reads of the engine of ${name} take ${ms} ms more`, process ? [raise(process, 'engineReadMs', ms)] : [])
+}
+
 function drawStop({ random }: Strike): Stop {
   return random.pick(['kill', 'power', 'power'])
 }
@@ -261,13 +273,13 @@ function crashAtFileCall(s: Strike): Promise<void> {
   return last(s, `a call to a file may end ${s.target.name}`, [() => s.target.drive.disk.heal()])
 }
 
-/** Some calls after the next one to a path with `part` in it. */
-function crashNear(s: Strike, machine: Machine, part: string): Undo {
+/** Some calls after the next rename of `name`. */
+function crashAfterRename(s: Strike, machine: Machine, name: string): Undo {
   const { disk } = machine.drive
-  disk.onOperation = (_, path) => {
-    if (!path.includes(part)) return
+  disk.onOperation = (operation, path) => {
+    if (operation !== 'rename' || !path.endsWith(name)) return
     disk.onOperation = undefined
-    machine.crashAtFileCall(drawStop(s), s.random.between(1, 25))
+    machine.crashAtFileCall(drawStop(s), s.random.between(1, 15))
   }
   return () => {
     disk.onOperation = undefined

@@ -83,10 +83,11 @@ function drawProfile(random: Random): Profile {
   }
 }
 
-function drawFaults(random: Random, { stretch, smallQueues }: Profile): PlannedFault[] {
+function drawFaults(random: Random, { members, stretch, smallQueues }: Profile): PlannedFault[] {
   const kinds = Array.from({ length: random.between(2, 7) }, () => random.pick(Object.keys(faults) as FaultName[]))
   // Most mistakes show only once a member has lost its memory.
   if (random.chance(0.5)) kinds.push(random.pick(['crash', 'crashAtFileCall', 'crashAfterAppend']))
+  if (members === 2 && random.chance(0.5)) kinds.push('crashAfterRemoval')
   if (smallQueues) kinds.push('flood')
   const moments: number[] = []
   for (let left = random.between(6, 30); left > 0; left--) {

@@ -91,5 +91,5 @@ async function remove(client: Client, { random, target, tell }: Strike): Promise
   if (leaving === undefined || members.filter(({ isLearner }) => !isLearner).length < 2) return
   tell(`${target.name} is removed`)
   await client.call(cluster.memberRemove, { id: leaving.id })
-  if (random.chance(0.3)) target.scrap()
+  if (random.chance(0.5)) target.scrap()
 }

@@ -56,14 +56,14 @@ export class Engines implements AsyncDisposable {
     return engine
   }
 
-  readonly #later: Later = async (call) => {
+  readonly #later: Later = async (call, extraMs = 0) => {
     const owner = runningProcess()
-    await owner.sleep(owner.entropy.fraction() * (owner.entropy.chance(0.05) ? 50 : 1))
+    await owner.sleep(extraMs + owner.entropy.fraction() * (owner.entropy.chance(0.05) ? 50 : 1))
     return this.#real ? owner.scheduler.standStill(call) : call()
   }
 }
 
-type Later = <T>(call: () => Promise<T>) => Promise<T>
+type Later = <T>(call: () => Promise<T>, extraMs?: number) => Promise<T>
 
 interface Parts {
   readonly directory: string
@@ -177,7 +177,7 @@ class JournaledEngine implements Engine {
   }
 
   #read<T>(call: () => Promise<T>): Promise<T> {
-    const read = this.#later(call).finally(() => this.#reads.delete(read))
+    const read = this.#later(call, runningProcess().engineReadMs).finally(() => this.#reads.delete(read))
     this.#reads.add(read)
     return read
   }

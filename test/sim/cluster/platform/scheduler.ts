@@ -104,6 +104,8 @@ export class Process implements Clock {
   readonly entropy: SeededEntropy
   alive = true
   wallOffsetMs = 0
+  /** Added to each read of its engine. */
+  engineReadMs = 0
   /** What became due during a pause; undefined while it runs. */
   putOff: Task[] | undefined
   readonly #startMs: number

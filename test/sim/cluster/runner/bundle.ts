@@ -17,6 +17,21 @@ export interface Patch {
 
 export const root = fileURLToPath(new URL('../../../..', import.meta.url))
 
+/** Constants, by file. A run has hundreds of rows, and should still cross pages, work in slices and start from copies of the index. */
+const smallSizes = {
+  'api/watch.ts': { eventsAtOnce: 8 },
+  'mvcc/change.ts': { changesAtOnce: 3 },
+  'mvcc/change-reader.ts': { rowsMax: 12 },
+  'mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
+  'mvcc/index-keeper.ts': { rowsMin: 50 },
+  'mvcc/key-slots.ts': { pageBits: 5 },
+  'mvcc/state.ts': { loadRows: 8 },
+  'server/leases/lessor.ts': { takenInTogether: 3 },
+  'server/state/state-machine.ts': { sliceEntries: 8 },
+  'storage/kept-copy.ts': { pieceBytes: 2_048 },
+  'wal/wal.ts': { firstBufferBytes: 1_024 },
+}
+
 /** All that differs from the product in every run, beside `platform/runtime.ts`. */
 const seams: readonly Patch[] = [
   {
@@ -29,8 +44,6 @@ const seams: readonly Patch[] = [
     find: "import { setImmediate as nextTurn } from 'node:timers/promises'",
     put: 'const nextTurn = () => new Promise((resolve) => setImmediate(resolve))',
   },
-  // A run has hundreds of rows, and should still start from copies of the key index.
-  { file: 'src/mvcc/index-keeper.ts', find: 'const rowsMin = 50_000', put: 'const rowsMin = 50' },
   // Lets `checks/queues.ts` make this queue smaller than a largest request.
   { file: 'src/server/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
   {
@@ -38,10 +51,9 @@ const seams: readonly Patch[] = [
     find: 'maxSizePerMessage: 1024 * 1024',
     put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)',
   },
-  // Smaller buffers, so that their ends are reached too.
-  { file: 'src/storage/kept-copy.ts', find: 'const pieceBytes = 2 << 20', put: 'const pieceBytes = 2 << 10' },
-  { file: 'src/mvcc/key-slots.ts', find: 'const pageBits = 12', put: 'const pageBits = 5' },
-  { file: 'src/wal/wal.ts', find: 'const firstBufferBytes = 64 * 1024', put: 'const firstBufferBytes = 1024' },
+  ...Object.entries(smallSizes).flatMap(([file, sizes]) =>
+    Object.entries(sizes).map(([name, size]) => ({ file: `src/${file}`, find: `const ${name} = `, put: `const ${name} = ${size} // ` })),
+  ),
 ]
 
 /** The patched texts, by path. @throws Error when the place of a patch is gone, or is there twice */
