@@ -149,3 +149,15 @@ test('a member that is asked to remove itself answers, also when only the others
   const { members } = await leader.client.call(methods.memberList, { linearizable: true })
   assert.equal(members.length, 2)
 })
+
+test('of two voters, one answers its own removal when the other can go on alone after a kill', async () => {
+  await using cluster = await TestCluster.start({ members: 2, args: ['--strict-reconfig-check=false'] })
+  const stays = await cluster.leader()
+  const [leaves] = await cluster.followers()
+  assert.ok(leaves !== undefined)
+  await leaves.client.call(methods.memberRemove, { id: leaves.id })
+  await stays.kill()
+  await endsAsRemoved(leaves)
+  await stays.start()
+  await stays.client.put('alone', 'x')
+})
