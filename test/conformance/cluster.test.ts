@@ -1,7 +1,7 @@
 /** The members, as far as a single one shows them. */
 import assert from 'node:assert/strict'
 import { Code } from '../../src/base/errors.ts'
-import { methods, refused, section } from './harness.ts'
+import { methods, refused, regionSize, section } from './harness.ts'
 
 const notFound = 'etcdserver: member not found'
 
@@ -60,7 +60,8 @@ section('1.5 Cluster', {}, (behaviour) => {
 })
 
 section('1.5 Cluster: changes', { ownServer: true }, (behaviour) => {
-  behaviour('the only member is not removed', async ({ client }) => {
+  behaviour('the only member is not removed', async ({ client }, t) => {
+    if (regionSize > 0) return t.skip('needs a cluster of one')
     const { members } = await client.call(methods.memberList, {})
     const call = client.call(methods.memberRemove, { id: members[0]?.id })
     const text = 'etcdserver: re-configuration failed due to not enough started members'
@@ -79,9 +80,10 @@ section('1.5 Cluster: changes', { ownServer: true }, (behaviour) => {
 
   behaviour('a learner is added with its URLs in order, is not in sync, and is removed', async ({ client }) => {
     const peerUrls = ['http://127.0.0.1:1', 'http://127.0.0.1:3']
+    const { length: before } = (await client.call(methods.memberList, {})).members
     const added = await client.call(methods.memberAdd, { peerUrls: peerUrls.toReversed(), isLearner: true })
     assert.deepEqual([added.member?.name, added.member?.isLearner, added.member?.peerUrls], ['', true, peerUrls])
-    assert.equal(added.members.length, 2)
+    assert.equal(added.members.length, before + 1)
     const id = added.member?.id
     const second = client.call(methods.memberAdd, { peerUrls: ['http://127.0.0.1:2'], isLearner: true })
     await refused(second, Code.FailedPrecondition, 'etcdserver: too many learner members in cluster')
@@ -89,7 +91,7 @@ section('1.5 Cluster: changes', { ownServer: true }, (behaviour) => {
     const text = 'etcdserver: can only promote a learner member which is in sync with leader'
     await refused(promote, Code.FailedPrecondition, text)
     const { members } = await client.call(methods.memberRemove, { id })
-    assert.equal(members.length, 1)
+    assert.equal(members.length, before)
     await refused(client.call(methods.memberRemove, { id }), Code.NotFound, notFound)
     await refused(client.call(methods.memberUpdate, { id, peerUrls }), Code.NotFound, notFound)
   })

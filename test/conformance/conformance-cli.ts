@@ -12,11 +12,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { defined } from '../../src/base/assert.ts'
-import { TestCluster } from '../e2e/cluster.ts'
 import { etcdMissing } from '../e2e/etcd-process.ts'
-import { enableCRaft, regionNames, speakerOf, spread } from '../e2e/regions.ts'
 import { compareAtRandom } from './random/run.ts'
+import { startRegions } from './regions.ts'
 
 const { values, positionals } = parseArgs({
   options: {
@@ -64,7 +62,8 @@ process.exit(await (values.regions === undefined ? runTests(values.against) : on
 
 /** @returns the exit code */
 async function runTests(against: string | undefined): Promise<number> {
-  const env = against === undefined ? {} : { KEELSON_CONFORMANCE_AGAINST: against }
+  const env =
+    against === undefined ? {} : { KEELSON_CONFORMANCE_AGAINST: against, KEELSON_CONFORMANCE_REGIONS: values.regions }
   // One file after the other: on a server that is shared they would see each other's revisions.
   const child = spawn(process.execPath, [runner, '--test-concurrency=1', ...places], {
     stdio: 'inherit',
@@ -74,17 +73,7 @@ async function runTests(against: string | undefined): Promise<number> {
   return child.exitCode ?? 1
 }
 
-/** At a member as far from the leader as there is: in another region, and not its speaker. */
 async function onRegions(size: number): Promise<number> {
-  await using cluster = await TestCluster.create({ members: size * regionNames.length })
-  const regions = spread(cluster)
-  enableCRaft(regions)
-  await cluster.startAll()
-  const leader = await cluster.leader()
-  const region = defined(
-    regions.find((members) => !members.includes(leader)),
-    'a region follows',
-  )
-  const speaker = await speakerOf(region)
-  return await runTests(`http://${(region.find((member) => member !== speaker) ?? speaker).endpoint}`)
+  await using regions = await startRegions(size)
+  return await runTests(`http://${regions.endpoint}`)
 }

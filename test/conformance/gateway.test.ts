@@ -125,10 +125,10 @@ section('5.4 Gateway: errors', {}, (behaviour) => {
     ['not found', '/v3/lease/revoke', { ID: 4711 }, 404, { code: 5, message: 'etcdserver: requested lease not found' }],
     [
       'of a state',
-      '/v3/maintenance/transfer-leadership',
-      { targetID: 4711 },
+      '/v3/auth/role/get',
+      { role: 'nobody' },
       400,
-      { code: 9, message: 'etcdserver: bad leader transferee' },
+      { code: 9, message: 'etcdserver: role name not found' },
     ],
   ]
   for (const [name, path, request, status, body] of rows) {

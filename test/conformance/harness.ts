@@ -16,6 +16,7 @@ import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
 import { methods as mainMethods, TestClient } from '../e2e/client.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../e2e/etcd-process.ts'
 import { KeelsonProcess, temporaryDirectory } from '../e2e/keelson-process.ts'
+import { startRegions } from './regions.ts'
 
 export const methods = {
   ...mainMethods,
@@ -68,10 +69,16 @@ export interface Options {
 }
 
 const given = process.env['KEELSON_CONFORMANCE_AGAINST']
+/** Members in a region; 0 unless the given server is part of a cluster of regions. */
+export const regionSize = Number(process.env['KEELSON_CONFORMANCE_REGIONS'] ?? 0)
 
 /** The behaviours of a section, on each server. */
 export function section(title: string, options: Options, declare: (behaviour: Behaviour) => void): void {
   const own = options.ownServer === true || (options.args ?? []).length > 0
+  if (own && regionSize > 0) {
+    suite(`${title} (regions)`, { skip: false }, () => open('keelson', options), declare)
+    return
+  }
   if (given !== undefined) {
     const skip = own ? 'needs a server of its own' : false
     suite(`${title} (${given})`, { skip }, () => open('given', options), declare)
@@ -112,6 +119,11 @@ function open(kind: Subject['kind'], options: Options): Promise<Subject> {
 
 async function start(kind: Subject['kind'], args: readonly string[]): Promise<Subject> {
   if (kind === 'given') return subjectAt(kind, new URL(given ?? '').host)
+  if (regionSize > 0) {
+    const regions = await startRegions(regionSize, args)
+    closing.push(() => regions[Symbol.asyncDispose]())
+    return subjectAt(kind, regions.endpoint)
+  }
   const data = await temporaryDirectory()
   closing.push(() => data[Symbol.asyncDispose]())
   const server =
@@ -148,6 +160,12 @@ function subjectAt(kind: Subject['kind'], endpoint: string): Subject {
       return { status, json: JSON.parse(text) as Record<string, unknown> }
     },
   }
+}
+
+/** A given server may be a follower, which answers some calls differently. */
+export async function leads(client: TestClient): Promise<boolean> {
+  const { leader, header } = await client.call(methods.status, {})
+  return leader === header?.memberId
 }
 
 /** The call ends with exactly this code and text: clients compare both. */

@@ -4,7 +4,7 @@ import { Code } from '../../src/base/errors.ts'
 import type { LeaseKeepAliveResponse } from '../../src/generated/etcdserverpb/lease.ts'
 import { StreamReader } from '../e2e/client.ts'
 import { eventually } from '../e2e/eventually.ts'
-import { endOf, methods, refused, revisionOf, section } from './harness.ts'
+import { endOf, leads, methods, refused, revisionOf, section } from './harness.ts'
 
 const notFound = 'etcdserver: requested lease not found'
 
@@ -81,7 +81,9 @@ section('1.4 LeaseTimeToLive and LeaseLeases', {}, (behaviour) => {
     for (const ttl of [3_000, 1_000, 2_000]) ids.push((await client.call(methods.leaseGrant, { ttl })).id)
     const { leases } = await client.call(methods.leaseLeases, {})
     const listed = leases.map(({ id }) => id).filter((id) => ids.includes(id))
-    assert.deepEqual(listed, [ids[1], ids[2], ids[0]])
+    // Only the leader knows when leases end.
+    if (await leads(client)) assert.deepEqual(listed, [ids[1], ids[2], ids[0]])
+    else assert.deepEqual(listed.toSorted(), ids.toSorted())
   })
 })
 

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { Code } from '../../src/base/errors.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../src/generated/etcdserverpb/maintenance.ts'
 import type { TestClient } from '../e2e/client.ts'
-import { methods, refused, revisionOf, section } from './harness.ts'
+import { leads, methods, refused, regionSize, revisionOf, section } from './harness.ts'
 
 async function memberId(client: TestClient): Promise<bigint> {
   const { header } = await client.call(methods.status, {})
@@ -17,7 +17,8 @@ section('1.6 Status', {}, (behaviour) => {
     const now = revisionOf(await client.put(prefix(), 'x'))
     const status = await client.call(methods.status, {})
     assert.match(status.version, /^3\.7\.\d+$/)
-    assert.equal(status.leader, status.header?.memberId)
+    const { members } = await client.call(methods.memberList, {})
+    assert.ok(members.some(({ id }) => id === status.leader))
     assert.equal(revisionOf(status), now)
     assert.ok(status.raftIndex >= status.raftAppliedIndex && status.raftAppliedIndex > 1)
     assert.equal(status.raftTerm, status.header?.raftTerm)
@@ -214,8 +215,9 @@ section('1.6 Defragment, MoveLeader, Snapshot', {}, (behaviour) => {
   })
 
   behaviour('the leader is not moved to who is no member', async ({ client }) => {
+    const why = (await leads(client)) ? 'bad leader transferee' : 'not leader'
     const call = client.call(methods.moveLeader, { targetId: 4_711n })
-    await refused(call, Code.FailedPrecondition, 'etcdserver: bad leader transferee')
+    await refused(call, Code.FailedPrecondition, `etcdserver: ${why}`)
   })
 
   behaviour('a snapshot is blobs that count down, then the digest of all', async ({ client }) => {
@@ -240,7 +242,8 @@ section('1.6 Defragment, MoveLeader, Snapshot', {}, (behaviour) => {
 
 section('1.6 Downgrade', {}, (behaviour) => {
   const validate = DowngradeAction.VALIDATE
-  behaviour('one minor version down is valid, nothing else', async ({ client }) => {
+  behaviour('one minor version down is valid, nothing else', async ({ client }, t) => {
+    if (regionSize > 0) return t.skip('a cluster of regions refuses all downgrades')
     const { version, header } = await client.call(methods.downgrade, { action: validate, version: '3.6' })
     assert.equal(version, '3.7')
     assert.ok(header !== undefined)

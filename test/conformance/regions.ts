@@ -1,0 +1,27 @@
+import { defined } from '../../src/base/assert.ts'
+import { TestCluster } from '../e2e/cluster.ts'
+import { enableCRaft, regionNames, speakerOf, spread } from '../e2e/regions.ts'
+
+/** Three regions of `size` members. The endpoint is as far from the leader as there is: in another region, and not its speaker. */
+export async function startRegions(
+  size: number,
+  args: readonly string[] = [],
+): Promise<AsyncDisposable & { readonly endpoint: string }> {
+  const cluster = await TestCluster.create({ members: size * regionNames.length, args })
+  try {
+    const regions = spread(cluster)
+    enableCRaft(regions)
+    await cluster.startAll()
+    const leader = await cluster.leader()
+    const region = defined(
+      regions.find((members) => !members.includes(leader)),
+      'a region follows',
+    )
+    const speaker = await speakerOf(region)
+    const { endpoint } = region.find((member) => member !== speaker) ?? speaker
+    return { endpoint, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() }
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]()
+    throw error
+  }
+}
