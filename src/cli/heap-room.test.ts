@@ -11,6 +11,10 @@ test('V8 heeds the share by which the heap may grow: less for a larger one', () 
     }`
   const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose']
   const trace = execFileSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
-  const factors = [...trace.matchAll(/\[HeapController\] Limit: .*\(([\d.]+)\)/g)].map(([, factor]) => Number(factor))
+  // Node 20 prints the factor in force behind the limit, Node 24 in the line before.
+  const printed = /Limit: .*KB \(/.test(trace)
+    ? /HeapController\] Limit: .*\(([\d.]+)/g
+    : /HeapController\] factor ([\d.]+)/g
+  const factors = [...trace.matchAll(printed)].map(([, factor]) => Number(factor))
   assert.deepEqual(factors.slice(-4), [4, 2.5, 2, 1.5])
 })
