@@ -166,10 +166,13 @@ export class LocalGroup {
     this.#nextSnapshot = undefined
   }
 
-  /** Takes a snapshot when one is due, and drops both logs up to the one before. */
-  trim(): void {
+  /**
+   * Takes a snapshot when one is due, and drops both logs up to the one before.
+   * @param keepAfter the speaker's core has yet to read the global entries after this index
+   */
+  trim(keepAfter: Index = Number.POSITIVE_INFINITY): void {
     if (this.#installing > this.appliedIndex) return
-    if (this.#nextSnapshot === undefined && this.#isSnapshotDue()) this.#nextSnapshot = this.#takeSnapshot()
+    if (this.#nextSnapshot === undefined && this.#isSnapshotDue()) this.#nextSnapshot = this.#takeSnapshot(keepAfter)
     const next = this.#nextSnapshot
     if (next === undefined || this.#ports.committed.durableIndex() < baseOf(next.data)) return
     this.#nextSnapshot = undefined
@@ -186,12 +189,12 @@ export class LocalGroup {
     return entries >= this.#settings.snapshotCount || this.#bytesSinceSnapshot >= bounds.snapshotBytes
   }
 
-  #takeSnapshot(): Snapshot | undefined {
+  #takeSnapshot(keepAfter: Index): Snapshot | undefined {
     const { store, confState, appliedIndex: index, appliedTerm: term } = this
     if (index === this.#storage.snapshot().index) return undefined
     this.#bytesSinceSnapshot = 0
     this.#globalConfAtSnapshot = store.confState
-    store.compact(store.snapshot().index)
+    store.compact(Math.min(keepAfter, store.snapshot().index))
     return { index, term, confState, data: store.save() }
   }
 }

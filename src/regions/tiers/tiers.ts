@@ -138,7 +138,7 @@ export class Tiers {
     const { committed } = this.#ports
     const { decided } = local.store
     if (decided > committed.lastIndex()) committed.append(local.store.between(committed.lastIndex(), decided))
-    local.trim()
+    local.trim(this.speaker?.node.basicStatus().applied)
   }
 
   #dropReplacedSpeaker(): void {

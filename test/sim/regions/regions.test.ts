@@ -42,6 +42,10 @@ test('under random faults and changes all members apply one log, no read is stal
     )
 })
 
+test('a speaker that waits for a slow local round keeps the entries that its core has not read', () => {
+  for (const seed of [991, 1063]) assert.doesNotThrow(() => runSeed(seed))
+})
+
 for (const shape of shapes) {
   test(`${shape.regions}x${shape.members}, fast path ${shape.fast}: each role crashes, or is cut off, at each step of a write`, () => {
     const calm = settled(shape)

@@ -16,6 +16,7 @@ if (!(Number.isSafeInteger(from) && Number.isSafeInteger(seeds) && from >= 0 && 
 const print = (value: unknown): void => void process.stdout.write(`${inspect(value, { breakLength: 200 })}\n`)
 const total = { seeds, findings: 0, entries: 0, reads: 0, states: 0, fastVotes: 0 }
 for (let seed = from; seed < from + seeds; seed++) {
+  if (seed > from && (seed - from) % 500 === 0) print({ done: seed - from, findings: total.findings })
   try {
     const { truth, counts } = runSeed(seed, values.trace ? (...parts) => print(parts) : undefined)
     total.entries += truth.applied
