@@ -13,7 +13,7 @@ const smallBounds: Partial<Record<Queue, number>> = {
   proposals: 24,
   applyBacklog: 16,
   uncommitted: 6_000,
-  forwarded: 8_000,
+  forwarded: 4_000,
   deferredProposals: 3_000,
   inflightMessages: 4,
   inflightBytes: 4_000,
@@ -26,9 +26,8 @@ const smallBounds: Partial<Record<Queue, number>> = {
   leaseRevokes: 1,
 }
 
-/** From their bound on a member refuses or trims, but what was taken before or elsewhere still arrives. */
-const thresholds: ReadonlySet<Queue> = new Set(['applyBacklog', 'forwarded', 'logInMemory'])
-
+const largestEntryBytes = 6_200
+const envelopeBytes = 300
 /** The most that clients write at one member within one turn of its loop. */
 const largestBatchBytes = 20_000
 
@@ -39,15 +38,31 @@ export function setLimits({ smallQueues }: Profile): void {
   Object.assign(peerLimitsDefault, { socketBytes: smallQueues ? 2_000 : realSocketBytes })
 }
 
-export function inspectQueues({ story, largestMessageBytes }: World, { name, process }: Machine): void {
-  for (const [queue, depth] of process?.queueDepths() ?? []) {
-    if (depth === 0) continue
-    if (depth >= 0.9 * limits[queue].bound) story.count(`full ${queue}`)
-    const { bound, unit } = thresholds.has(queue) ? realLimits[queue] : limits[queue]
-    // A queue that has room takes one batch or message of any size.
-    const most = unit === 'bytes' ? bound + Math.max(largestBatchBytes, largestMessageBytes) : bound
-    if (depth < 0 || depth > most)
-      story.fail('queues stay within their bounds', `${name}: ${queue} holds ${depth} of ${bound}`)
+export function inspectQueues(world: World, machine: Machine): void {
+  for (const [queue, depth] of machine.process?.queueDepths() ?? []) {
+    const { bound } = limits[queue]
+    if (depth >= 0.9 * bound) world.story.count(`full ${queue}`)
+    if (depth < 0 || depth > bound + excessAllowed(queue, world, machine))
+      world.story.fail('queues stay within their bounds', `${machine.name}: ${queue} holds ${depth} of ${bound}`)
+  }
+}
+
+/** A queue of bytes that has room takes one more item, of any size. */
+function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }: Machine): number {
+  switch (queue) {
+    case 'applyBacklog':
+    case 'logInMemory':
+      // From these bounds on a member refuses or trims, but what others commit still arrives.
+      return Number.POSITIVE_INFINITY
+    case 'forwarded':
+      // What it took as the leader did not count.
+      return member?.consensus.elections === 0 ? largestEntryBytes : Number.POSITIVE_INFINITY
+    case 'applyBytes':
+      return largestEntryBytes
+    case 'uncommitted':
+      return largestBatchBytes
+    default:
+      return limits[queue].unit === 'bytes' ? largestMessageBytes + envelopeBytes : 0
   }
 }
 
