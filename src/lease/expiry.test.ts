@@ -64,10 +64,18 @@ test('a new primary gives each lease its time, or what a checkpoint left, and an
   assert.deepEqual(clock.byRemaining(), [2n, 1n])
 })
 
-test('a renewal right after the change of primary may shorten the time again', () => {
+test('a renewal right after the change of primary keeps the time that the last one may still promise', () => {
   const clock = primary([lease(1, 2)], 0, 50_000)
   assert.deepEqual(clock.renew(1n, 0), { renewed: 2 })
-  assert.deepEqual(clock.expired(2000), [1n])
+  assert.deepEqual(clock.expired(51_999), [])
+  assert.deepEqual(clock.expired(52_000), [1n])
+})
+
+test('a renewal takes back the time that a lease got by being spread out', () => {
+  const clock = primary(Array.from({ length: 3000 }, (_, i) => lease(i + 1, 2)))
+  clock.renew(3000n, 0)
+  const due = clock.expired(2000, 3000)
+  assert.deepEqual([due.includes(2999n), due.includes(3000n)], [false, true])
 })
 
 test('who is not primary knows nothing', () => {
@@ -184,7 +192,7 @@ test('the clock agrees with a model that looks at every lease', () => {
             if (known === undefined) assert.equal(renewed, 'unknown')
             else if (known.expiresMs <= nowMs) assert.equal(renewed, 'expired')
             else {
-              known.expiresMs = nowMs + known.ttlMs
+              known.expiresMs = Math.max(known.expiresMs, nowMs + known.ttlMs)
               assert.deepEqual(renewed, { renewed: known.ttlMs / 1000 })
             }
           }

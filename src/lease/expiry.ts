@@ -41,6 +41,8 @@ export class LeaseClock {
   #heap = new ExpiryHeap<Running>()
   #others: Others | undefined = undefined
   #primary = false
+  /** Until then the last primary may still answer renewals, which this one never hears of. */
+  #overlapEndMs = 0
 
   /** Whether this member keeps the time. */
   get primary(): boolean {
@@ -56,6 +58,7 @@ export class LeaseClock {
   promote(leases: Pick<Leases, 'get' | 'list'>, nowMs: number, extendMs: number): void {
     this.demote()
     this.#primary = true
+    this.#overlapEndMs = nowMs + extendMs
     this.#others = { leases, rest: leases.list(), fromMs: nowMs + extendMs, spread: new SpreadExpiries() }
   }
 
@@ -87,6 +90,13 @@ export class LeaseClock {
     if (this.#primary) this.#add(running(lease, nowMs + lease.ttlSeconds * 1000))
   }
 
+  /** A grant or checkpoint of an earlier primary was applied after `promote`. The lease gets at least what it would have got there. */
+  inherit(lease: Lease, nowMs: number): void {
+    const entry = this.#running.get(lease.id)
+    if (entry === undefined || entry.expiresMs <= nowMs) return
+    entry.expiresMs = Math.max(entry.expiresMs, this.#overlapEndMs + leftMs(lease))
+  }
+
   /** A lease is gone. */
   revoked(id: bigint): void {
     const entry = this.#running.get(id)
@@ -103,8 +113,9 @@ export class LeaseClock {
     const entry = this.#find(id)
     if (entry === undefined) return 'unknown'
     if (entry.expiresMs <= nowMs) return 'expired'
-    entry.expiresMs = nowMs + entry.ttlSeconds * 1000
-    // It may now run out earlier than it is queued for: a new primary had given it more than its time.
+    const ttlMs = entry.ttlSeconds * 1000
+    // It keeps what the last primary may still promise, and loses only what it got by being spread out.
+    entry.expiresMs = Math.max(nowMs + ttlMs, Math.min(entry.expiresMs, this.#overlapEndMs + ttlMs))
     if (entry.expiresMs < entry.at) this.#heap.move(entry, entry.expiresMs)
     return { renewed: entry.ttlSeconds }
   }

@@ -220,6 +220,7 @@ async function openMachine(
       options.observe?.onLeaseGranted(lease.ttlSeconds)
       running().leases.lessor.onGranted(lease)
     },
+    onLeaseCheckpoint: (lease) => running().leases.lessor.onCheckpoint(lease),
     onLeaseRevoked: (id) => running().leases.lessor.onRevoked(id),
     onConfChange: (changeId, failed) => running().cluster.onConfChange(changeId, failed),
     onClusterVersion: (change) => running().onClusterVersion(change),

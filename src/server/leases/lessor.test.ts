@@ -13,7 +13,7 @@ function setUp({ checkpoints = false } = {}) {
   const leases = new Leases(new Counts())
   const open: { readonly request: CommandRequest; readonly finish: (error: RequestError | undefined) => void }[] = []
   let expired = 0
-  const leadership = { confirmLeader: () => Promise.resolve() }
+  const leadership = { confirmLeader: () => Promise.resolve(), appliesEarlierTerm: false }
   const lessor = new Lessor({
     clock,
     leases,
@@ -21,6 +21,7 @@ function setUp({ checkpoints = false } = {}) {
     checkpoints,
     propose: (request, finish) => open.push({ request, finish }),
     confirmLeader: () => leadership.confirmLeader(),
+    appliesEarlierTerm: () => leadership.appliesEarlierTerm,
     onExpired: () => expired++,
   })
   lessor.start()
@@ -74,6 +75,28 @@ test('a new primary gives each lease its full time and an election time-out more
   assert.equal(open.length, 0)
   clock.advance(1_000)
   assert.equal(open.length, 1)
+})
+
+test('a grant of the last primary that is applied after the election gets the election time-out too', () => {
+  const { lessor, grant, leadership } = setUp()
+  lessor.onLeader(true)
+  leadership.appliesEarlierTerm = true
+  grant(7n, 10)
+  leadership.appliesEarlierTerm = false
+  grant(8n, 10)
+  assert.deepEqual([lessor.remainingMs(7n), lessor.remainingMs(8n)], [11_000, 10_000])
+})
+
+test('a checkpoint that the last primary took back does not count, although that is applied after the election', () => {
+  const { leases, lessor, grant, leadership } = setUp({ checkpoints: true })
+  grant(7n, 3600)
+  leases.checkpoint(7n, 400)
+  lessor.onLeader(true)
+  leadership.appliesEarlierTerm = true
+  const cleared = leases.checkpoint(7n, 0)
+  assert.ok('ok' in cleared)
+  lessor.onCheckpoint(cleared.ok)
+  assert.equal(lessor.remainingMs(7n), 3_601_000)
 })
 
 test('many that expire at once are revoked a few at a time', () => {

@@ -26,6 +26,8 @@ export interface LessorOptions {
   readonly confirmLeader: () => Promise<void>
   /** Whether clients may know of writes that this leader has not applied. */
   readonly mayLag?: (() => boolean) | undefined
+  /** Whether the entry being applied is of an earlier term. */
+  readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
   readonly tracer?: Pick<Tracer, 'start'> | undefined
 }
@@ -110,6 +112,17 @@ export class Lessor {
 
   onGranted(lease: Lease): void {
     this.#expiry.granted(lease, this.#options.clock.monotonicMs())
+    this.#inherit(lease)
+  }
+
+  onCheckpoint(lease: Lease): void {
+    this.#inherit(lease)
+  }
+
+  /** A member leads before it has applied the last entries of its predecessor. */
+  #inherit(lease: Lease): void {
+    const { appliesEarlierTerm, clock } = this.#options
+    if (appliesEarlierTerm()) this.#expiry.inherit(lease, clock.monotonicMs())
   }
 
   onRevoked(id: bigint): void {

@@ -53,6 +53,7 @@ export interface StateMachineHooks {
   /** The first entry of `term` was applied; no entry of an earlier one follows. */
   onTerm(term: number): void
   onLeaseGranted(lease: Lease): void
+  onLeaseCheckpoint?(lease: Lease): void
   onLeaseRevoked(id: bigint): void
   /** A configuration change was applied, or refused when it was to be. */
   onConfChange(changeId: bigint, failed: Reason | undefined): void
@@ -492,7 +493,10 @@ export class StateMachine {
       case 'leaseRevoke':
         return this.#applyRevoke(request.value.id)
       case 'leaseCheckpoint': {
-        for (const { id, remainingTtl } of request.value.checkpoints) this.leases.checkpoint(id, remainingTtl)
+        for (const { id, remainingTtl } of request.value.checkpoints) {
+          const noted = this.leases.checkpoint(id, remainingTtl)
+          if ('ok' in noted) this.#hooks.onLeaseCheckpoint?.(noted.ok)
+        }
         return { ok: undefined }
       }
       case 'alarm': {
