@@ -22,6 +22,7 @@ export class History {
   }
 
   onEvents(revision: number, events: readonly Event[]): void {
+    for (const { prevKv } of events) if (prevKv !== undefined) this.#checkPrevious(revision, prevKv)
     if (this.#events.has(revision)) {
       this.#compare('no revision is given twice', revision, events.map(textOf))
       return
@@ -81,6 +82,19 @@ export class History {
     ]
     if (differences.length > 0)
       this.#story.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
+  }
+
+  /** Back to the first gap. An event without a previous state is not judged: that may have been compacted. */
+  #checkPrevious(revision: number, previous: KeyValue): void {
+    for (let at = revision - 1; this.#events.has(at); at--) {
+      const last = this.#events.get(at)?.findLast(({ kv }) => kv?.key === previous.key)?.kv
+      if (last === undefined) continue
+      if (rowOf(last) !== rowOf(previous)) {
+        const detail = `revision ${revision} is said to replace ${rowOf(previous)}, and replaced ${rowOf(last)}`
+        this.#story.fail('watches tell the previous state', detail)
+      }
+      return
+    }
   }
 
   #onPut(revision: number, put: string): void {
