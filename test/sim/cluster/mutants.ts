@@ -41,6 +41,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (BROKEN || watcher.next > this.#store.revision) {',
     ),
   ],
+  'watch-with-wrong-previous-state': [
+    patch('mvcc/change.ts', 'prevKv: this.previous', 'prevKv: BROKEN ? this.kv : this.previous'),
+  ],
   // It counts from the start of its process.
   'lease-clock-reset-by-new-leader': [
     patch('lease/expiry.ts', 'fromMs: nowMs + extendMs', 'fromMs: BROKEN ? 0 : nowMs + extendMs'),
