@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { showTopology } from '../base/topology.ts'
+import { readConfigFile } from './config-file.ts'
 import { buildConfig } from './config.ts'
 import { flags, type Values } from './flags.ts'
 
@@ -23,6 +24,19 @@ const topology = (text: string): Partial<Values> => ({ 'c-raft-initial-topology'
 test('order, spaces and a last separator make no other topology', () => {
   assert.equal(showTopology(configOf(topology(' west = c;\r\neast=b, a;')).cRaft?.topology ?? []), 'east=a,b;west=c')
 })
+
+for (const [form, yaml] of Object.entries({
+  'a region on each line': '|\r\n  east=a,\r\n    b\r\n  west=c\r\n',
+  'a list': '\n  - east=a,b\n  - west=c',
+  'a mapping': '\n  east: [a, b]\n  west: c',
+  'a list of mappings': '\n  - east: a,b\n  - west: [c]',
+})) {
+  test(`a config file may have the topology as ${form}`, () => {
+    const { values, log } = readConfigFile('f', `c-raft-initial-topology: ${yaml}`)
+    assert.deepEqual(log, [])
+    assert.equal(showTopology(configOf(Object.fromEntries(values)).cRaft?.topology ?? []), 'east=a,b;west=c')
+  })
+}
 
 test('the global times follow the local ones', () => {
   const { cRaft } = configOf({ 'heartbeat-interval': 50, 'election-timeout': 600 })

@@ -61,10 +61,13 @@ export function usesFastPath(values: Values, given: Given): boolean {
   return values[ownFlag ? 'c-raft-fast-path' : 'enable-fast-path']
 }
 
+/** A semicolon, or the line break before `region=`: a region's members may take several lines. */
+const regionSeparator = /;|\n(?=[^\n,;=]+=)/
+
 function parseTopology(text: string): Topology {
   const refuse = (why: string): Error => unverified(`--c-raft-initial-topology "${text}": ${why}`)
   const regionOf = new Map<string, string>()
-  return split(text, ';').map((part) => {
+  return split(text, regionSeparator).map((part) => {
     const [region = '', list = '', ...more] = part.split('=').map((side) => side.trim())
     const members = split(list, ',')
     if (members.length === 0 || more.length > 0)
@@ -80,7 +83,7 @@ function parseTopology(text: string): Topology {
   })
 }
 
-function split(text: string, separator: string): string[] {
+function split(text: string, separator: string | RegExp): string[] {
   return text.split(separator).flatMap((part) => part.trim() || [])
 }
 

@@ -101,10 +101,18 @@ function* leaves(node: object, prefix: string): Generator<[path: string, text: s
     const isEmpty =
       value === null || value === '' || value === undefined || (Array.isArray(value) && value.length === 0)
     if (isEmpty) yield [path, null]
+    else if (path.toLowerCase() === 'c-raft-initial-topology') yield [path, topologyText(value)]
     else if (Array.isArray(value)) yield [path, value.join(',')]
     else if (typeof value === 'object') yield* leaves(value, `${path}.`)
     else yield [path, String(value)]
   }
+}
+
+/** A list of regions, or a mapping of regions to members, in the flag's form. */
+function topologyText(value: unknown): string {
+  if (Array.isArray(value)) return value.map(topologyText).join(';')
+  if (typeof value !== 'object') return String(value)
+  return [...leaves(value ?? {}, '')].map(([region, members]) => `${region}=${members ?? ''}`).join(';')
 }
 
 function parseValue(path: string, key: string, kind: Kind<unknown>, text: string): unknown {
