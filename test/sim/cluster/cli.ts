@@ -1,11 +1,19 @@
 /** `npm run sim -- --whole` and `npm run sim:mutants`; docs/testing.md has the flags. */
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
+import { optionsOrExit } from '../command-line.ts'
 import { mutants } from './mutants.ts'
+import { planOf } from './plan.ts'
 import type { Outcome } from './run.ts'
 import { reportOf, Totals } from './runner/report.ts'
 import { shrink } from './runner/shrink.ts'
 import { Simulator } from './runner/simulator.ts'
+
+const usage = `npm run sim -- --whole [--seconds 60] [--from SEED] [--jobs N] [--keep-going]   until a seed fails
+npm run sim -- --whole --seed SEED [--only 3,6|none] [--trace] [--shrink]       one run, or some of its faults
+npm run sim:mutants -- [--mutant A,B] [--from SEED] [--jobs N]                  a failing seed for each mutant
+
+--mutant NAME also breaks a rule in a search or a single run. See docs/testing.md.`
 
 /** A mutant that survives so many seeds counts as not found. */
 const seedsPerMutant = 2_000
@@ -30,7 +38,7 @@ function parseOptions(args: string[]) {
     ...values,
     bundled,
     seed: seed === undefined ? undefined : wholeNumber('--seed', seed),
-    only: only === 'none' ? [] : only?.split(',').map((number) => wholeNumber('--only', number)),
+    only: only === 'none' ? [] : only?.split(',').map((number) => faultNumber(number, Number(seed))),
     from: wholeNumber('--from', values.from ?? String(values.mutants ? 1 : Date.now())),
     seconds: wholeNumber('--seconds', values.seconds ?? '60'),
     jobs: wholeNumber('--jobs', values.jobs ?? String(availableParallelism())),
@@ -40,6 +48,12 @@ function parseOptions(args: string[]) {
 function wholeNumber(flag: string, text: string): number {
   if (!/^[1-9]\d{0,14}$/.test(text)) throw new RangeError(`${flag} takes a whole number from 1 on, got "${text}"`)
   return Number(text)
+}
+
+function faultNumber(text: string, seed: number): number {
+  const number = wholeNumber('--only', text)
+  if (planOf(seed, [number]).faults.length > 0) return number
+  throw new RangeError(`--only: seed ${seed} has the faults 1 to ${planOf(seed).faults.length}, got ${number}`)
 }
 
 function print(text: string): void {
@@ -117,16 +131,9 @@ async function inParallel({ jobs }: Options, job: () => Promise<void>): Promise<
   await Promise.all(Array.from({ length: jobs }, job))
 }
 
-async function main(args: string[]): Promise<number> {
-  let options: Options
-  try {
-    options = parseOptions(args)
-  } catch (error) {
-    print(error instanceof Error ? error.message : String(error))
-    return 2
-  }
+async function main(options: Options): Promise<number> {
   if (options.seed !== undefined) return (await replay(options.seed, options)) ? 0 : 1
   return (await (options.mutants ? huntMutants(options) : search(options))) ? 0 : 1
 }
 
-process.exitCode = await main(process.argv.slice(2))
+process.exitCode = await main(optionsOrExit(usage, parseOptions))

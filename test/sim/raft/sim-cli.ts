@@ -1,16 +1,16 @@
-/**
- * Simulates Raft groups for as long as told, or one of them again.
- *
- *   npm run sim -- --seconds 600              seeds from a fresh start on, until one fails
- *   npm run sim -- --seconds 600 --from 1     seeds from 1 on
- *   npm run sim -- --seed 1913                one run, with its trace
- *   npm run sim -- --seed 342 --break count-old-terms
- */
+/** Simulates Raft groups for as long as told, or one of them again. */
 import { parseArgs } from 'node:util'
+import { optionsOrExit } from '../command-line.ts'
 import { brokenFastRules } from './broken-fast-rules.ts'
 import { type BrokenRule, brokenRules } from './broken-rules.ts'
 import { defaultSteps, type Failure, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
+
+const usage = `npm run sim -- [--seconds 60] [--from SEED]   Raft groups, until a seed fails
+npm run sim -- --seed SEED                    one run, with its trace
+npm run sim -- --whole --help                 the simulation of whole members
+
+--steps N sets the length of a run; --break RULE breaks a rule on purpose. See docs/testing.md.`
 
 /** Lines of trace that are printed with a failure. */
 const traceLines = 60
@@ -85,15 +85,8 @@ async function search(options: Arguments): Promise<number> {
   return failure === undefined ? 0 : 1
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  let options: Arguments
-  try {
-    options = parseArguments(args)
-  } catch (error) {
-    print(error instanceof Error ? error.message : String(error))
-    return 2
-  }
+async function main(options: Arguments): Promise<number> {
   return options.seed === undefined ? await search(options) : replay(options.seed, options)
 }
 
-process.exitCode = await main(process.argv.slice(2))
+process.exitCode = await main(optionsOrExit(usage, parseArguments))

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { test } from 'node:test'
+
+const cases: readonly [command: string, status: number, output: RegExp][] = [
+  ['main.ts --help', 0, /--seed SEED/],
+  ['main.ts --whole --seed 17 --only 999', 2, /^--only: seed 17 has the faults 1 to \d+, got 999$/m],
+  ['regions/sim-cli.ts --seed 3', 2, /Unknown option '--seed'.*--from SEED --seeds 1/s],
+]
+for (const [command, status, output] of cases) {
+  test(`${command} explains the flags and ends with ${status}`, () => {
+    const options = { cwd: new URL('.', import.meta.url), encoding: 'utf8' } as const
+    const result = spawnSync(process.execPath, ['--import', 'tsx', ...command.split(' ')], options)
+    assert.match(result.stdout + result.stderr, output)
+    assert.equal(result.status, status)
+  })
+}
