@@ -26,7 +26,7 @@ export interface LessorOptions {
   readonly confirmLeader: () => Promise<void>
   /** Whether clients may know of writes that this leader has not applied. */
   readonly mayLag?: (() => boolean) | undefined
-  /** Whether the entry being applied is of an earlier term. */
+  /** Whether the entry being applied was proposed in an earlier term. */
   readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
   readonly tracer?: Pick<Tracer, 'start'> | undefined

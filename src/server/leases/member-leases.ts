@@ -36,7 +36,7 @@ export class MemberLeases implements LeasesPort {
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.own),
       confirmLeader,
       mayLag: parts.regions?.mayLag,
-      appliesEarlierTerm: () => machine.appliedTerm < consensus.term,
+      appliesEarlierTerm: () => machine.openedTerm < consensus.term,
       onExpired: () => {
         this.expired++
       },

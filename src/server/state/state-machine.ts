@@ -135,6 +135,8 @@ export class StateMachine {
   #confStateRecord: Buffer
   appliedIndex: number
   appliedTerm: number
+  /** Of the last leader's empty entry. What stands before that is its predecessors', even if it was recovered under its term. */
+  openedTerm = 0
   /** Up to here watchers and those who wait have been told. */
   #finishedIndex: number
   /** Of entries that take more than one, all together. */
@@ -424,7 +426,11 @@ export class StateMachine {
       this.#applyConfChange(entry)
       return this.#onApplied(entry)
     }
-    if (entry.data.length === 0) return this.#onApplied(entry) // a new leader's empty entry (Raft paper 8)
+    // A new leader's empty entry (Raft paper 8).
+    if (entry.data.length === 0) {
+      this.openedTerm = entry.term
+      return this.#onApplied(entry)
+    }
     if (!this.appliedProposals.admits(entry)) return this.#onApplied(entry)
     const { header, request } = commandOf(entry.data)
     const refused = this.auth.enabled ? this.#refusedByAuth(header, request) : undefined
