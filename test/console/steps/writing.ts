@@ -79,6 +79,15 @@ export const writingSteps: Steps = {
     assert.deepEqual(await stored(client, '/app/'), { a: '1', b: '2' })
   },
 
+  async 'the slider reaches what was written since the screen was opened'({ tab, client }) {
+    await tab.go('keys//slider/')
+    const slider = tab.page.getByRole('slider')
+    await slider.blur()
+    const revision = await write(client, { '/slider/a': '1' })
+    await slider.focus()
+    await tab.page.locator(`[type=range][max="${revision}"]:focus`).waitFor()
+  },
+
   async 'a prefix is copied, renamed and deleted, but no key is deleted unseen'({ tab, client }) {
     await write(client, { '/move/one/a': '1' })
     await tab.go('keys//move/one/')

@@ -180,6 +180,7 @@ test('a step back in time leads to a revision that was there by then, and is not
     { name: '10 min ago', revision: 20 },
   ])
   assert.equal(describeRevision(timeline, 21), `Revision 21, ≈ ${formatMoment(91 * 60_000)}`)
+  assert.equal(describeRevision(timeline, 42), 'Revision 42')
   assert.equal(describeRevision(timeline, 3), `Revision 3, before ${formatMoment(0)}`)
 })
 

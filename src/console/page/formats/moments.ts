@@ -12,7 +12,8 @@ export function stepsBack({ marks, atMs, oldestRevision }: Timeline): { name: st
   })
 }
 
-export function describeRevision({ marks, atMs }: Timeline, revision: number): string {
+export function describeRevision({ marks, atMs, revision: newest }: Timeline, revision: number): string {
+  if (revision > newest) return `Revision ${revision}`
   const mark = marks.find((each) => each.revision >= revision)
   return `Revision ${revision}, ${mark === marks[0] ? 'before' : '≈'} ${formatMoment(mark?.atMs ?? atMs)}`
 }

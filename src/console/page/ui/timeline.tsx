@@ -1,6 +1,6 @@
 /** A slider over the revisions that are not compacted, with their times: people remember when it still worked, not at which revision. */
 import { Clock } from 'lucide-preact'
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { type Timeline as Known, routes } from '../../messages.ts'
 import { describeRevision, stepsBack } from '../formats/moments.ts'
 import { call } from '../server/requests.ts'
@@ -61,9 +61,15 @@ function StepsBack({ known, onChange }: TimelineProps & { known: Known }) {
 }
 
 export function Timeline(props: TimelineProps) {
-  const { value, error } = useLoad((signal) => call<Known>(routes.timeline, {}, signal), 'timeline')
+  // Writes and compactions move both ends, so they are asked anew when the user reaches for the slider.
+  const [visits, setVisits] = useState(0)
+  const visit = () => setVisits(visits + 1)
+  const { value: answer, error } = useLoad((signal) => call<Known>(routes.timeline, {}, signal), visits)
+  const last = useRef(answer)
+  const value = answer ?? last.current
+  last.current = value
   return (
-    <div class="row timeline">
+    <div class="row timeline" onPointerEnter={visit} onFocusIn={visit}>
       <Failure error={error} />
       {value && <Slider known={value} {...props} />}
       {value && <StepsBack known={value} {...props} />}
