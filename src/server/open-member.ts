@@ -25,7 +25,7 @@ import { warnOfMixedFlags } from './loop/fast-path-report.ts'
 import { Proposals } from './loop/proposals.ts'
 import { LinearReads } from './loop/reads.ts'
 import { Member } from './member.ts'
-import { type MemberConfig, requestTimeoutMs } from './member-parts.ts'
+import { type MemberConfig, type MemberParts, requestTimeoutMs } from './member-parts.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { type RegionsParts, type RegionsPort, refuseRegionMember } from './regions-port.ts'
@@ -171,7 +171,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
   node = regions?.node ?? new RawNode(core)
   const trimmer = createTrimmer(assembly, machine)
-  const consensus = createLoop(assembly, node, machine, trimmer)
+  const consensus = createLoop(assembly, node, { machine, trimmer, regions })
   const parts = { engine, log: disk.log.wal, machine, consensus, proposals, reads, trimmer, peers, regions }
   member = new Member({ ...options, ...parts, memberId, clusterId, observe })
   peers.setMembers(machine.membership.members())
@@ -296,7 +296,7 @@ function createTrimmer({ options, disk, running }: Assembly, machine: StateMachi
   )
 }
 
-function createLoop(assembly: Assembly, node: RawNode, machine: StateMachine, trimmer: Trimmer): Consensus {
+function createLoop(assembly: Assembly, node: RawNode, { machine, trimmer, regions }: Pick<MemberParts, 'machine' | 'trimmer' | 'regions'>): Consensus {
   const { options, peers, proposals, reads, spans, running } = assembly
   const { config, clock } = options
   const { memberId, log, storage } = assembly.disk
@@ -307,7 +307,8 @@ function createLoop(assembly: Assembly, node: RawNode, machine: StateMachine, tr
     log: log.wal,
     proposals,
     reads,
-    requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    // A write has to outlast an election, which takes longer between regions.
+    requestTimeoutMs: requestTimeoutMs((regions ?? config).electionTimeoutMs),
     electionTimeoutMs: config.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     maxRequestBytes: config.maxRequestBytes,
