@@ -55,6 +55,11 @@ export function requestTimeoutMs(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs
 }
 
+/** A request has to outlast an election, which takes longer between regions. */
+export function requestTimeoutOf({ config, regions }: Pick<MemberParts, 'config' | 'regions'>): number {
+  return requestTimeoutMs((regions ?? config).electionTimeoutMs)
+}
+
 /** What a member is made of; it owns these from now on, and closes them. */
 export interface MemberParts {
   readonly config: MemberConfig

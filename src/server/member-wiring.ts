@@ -2,19 +2,20 @@ import { rulesKnown, withRules } from '../cluster/versions.ts'
 import { minTtlSeconds } from '../lease/leases.ts'
 import { Access } from './access/access.ts'
 import { StalledMember } from './loop/stalled-member.ts'
-import { type MemberConfig, type MemberParts, requestTimeoutMs } from './member-parts.ts'
+import { type MemberParts, requestTimeoutOf } from './member-parts.ts'
 import type { MemberPort } from './member-port.ts'
 import { Leadership } from './members/leadership.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
 import { FirstElection } from './start/first-election.ts'
 import { CatchUp } from './transfer/catch-up.ts'
 
-export function limitsOf(config: MemberConfig): MemberPort['limits'] {
+export function limitsOf(parts: MemberParts): MemberPort['limits'] {
+  const { config } = parts
   return {
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
     minLeaseTtlSeconds: minTtlSeconds(config.electionTimeoutMs),
-    requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    requestTimeoutMs: requestTimeoutOf(parts),
     electionTimeoutMs: config.electionTimeoutMs,
     watchProgressNotifyMs: config.watchProgressNotifyMs,
   }
@@ -32,7 +33,7 @@ export function createLeadership(parts: MemberParts): Leadership {
     peers,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     electionTimeoutMs: config.electionTimeoutMs,
-    requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    requestTimeoutMs: requestTimeoutOf(parts),
     managed: config.managed,
   })
 }

@@ -91,7 +91,7 @@ export class Member implements MemberPort {
     this.consensus = parts.consensus
     this.reads = parts.reads
     this.proposals = parts.proposals
-    this.limits = limitsOf(config)
+    this.limits = limitsOf(parts)
     this.leadership = createLeadership(parts)
     this.auth = createAccess(parts)
     const { auth, leadership } = this

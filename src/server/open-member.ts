@@ -25,7 +25,7 @@ import { warnOfMixedFlags } from './loop/fast-path-report.ts'
 import { Proposals } from './loop/proposals.ts'
 import { LinearReads } from './loop/reads.ts'
 import { Member } from './member.ts'
-import { type MemberConfig, type MemberParts, requestTimeoutMs } from './member-parts.ts'
+import { type MemberConfig, type MemberParts, requestTimeoutOf } from './member-parts.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { type RegionsParts, type RegionsPort, refuseRegionMember } from './regions-port.ts'
@@ -117,7 +117,6 @@ interface Assembly {
   readonly disk: Disk
   readonly peers: PeerLink
   readonly proposals: Proposals
-  readonly reads: LinearReads
   readonly spans: ConsensusOptions['spans']
   readonly observe: MemberObserver | undefined
   /** For callbacks only: the member exists once all of its parts do. */
@@ -155,23 +154,25 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const { memberId, clusterId, engine } = disk
   const peers = options.peers({ memberId, clusterId })
   const proposals = new Proposals({ memberId, wallMs: clock.wallMs() })
-  const timeoutMs = requestTimeoutMs(config.electionTimeoutMs)
-  // In etcd a read that comes while others wait has to wait for their time-out first.
-  const contextPrefix = `${hexId(memberId)}-${clock.wallMs()}`
-  const reads = new LinearReads({ timeoutMs: 2 * timeoutMs, contextPrefix, soon: setImmediate })
 
   // The state machine needs the core and the member for what it tells, and they need it: tied when all exist.
   let member: Member | undefined
   let node: RawNode | undefined
   const running = (): Member => defined(member, 'nothing is applied before the member runs')
   const { spans, observe } = createTracing(options, running)
-  const assembly: Assembly = { options, disk, peers, proposals, reads, spans, observe, running }
+  const assembly: Assembly = { options, disk, peers, proposals, spans, observe, running }
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
   const core = coreConfig(assembly, machine)
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
   node = regions?.node ?? new RawNode(core)
   const trimmer = createTrimmer(assembly, machine)
-  const consensus = createLoop(assembly, node, { machine, trimmer, regions })
+  const reads = new LinearReads({
+    // In etcd a read that comes while others wait has to wait for their time-out first.
+    timeoutMs: 2 * requestTimeoutOf({ config, regions }),
+    contextPrefix: `${hexId(memberId)}-${clock.wallMs()}`,
+    soon: setImmediate,
+  })
+  const consensus = createLoop(assembly, node, { machine, reads, trimmer, regions })
   const parts = { engine, log: disk.log.wal, machine, consensus, proposals, reads, trimmer, peers, regions }
   member = new Member({ ...options, ...parts, memberId, clusterId, observe })
   peers.setMembers(machine.membership.members())
@@ -296,8 +297,12 @@ function createTrimmer({ options, disk, running }: Assembly, machine: StateMachi
   )
 }
 
-function createLoop(assembly: Assembly, node: RawNode, { machine, trimmer, regions }: Pick<MemberParts, 'machine' | 'trimmer' | 'regions'>): Consensus {
-  const { options, peers, proposals, reads, spans, running } = assembly
+function createLoop(
+  assembly: Assembly,
+  node: RawNode,
+  { machine, reads, trimmer, regions }: Pick<MemberParts, 'machine' | 'reads' | 'trimmer' | 'regions'>,
+): Consensus {
+  const { options, peers, proposals, spans, running } = assembly
   const { config, clock } = options
   const { memberId, log, storage } = assembly.disk
   return new Consensus({
@@ -307,8 +312,7 @@ function createLoop(assembly: Assembly, node: RawNode, { machine, trimmer, regio
     log: log.wal,
     proposals,
     reads,
-    // A write has to outlast an election, which takes longer between regions.
-    requestTimeoutMs: requestTimeoutMs((regions ?? config).electionTimeoutMs),
+    requestTimeoutMs: requestTimeoutOf({ config, regions }),
     electionTimeoutMs: config.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     maxRequestBytes: config.maxRequestBytes,

@@ -1,5 +1,5 @@
 import type { Access } from '../access/access.ts'
-import { type MemberParts, requestTimeoutMs } from '../member-parts.ts'
+import { type MemberParts, requestTimeoutOf } from '../member-parts.ts'
 import type { Call, LeasesPort } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
@@ -47,7 +47,7 @@ export class MemberLeases implements LeasesPort {
       leases: machine.leases,
       lessor: this.lessor,
       leadership,
-      requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+      requestTimeoutMs: requestTimeoutOf(parts),
       leasesSettled: () => machine.store.leasesSettled(),
       confirmLeader,
       mayLag: parts.regions?.mayLag,

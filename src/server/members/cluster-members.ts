@@ -5,7 +5,7 @@ import { checkPeerUrls, type Reconfiguration } from '../../cluster/conf-changes.
 import { MemberChangeKind } from '../../generated/keelson/lifecycle.ts'
 import { hasShareOfLog } from '../../raft/guard.ts'
 import type { Access } from '../access/access.ts'
-import { type MemberParts, requestTimeoutMs } from '../member-parts.ts'
+import { type MemberParts, requestTimeoutOf } from '../member-parts.ts'
 import type { Call, ClusterPort, MemberInfo } from '../member-port.ts'
 import { changeHeld, type LeaderView, leaderView } from './leader-view.ts'
 import type { Leadership } from './leadership.ts'
@@ -44,7 +44,7 @@ export class ClusterMembers implements ClusterPort {
       strict: config.strictReconfigCheck,
       ...(config.managed ? { guard: (change: Reconfiguration) => this.#changeHeld(change) } : {}),
       learnersMax: config.maxLearners,
-      requestTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+      requestTimeoutMs: requestTimeoutOf(parts),
       newId: () => parts.proposals.newId(),
       ownId: parts.memberId,
       leadership,

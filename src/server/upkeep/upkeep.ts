@@ -1,6 +1,6 @@
 import { AlarmAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Sizes } from '../../storage/engine.ts'
-import { type MemberParts, requestTimeoutMs } from '../member-parts.ts'
+import { type MemberParts, requestTimeoutOf } from '../member-parts.ts'
 import { AlarmType } from '../member-port.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { CorruptionCheck } from './corruption-check.ts'
@@ -131,7 +131,7 @@ function createCorruptionCheck(parts: MemberParts, isLeader: () => boolean, whol
     hashKv: (revision) => wholeState.hashKv(revision),
     hashAlike: () => machine.membership.rules >= 1,
     raiseCorrupt: (id) => raiseCorrupt(parts, id),
-    callTimeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    callTimeoutMs: requestTimeoutOf(parts),
     everyMs: config.corruptCheckMs,
     compactionHashes: () => machine.store.compactionHashes(),
     compactionsEveryMs: config.compactHashCheckMs,
