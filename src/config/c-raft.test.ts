@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { showTopology } from '../base/topology.ts'
-import { readConfigFile } from './config-file.ts'
 import { buildConfig } from './config.ts'
+import { readConfigFile } from './config-file.ts'
 import { flags, type Values } from './flags.ts'
 
 const defaults = Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, flag.default])) as Values

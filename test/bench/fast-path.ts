@@ -85,10 +85,13 @@ function start(members: number, enabled: boolean): Promise<TestCluster> {
 }
 
 async function untilNear(cluster: TestCluster): Promise<void> {
-  await eventually('the leader measures less than --fast-path-min-round-trip, which needs an idle machine', async () => {
-    const { fastPath } = await (await cluster.leader()).status()
-    return fastPath?.reason.includes('--fast-path-min-round-trip') || undefined
-  })
+  await eventually(
+    'the leader measures less than --fast-path-min-round-trip, which needs an idle machine',
+    async () => {
+      const { fastPath } = await (await cluster.leader()).status()
+      return fastPath?.reason.includes('--fast-path-min-round-trip') || undefined
+    },
+  )
 }
 
 async function compare(clusters: Record<'off' | 'on', TestCluster>, run: Run, rounds: number): Promise<string[]> {

@@ -262,7 +262,10 @@ function recovered(...hints: readonly string[]): string {
 
 test('a voter may have committed beyond the log of a candidate it votes for, which then cannot win', () => {
   const group = new FastGroup(5, { maxSizePerMessage: 1 }).propose(1n, 'v', 'w').elect(5n, [3n, 4n]).drop()
-  group.restart(1n).elect(1n, [3n, 4n]).deliver(among(1n, 3n, 4n))
+  group
+    .restart(1n)
+    .elect(1n, [3n, 4n])
+    .deliver(among(1n, 3n, 4n))
   // Member 2 refuses the first probe. It then gets the entries of term 1, but not the start that committed them.
   const withoutStart = appendsIf(({ index }) => index < 3)
   group.arrive(group.take(among(1n, 2n))).deliver(among(1n, 2n), withoutStart)

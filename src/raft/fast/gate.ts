@@ -99,7 +99,9 @@ export class Gate {
     const { id, tracker } = this.#core
     const { isNear } = this.#options
     if (isNear === undefined) return false
-    return jointVoteResult(tracker.config.voters, (voter) => voter === id || (answers(voter) && isNear(voter))) === 'won'
+    return (
+      jointVoteResult(tracker.config.voters, (voter) => voter === id || (answers(voter) && isNear(voter))) === 'won'
+    )
   }
 
   #pause(): void {

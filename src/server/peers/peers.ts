@@ -117,9 +117,9 @@ export class Peers implements PeerLink {
         versions: options.versions,
         rpc: { ...this.#calls(), ...options.lifecycle },
         onRoundTrip: (id, seconds) => {
-this.#roundTrips.record(id, seconds * 1000)
-options.observe.onRoundTrip(id, seconds)
-},
+          this.#roundTrips.record(id, seconds * 1000)
+          options.observe.onRoundTrip(id, seconds)
+        },
         onSnapshotSent: (to, seconds) => options.observe.onSnapshotSent(to, seconds),
         onSnapshotReceived: (from, seconds) => options.observe.onSnapshotReceived(from, seconds),
       },
@@ -140,8 +140,8 @@ options.observe.onRoundTrip(id, seconds)
   }
 
   roundTripMs(id: bigint): number {
-return this.#roundTrips.shortestMs(id)
-}
+    return this.#roundTrips.shortestMs(id)
+  }
 
   setMembers(members: readonly MemberRow[]): void {
     const now = new Set(members.map(({ id }) => id))
@@ -154,8 +154,8 @@ return this.#roundTrips.shortestMs(id)
   #removeSoon(id: bigint): void {
     this.#options.clock.setTimer(removalLingerMs, () => {
       if (this.#known.has(id)) return
-this.transport.removePeer(id)
-this.#roundTrips.forget(id)
+      this.transport.removePeer(id)
+      this.#roundTrips.forget(id)
     })
   }
 

@@ -96,7 +96,10 @@ const networkFaults = {
       meddle(s, () => (s.random.chance(0.3) ? [s.random.below(2_500)] : undefined)),
     ),
   needlessState: async (s) => {
-    await Promise.all([last(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))), flood(s)])
+    await Promise.all([
+      last(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))),
+      flood(s),
+    ])
   },
   doubleMessages: (s) => {
     const double: Meddler = (message) => {
@@ -250,7 +253,11 @@ function mayComeTwice({ type, entries }: Message): boolean {
 function slowReads(s: Strike): Promise<void> {
   const { name, process } = s.target
   const ms = s.random.pick([50, 500])
-  return last(s, `reads of the engine of ${name} take ${ms} ms more`, process ? [raise(process, 'engineReadMs', ms)] : [])
+  return last(
+    s,
+    `reads of the engine of ${name} take ${ms} ms more`,
+    process ? [raise(process, 'engineReadMs', ms)] : [],
+  )
 }
 
 function drawStop({ random }: Strike): Stop {

@@ -96,7 +96,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)'),
   ],
   'send-queue-without-bound': [patch('peer/send-queue.ts', 'const fits =', 'const fits = BROKEN ||')],
-  'appends-without-bound': [patch('server/open-member.ts', 'limits.inflightMessages.bound', 'BROKEN ? 512 : limits.inflightMessages.bound')],
+  'appends-without-bound': [
+    patch('server/open-member.ts', 'limits.inflightMessages.bound', 'BROKEN ? 512 : limits.inflightMessages.bound'),
+  ],
   'state-replaces-acknowledged-tail': [
     patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
   ],

@@ -7,19 +7,19 @@ const usage = `npm run sim:regions -- [--from 0] [--seeds 1000]       lists ever
 npm run sim:regions -- --from SEED --seeds 1 --trace   one run, with what its members log`
 
 function parseOptions(args: string[]): { from: number; seeds: number; trace: boolean } {
-const { values } = parseArgs({
-args,
-  options: {
-    from: { type: 'string', default: '0' },
-    seeds: { type: 'string', default: '1000' },
-    trace: { type: 'boolean' },
-  },
-})
-const [from, seeds] = [Number(values.from), Number(values.seeds)]
-if (!(Number.isSafeInteger(from) && Number.isSafeInteger(seeds) && from >= 0 && seeds > 0)) {
-  throw new Error(`--from and --seeds take whole numbers, not ${values.from} and ${values.seeds}`)
-}
-return { from, seeds, trace: values.trace === true }
+  const { values } = parseArgs({
+    args,
+    options: {
+      from: { type: 'string', default: '0' },
+      seeds: { type: 'string', default: '1000' },
+      trace: { type: 'boolean' },
+    },
+  })
+  const [from, seeds] = [Number(values.from), Number(values.seeds)]
+  if (!(Number.isSafeInteger(from) && Number.isSafeInteger(seeds) && from >= 0 && seeds > 0)) {
+    throw new Error(`--from and --seeds take whole numbers, not ${values.from} and ${values.seeds}`)
+  }
+  return { from, seeds, trace: values.trace === true }
 }
 
 const { from, seeds, trace } = optionsOrExit(usage, parseOptions)

@@ -52,7 +52,11 @@ const seams: readonly Patch[] = [
     put: 'maxSizePerMessage: Math.min(1024 * 1024, limits.inflightBytes.bound)',
   },
   ...Object.entries(smallSizes).flatMap(([file, sizes]) =>
-    Object.entries(sizes).map(([name, size]) => ({ file: `src/${file}`, find: `const ${name} = `, put: `const ${name} = ${size} // ` })),
+    Object.entries(sizes).map(([name, size]) => ({
+      file: `src/${file}`,
+      find: `const ${name} = `,
+      put: `const ${name} = ${size} // `,
+    })),
   ),
 ]
 
