@@ -12,6 +12,7 @@ import { type Index, nobody, noData } from './entry.ts'
 import { tryCommit } from './leader.ts'
 import { nextConfig } from './next-config.ts'
 import { proposeEntries } from './proposals.ts'
+import { releaseReadsIfAlone } from './reads.ts'
 import { broadcastAppend, sendNextEntries } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 
@@ -50,6 +51,7 @@ function switchTo(core: Core, next: Changed): ConfState {
       if (id !== core.id) sendNextEntries(core, id, progress)
     }
   }
+  releaseReadsIfAlone(core, leading)
   if (leading.transferee !== nobody && !tracker.voters().includes(leading.transferee)) leading.transferee = nobody
   return confState
 }

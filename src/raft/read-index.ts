@@ -76,6 +76,11 @@ export class ReadIndex {
     this.#waiting.push({ from: read.from, context: read.context, index, round: this.#round + 1 })
   }
 
+  /** The reads that wait for a round, to be asked again. */
+  takeWaiting(): ReadRequest[] {
+    return this.#waiting.splice(0)
+  }
+
   /** A read waits that no round sent so far will confirm. */
   get wantsRound(): boolean {
     const newest = this.#waiting[this.#waiting.length - 1]

@@ -25,6 +25,11 @@ export function releasePostponedReads(core: Core, leading: Leading): void {
   for (const read of leading.reads.takePostponed()) requestRead(core, leading, read)
 }
 
+/** After a change of the configuration: a leader that is now the only voter may never hear an answer to its rounds. */
+export function releaseReadsIfAlone(core: Core, leading: Leading): void {
+  if (decidesAlone(core)) for (const read of leading.reads.takeWaiting()) requestRead(core, leading, read)
+}
+
 /** One round of heartbeats for all reads that gathered; called when messages are about to leave. */
 export function startReadRound(core: Core): void {
   if (core.state.role === 'leader' && core.state.reads.wantsRound) broadcastHeartbeat(core, core.state)

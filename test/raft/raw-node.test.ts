@@ -546,6 +546,18 @@ test('reads: the only voter answers itself, and not before its first commit', ()
   assert.deepEqual(member.reads.at(-1), { index: 2, context: 'later' })
 })
 
+test('reads: one that waits for the other voter is answered when that voter is removed', () => {
+  const member = new TestMember({ voters: [1n, 2n] })
+  member.lead()
+  member.receive({ type: 'MsgAppResp', from: 2n, term: 1, index: 1 })
+  member.node.readIndex('x')
+  member.work()
+  assert.equal(member.reads.length, 0)
+  member.node.applyConfChange({ transition: 'auto', changes: [{ type: 'removeNode', nodeId: 2n }], context: noData })
+  member.work()
+  assert.deepEqual(member.reads, [{ index: 1, context: 'x' }])
+})
+
 test('reads: a leader that was removed does not answer for the one voter that is left', () => {
   const member = new TestMember({ voters: [1n, 2n], stepDownOnRemoval: false })
   member.lead()
