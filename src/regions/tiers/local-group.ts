@@ -68,6 +68,7 @@ export class LocalGroup {
   /** Taken, and waiting until the committed entries that it leaves out are durable in this member's own copy. */
   #nextSnapshot: Snapshot | undefined
   #installing = 0
+  #unsyncedChanges = 0
 
   constructor(settings: Settings, ports: Ports, { hardState, snapshot, entries }: LocalLog) {
     this.#settings = settings
@@ -96,6 +97,11 @@ export class LocalGroup {
   get isCurrent(): boolean {
     const { leader, term } = this.node.basicStatus()
     return leader !== nobody && term === this.appliedTerm
+  }
+
+  /** Whether a restart would find the configuration in force. If not, it may need the vote of a member that was just removed. */
+  get isConfDurable(): boolean {
+    return this.#unsyncedChanges === 0
   }
 
   tick(): void {
@@ -148,11 +154,20 @@ export class LocalGroup {
   #apply(entry: Entry): void {
     // Who led is the last speaker's word. Which region led stays, for the next one to act on.
     if (entry.term !== this.appliedTerm) this.store.lead = { ...this.store.lead, leader: nobody }
-    if (isConfChange(entry)) this.confState = this.node.applyConfChange(decodeConfChange(entry))
+    if (isConfChange(entry)) this.#applyChange(entry)
     else if (entry.data.length > 0) this.store.apply(entry.data)
     this.appliedIndex = entry.index
     this.appliedTerm = entry.term
     this.#bytesSinceSnapshot += entry.data.length
+  }
+
+  /** The commit index is not synced by itself. */
+  #applyChange(entry: Entry): void {
+    this.confState = this.node.applyConfChange(decodeConfChange(entry))
+    this.#unsyncedChanges++
+    this.#ports.disk.write({ entries: [], hardState: undefined, snapshot: undefined, mustSync: true }, () => {
+      this.#unsyncedChanges--
+    })
   }
 
   #restore(snapshot: Snapshot): void {

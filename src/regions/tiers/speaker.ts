@@ -126,7 +126,7 @@ export class Speaker {
     if (applied < this.#seatsKnownAt || applied > this.#local.store.decided) return
     const regions = this.#ports.regions()
     const own = regions.find(({ id }) => id === this.#settings.region)
-    const left = own === undefined ? [] : reseat(this.#local.node, own.members)
+    const left = own === undefined || !this.#local.isConfDurable ? [] : reseat(this.#local.node, own.members)
     if (this.#leads) left.push(...reseat(this.node, regions).flatMap(({ members }) => members))
     for (const { id } of left) this.#ports.onLeft(id)
   }

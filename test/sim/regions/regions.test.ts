@@ -9,7 +9,7 @@ import { GlobalStore } from '../../../src/regions/tiers/global-store.ts'
 import { WriteQueue } from '../../../src/regions/tiers/write-queue.ts'
 import { type SimMember, tickMs } from './member.ts'
 import { estrange, runSeed } from './run-seed.ts'
-import { regionOf } from './truth.ts'
+import { regionOf, seatCommand } from './truth.ts'
 import { betweenRegionsMs, type Shape, shapes, World } from './world.ts'
 
 const threeByThree: Shape = { regions: 3, members: 3, fast: false }
@@ -44,6 +44,25 @@ test('under random faults and changes all members apply one log, no read is stal
 
 test('a speaker that waits for a slow local round keeps the entries that its core has not read', () => {
   for (const seed of [991, 1063]) assert.doesNotThrow(() => runSeed(seed))
+})
+
+test('the last member of a region goes on when it crashes just as it has said that the other one left', () => {
+  for (let seed = 0; seed < 10; seed++) {
+    const { world, speaker, proposer: other } = settled({ regions: 3, members: 2, fast: false }, seed)
+    world.diskMs = () => 3 * tickMs
+    const gone = seatCommand('gone', [other.id])
+    world.onSend = (from, _to, packet) => {
+      if (from !== speaker.id || packet.case !== 'global') return
+      if (!packet.value.message.entries.some(({ data }) => data.equals(gone))) return
+      world.onSend = undefined
+      world.after(1, () => speaker.crash())
+    }
+    speaker.input((tiers) => tiers.propose([seatCommand('leaving', [other.id])]))
+    world.runUntil('the other one is gone', () => world.truth.roleOf(other.id) === 'gone')
+    assert.equal(speaker.tiers, undefined, 'it has crashed')
+    world.heal()
+    world.serve()
+  }
 })
 
 for (const shape of shapes) {
