@@ -246,8 +246,10 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Who leads, as all running members, or those given, see it. */
-  async leader(among: readonly ClusterMember[] = this.running): Promise<ClusterMember> {
+  async leader(only?: readonly ClusterMember[]): Promise<ClusterMember> {
     return eventually('all members follow the same leader', async () => {
+      // Asked anew each time: a member may be removed meanwhile.
+      const among = only ?? this.running
       const [first, ...rest] = await Promise.all(among.map((member) => member.status(2_000)))
       if (first === undefined || first.leader === 0n) return undefined
       if (rest.some(({ leader, raftTerm }) => leader !== first.leader || raftTerm !== first.raftTerm)) return undefined
