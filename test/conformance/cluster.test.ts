@@ -72,8 +72,10 @@ section('1.5 Cluster: changes', { ownServer: true }, (behaviour) => {
   behaviour('a member gets another URL, also one that is none', async ({ client }) => {
     const { members } = await client.call(methods.memberList, {})
     const [first] = members
-    const updated = await client.call(methods.memberUpdate, { id: first?.id, peerUrls: ['http://127.0.0.1:1'] })
-    assert.deepEqual(updated.members[0]?.peerUrls, ['http://127.0.0.1:1'])
+    // Among several it keeps its real ones too: it may be the member that has to answer.
+    const peerUrls = ['http://127.0.0.1:1', ...(members.length > 1 ? (first?.peerUrls ?? []) : [])]
+    const updated = await client.call(methods.memberUpdate, { id: first?.id, peerUrls })
+    assert.deepEqual(updated.members[0]?.peerUrls, peerUrls)
     assert.equal(updated.header?.revision, 0)
     await client.call(methods.memberUpdate, { id: first?.id, peerUrls: first?.peerUrls })
   })
