@@ -12,6 +12,7 @@ export async function startRegions(
     const regions = spread(cluster)
     enableCRaft(regions)
     await cluster.startAll()
+    await cluster.versionKnown()
     const leader = await cluster.leader()
     const region = defined(
       regions.find((members) => !members.includes(leader)),

@@ -23,6 +23,16 @@ function allSay(cluster: TestCluster, wanted: object): Promise<true> {
   })
 }
 
+test('a new cluster has version 3.0 until its last member has started', async () => {
+  await using cluster = await TestCluster.create()
+  const [first] = await Promise.all([cluster.member(0).start(), cluster.member(1).start()])
+  const initial = await first.waitForLine(({ msg }) => msg === 'set initial cluster version')
+  assert.equal(initial['cluster-version'], '3.0.0')
+  await cluster.startAll()
+  await cluster.versionKnown()
+  for (const member of cluster.members) assert.equal((await member.status()).storageVersion, '3.7.0')
+})
+
 test('a downgrade: validated, enabled, in force on every member, through a restart, cancelled', async () => {
   await using cluster = await TestCluster.start()
   const of37 = { etcdserver: '3.7.1', etcdcluster: '3.7.0', storage: '3.7.0' }

@@ -8,13 +8,14 @@
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
+import { lowestClusterVersion } from '../../src/cluster/versions.ts'
 import type { StatusResponse } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { callerOf } from '../peer/caller.ts'
 import { TcpProxy } from '../peer/proxy.ts'
 import { methods, TestClient } from './client.ts'
 import { eventually } from './eventually.ts'
 import { freePorts } from './free-port.ts'
-import { type Exit, KeelsonProcess, temporaryDirectory } from './keelson-process.ts'
+import { type Exit, KeelsonProcess, type LogLine, temporaryDirectory } from './keelson-process.ts'
 
 export interface ClusterOptions {
   /** How many; 3 unless told. */
@@ -189,11 +190,12 @@ export class TestCluster implements AsyncDisposable {
     return cluster
   }
 
-  /** A cluster that serves. */
+  /** A cluster that serves, and knows its version. */
   static async start(options: ClusterOptions = {}): Promise<TestCluster> {
     const cluster = await TestCluster.create(options)
     try {
       await cluster.startAll()
+      await cluster.versionKnown()
     } catch (error) {
       await cluster[Symbol.asyncDispose]()
       throw error
@@ -243,6 +245,17 @@ export class TestCluster implements AsyncDisposable {
   /** All that do not run. */
   async startAll(): Promise<void> {
     await Promise.all(this.members.filter(({ process }) => process === undefined).map((member) => member.start()))
+  }
+
+  /**
+   * For a new cluster. A leader that is elected before the last member listens sets version 3.0 and raises it later. Until then a
+   * downgrade is refused, the storage has no version, and none of the rules of `cluster/versions.ts` is in force.
+   */
+  async versionKnown(): Promise<void> {
+    const isKnown = (line: LogLine): boolean =>
+      line.msg === 'updated cluster version' ||
+      (line.msg === 'set initial cluster version' && line['cluster-version'] !== lowestClusterVersion)
+    await Promise.all(this.running.map(({ running }) => running.waitForLine(isKnown)))
   }
 
   /** Who leads, as all running members, or those given, see it. */
