@@ -11,6 +11,11 @@ import type { World } from './world.ts'
 /** @returns the delay of each copy that is to be sent; undefined: the message is left alone */
 export type Meddler = (message: Message) => readonly number[] | undefined
 
+/** A vote carries the voter's slots of the fast path, each with an index, a term and their tags. */
+function payloadBytes({ entries, slots }: Message): number {
+  return slots.reduce((bytes, { data }) => bytes + data.length + 24, totalEntryBytes(entries))
+}
+
 export class Outbox {
   readonly meddlers = new Set<Meddler>()
   readonly #world: World
@@ -34,7 +39,7 @@ export class Outbox {
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.story.trace(() => this.#describe(message))
       this.#world.promises.onSend(this.#machine.name, message)
-      this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, totalEntryBytes(message.entries))
+      this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, payloadBytes(message))
       let delays: readonly number[] | undefined
       for (const meddle of this.meddlers) delays ??= meddle(message)
       if (delays === undefined) return send(to, message, urgent)

@@ -47,7 +47,7 @@ export class World {
   successor: World | undefined
   /** Whether clients begin new work. */
   busy = true
-  /** Of the entries in one message between members. */
+  /** Of the entries and slots in one message between members. */
   largestMessageBytes = 0
   readonly #random: Random
 
