@@ -24,7 +24,7 @@ export async function collect(chunks: AsyncIterable<readonly Row[]>): Promise<Ro
   const rows: Row[] = []
   for await (const chunk of chunks) {
     assert.ok(chunk.length > 0, 'chunks are never empty')
-    rows.push(...chunk)
+    rows.push(...chunk.map(({ key, value }) => ({ key, value })))
   }
   return rows
 }
@@ -61,7 +61,14 @@ export function engineContract(name: string, openAt: OpenAt): void {
     )
     const batches = fc.array(fc.array(fc.tuple(someKey, value), { maxLength: 12 }), { maxLength: 5 })
     const chunkEntries = fc.integer({ min: 1, max: 7 })
-    const scan = fc.record({ from: someKey, to: someKey, reverse: fc.boolean(), keysOnly: fc.boolean(), chunkEntries })
+    const scan = fc.record({
+      from: someKey,
+      to: someKey,
+      reverse: fc.boolean(),
+      keysOnly: fc.boolean(),
+      chunkEntries,
+      chunkBytes: fc.constantFrom(1, 100, 65_536),
+    })
     await fc.assert(
       fc.asyncProperty(batches, fc.array(scan, { maxLength: 4 }), async (writes, scans) => {
         await using engine = await openAt(await temporaryDirectory(t))
@@ -146,7 +153,7 @@ export function engineContract(name: string, openAt: OpenAt): void {
     await engine.write([put('k1000500', 'after'), del('k1000600'), put('k1000700x', 'new')])
     const rows: Row[] = []
     for await (const chunk of scan) {
-      rows.push(...chunk)
+      rows.push(...chunk.map(({ key, value }) => ({ key, value })))
       await engine.write([put('k9', 'after'), del(`k${1e6 + rows.length + 100}`)])
     }
     assert.equal(rows.length, before.length)

@@ -51,6 +51,8 @@ export interface ScanOptions extends ViewScan {
   readonly reverse?: boolean
   /** Rows come without values. The engine then has nothing to check a key against: see `docs/storage.md`. */
   readonly keysOnly?: boolean
+  /** About how much is fetched from disk at once. Less than the default is slower, and holds up the event loop for less long. */
+  readonly chunkBytes?: number
 }
 
 export interface Sizes {

@@ -184,7 +184,8 @@ class RocksDbEngine implements Engine {
   }
 
   scan(options: ScanOptions): AsyncIterable<readonly Row[]> {
-    return scanAll(this.#cursor({ ...options, columns: options.keysOnly ? 'keys' : 'values' }), options, this.directory)
+    const columns = options.keysOnly ? 'keys' : 'values'
+    return scanAll(this.#cursor({ ...options, columns }, options.chunkBytes), options, this.directory)
   }
 
   /** Neither keys nor values leave RocksDB: each would cost a Buffer. */

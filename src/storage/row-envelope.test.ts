@@ -20,7 +20,7 @@ test('a row comes back as it went in', () => {
   fc.assert(
     fc.property(bytes(40, 1), bytes(400), (key, value) => {
       const sealed = sealer.seal(key, value)
-      assert.deepEqual(openRow(sealed), { key, value })
+      assert.deepEqual({ ...openRow(sealed) }, { key, value })
       assert.deepEqual(openValue(key, sealed), value)
       assert.equal(openValue(Buffer.concat([key, key]), sealed), undefined, 'a row of another key')
     }),
@@ -31,7 +31,7 @@ test('rows larger than the scratch memory and the longest key go in and out', ()
   const sealer = new RowSealer()
   const key = Buffer.alloc(maxKeyBytes, 'k')
   const value = Buffer.alloc(1 << 20, 'v')
-  assert.deepEqual(openRow(sealer.seal(key, value)), { key, value })
+  assert.deepEqual({ ...openRow(sealer.seal(key, value)) }, { key, value })
   assert.throws(() => sealer.seal(Buffer.alloc(maxKeyBytes + 1), value), /a key fits into its row/)
 })
 
@@ -42,7 +42,7 @@ test('a note stands beside the row, which is as it was', () => {
       const laid = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
       endLaidRow(laid, key.length)
       const sealed = sealWithNote(laid, note)
-      assert.deepEqual(openRow(sealed), { key, value })
+      assert.deepEqual({ ...openRow(sealed) }, { key, value })
       assert.deepEqual(noteIn(sealed), note)
       assert.equal(noteIn(sealer.seal(key, value)), undefined)
     }),

@@ -84,6 +84,20 @@ export function sealLaidRow(laid: Buffer): void {
   laid.writeUInt32LE(crc32c(laid, 0, 0, crcAt), crcAt)
 }
 
+/**
+ * A class, because V8 pretenures object literals: once a collection has found a whole chunk of rows alive, it allocates all later
+ * ones in the old generation. Their Buffers then live until a full collection, and each long scan causes several of those.
+ */
+class OpenedRow implements Row {
+  readonly key: Buffer
+  readonly value: Buffer
+
+  constructor(key: Buffer, value: Buffer) {
+    this.key = key
+    this.value = value
+  }
+}
+
 /** Key and value, as views of `sealed`; undefined when it is not what was sealed here. */
 export function openRow(sealed: Buffer): Row | undefined {
   const crcAt = sealed.length - 4
@@ -96,7 +110,7 @@ export function openRow(sealed: Buffer): Row | undefined {
   }
   const keyAt = keyEnd - keyBytes
   if (keyAt < 0) return undefined
-  return { key: sealed.subarray(keyAt, keyEnd), value: sealed.subarray(0, keyAt) }
+  return new OpenedRow(sealed.subarray(keyAt, keyEnd), sealed.subarray(0, keyAt))
 }
 
 /** The note of a row that `openRow` takes, as a view; undefined when it has none. */
