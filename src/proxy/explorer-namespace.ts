@@ -13,7 +13,12 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
     namespaceBytes: namespace.length + Math.min(request.namespaceBytes, request.prefix.length),
   })
   const edit = {
-    request: (request: EditRequest): EditRequest => ({ ...request, edit: editInside(namespace, request) }),
+    request: (request: EditRequest): EditRequest => ({
+      ...request,
+      edit: editInside(namespace, request),
+      // The sum must not wrap around in its 32 bits.
+      namespaceBytes: Math.min(namespace.length + request.namespaceBytes, 0xffff_ffff),
+    }),
     response: (response: EditResponse): EditResponse => ({ ...response, changes: response.changes.map(shown) }),
   }
   return [

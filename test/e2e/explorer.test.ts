@@ -65,6 +65,8 @@ test('the explorer', async (t) => {
     await write({ '/p/outside': 'one' })
     assert.deepEqual(keysOf((await apply(inside, importOf({ '/p/b': 'two' }))).changes), ['/p/b'])
     await assert.rejects(apply(inside, importOf({ '': 'x' })), /key is not provided/)
+    const intoItself = { case: 'copy', value: { from: '/p/', to: '/p/x', prefix: true } } as const
+    await assert.rejects(apply(inside, intoItself), /"\/p\/" and "\/p\/x" overlap/)
     assert.deepEqual(await search(inside, { pattern: '^/p/', regex: true }), ['/p/a:', '/p/b:'])
     assert.deepEqual(await search(inside, { pattern: 'ns' }), [])
     assert.match((await runKeelsonctl([`--endpoints=${proxy.endpoint}`, 'search', 'one'])).stdout, /^\/p\/a\b/)

@@ -11,15 +11,19 @@ import type { Plan } from './plan.ts'
 /** Keys whose values are read together, between two pauses. */
 const groupKeys = 16
 
-export async function planEdit(survey: Survey, { edit }: EditRequest, plan: Plan): Promise<void> {
+/** A key as an error message names it. */
+type ShowKey = (key: string) => string
+
+export async function planEdit(survey: Survey, { edit, namespaceBytes }: EditRequest, plan: Plan): Promise<void> {
+  const shown: ShowKey = (key) => JSON.stringify(keyBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
   switch (edit?.case) {
     case 'revert':
       return planRevert(survey, edit.value, plan)
     case 'copy':
     case 'rename':
-      return planMove(survey, edit.value, edit.case, plan)
+      return planMove(survey, { ...edit.value, kind: edit.case }, plan, shown)
     case 'import':
-      return planImport(survey, edit.value, plan)
+      return planImport(survey, edit.value, plan, shown)
     default:
       throw invalid('the request names no edit: give one of revert, copy, rename and import')
   }
@@ -59,9 +63,9 @@ async function planRevert(survey: Survey, revert: Revert, plan: Plan): Promise<v
 
 async function planMove(
   survey: Survey,
-  { from, to, prefix }: Move,
-  kind: 'copy' | 'rename',
+  { from, to, prefix, kind }: Move & { readonly kind: 'copy' | 'rename' },
   plan: Plan,
+  shown: ShowKey,
 ): Promise<void> {
   const { index } = survey
   const span = readableSpan(survey, from, prefix)
@@ -86,7 +90,7 @@ async function planMove(
   }
 }
 
-async function planImport(survey: Survey, { entries }: Import, plan: Plan): Promise<void> {
+async function planImport(survey: Survey, { entries }: Import, plan: Plan, shown: ShowKey): Promise<void> {
   const seen = new Set<string>()
   const read = (entry: Import['entries'][number]) => Promise.all([entry, survey.get(entry.key)])
   for await (const [{ key, value }, now] of inGroups(survey, entries, read)) {
@@ -106,8 +110,4 @@ async function* inGroups<T, R>(survey: Survey, items: readonly T[], read: (item:
 
 function invalid(text: string): Failure {
   return failure(Code.InvalidArgument, `keelson: ${text}`)
-}
-
-function shown(key: string): string {
-  return JSON.stringify(keyBytes(key.slice(0, 200)).toString())
 }

@@ -3288,6 +3288,8 @@ export interface EditRequest {
     | undefined
   /** For Apply: that of the preview. */
   readonly digest: string
+  /** Set by a proxy: so many bytes of each key are its namespace, which error messages leave out. */
+  readonly namespaceBytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3299,6 +3301,7 @@ export interface EditRequestInit {
     | { readonly case: 'import'; readonly value: ImportInit }
     | undefined
   readonly digest?: string | undefined
+  readonly namespaceBytes?: number | undefined
 }
 
 export const EditRequest: Codec<EditRequest, EditRequestInit> = {
@@ -3356,6 +3359,9 @@ export function sizeEditRequest(m: EditRequestInit): number {
   if (m.digest !== undefined && m.digest !== '') {
     bytes += 1 + sizeUtf8(m.digest)
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    bytes += 1 + sizeUint32(m.namespaceBytes)
+  }
   return bytes
 }
 
@@ -3393,14 +3399,26 @@ export function writeEditRequest(m: EditRequestInit, buffer: Buffer, start: numb
     buffer[at++] = 42
     at = writeUtf8(buffer, at, m.digest)
   }
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
+    buffer[at++] = 48
+    at = writeUint32(buffer, at, m.namespaceBytes)
+  }
   return at
 }
 
-const fieldsOfEditRequest: FieldNames = { 1: 'revert', 2: 'copy', 3: 'rename', 4: 'import', 5: 'digest' }
+const fieldsOfEditRequest: FieldNames = {
+  1: 'revert',
+  2: 'copy',
+  3: 'rename',
+  4: 'import',
+  5: 'digest',
+  6: 'namespace_bytes',
+}
 
 export function readEditRequest(r: Reader): EditRequest {
   let edit: EditRequest['edit']
   let digest: string = ''
+  let namespaceBytes: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3432,17 +3450,21 @@ export function readEditRequest(r: Reader): EditRequest {
       case 42:
         digest = r.utf8()
         break
+      case 48:
+        namespaceBytes = r.uint32()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditRequest', fieldsOfEditRequest)
     }
   }
-  return { edit, digest }
+  return { edit, digest, namespaceBytes }
 }
 
 export function createEditRequest(init?: EditRequestInit): EditRequest {
   return {
     edit: createEditRequestCase(init?.edit),
     digest: init?.digest ?? '',
+    namespaceBytes: init?.namespaceBytes ?? 0,
   }
 }
 
@@ -3479,6 +3501,7 @@ export function toJsonEditRequest(m: EditRequestInit, lists: ListsToJson = allAt
     }
   }
   if (m.digest !== undefined && m.digest !== '') json['digest'] = m.digest
+  if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) json['namespace_bytes'] = m.namespaceBytes
   return json
 }
 
@@ -3508,6 +3531,10 @@ export function fromJsonEditRequest(json: unknown, depth = 0): EditRequest {
   return {
     edit,
     digest: fromText(pick(from, 'digest', 'digest'), 'keelson.explorer.EditRequest.digest'),
+    namespaceBytes: fromUint32(
+      pick(from, 'namespace_bytes', 'namespaceBytes'),
+      'keelson.explorer.EditRequest.namespace_bytes',
+    ),
   }
 }
 
