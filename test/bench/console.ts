@@ -12,13 +12,14 @@ import { TestClient } from '../e2e/client.ts'
 import { Visitor } from '../e2e/console-visitor.ts'
 import { KeelsonProcess, temporaryDirectory } from '../e2e/keelson-process.ts'
 import { decimal, median, ratio, Table, whole } from './figures.ts'
-import { pacedPuts } from './paced.ts'
+import { type Latencies, pacedPuts } from './paced.ts'
+import { serverEnvironment } from './subjects.ts'
 
 const keys = 1_000_000
 const valueBytes = 100
 const perSecond = 500
-/** Work that is shorter is repeated: a 99th percentile needs a thousand puts. */
-const roundMsMin = 2000
+/** Work that is shorter is repeated: with fewer puts, a single pause of this process decides the 99th percentile. */
+const roundMsMin = 3000
 const putsPerTxn = 125
 
 async function fill({ endpoint }: KeelsonProcess): Promise<void> {
@@ -68,24 +69,30 @@ const works: Readonly<Record<string, (visitor: Visitor) => Promise<unknown>>> = 
 async function besidePuts({ endpoint }: KeelsonProcess, phase: string, rounds: number): Promise<void> {
   using client = new TestClient(endpoint)
   const visitor = await Visitor.open(endpoint)
-  const p99Ms = async (until: Promise<unknown>) => (await pacedPuts(client, { perSecond, until })).p99Ms
+  const puts = (until: Promise<unknown>): Promise<Latencies> => pacedPuts(client, { perSecond, until })
   // Until the code of a put is compiled, its latency would hide what the work adds.
   for (let i = 0; i < 1000; i++) await Promise.all(Array.from({ length: 5 }, () => client.put(`paced/${i}`, 'warm')))
   const table = new Table(`${whole(keys)} keys ${phase}, beside ${perSecond} puts a second; milliseconds`, [
     { title: 'work', width: 18, align: 'left' },
-    ...['takes', 'at most', 'put p99', 'alone', 'ratio'].map((title) => ({ title, width: 8 })),
+    ...['takes', 'at most', 'put p50', 'alone', 'ratio', 'put p99', 'alone', 'ratio'].map((title) => ({
+      title,
+      width: 8,
+    })),
   ])
   for (const [name, work] of Object.entries(works)) {
-    const [takes, beside, alone]: [number[], number[], number[]] = [[], [], []]
+    const [takes, beside, alone]: [number[], Latencies[], Latencies[]] = [[], [], []]
     for (let round = 0; round < rounds; round++) {
       const done = msOf(async () => {
         for (const startMs = performance.now(); performance.now() - startMs < roundMsMin; )
           takes.push(await msOf(() => work(visitor)))
       })
-      beside.push(await p99Ms(done))
-      alone.push(await p99Ms(pause(await done)))
+      beside.push(await puts(done))
+      alone.push(await puts(pause(await done)))
     }
-    const latencies = [median(beside), median(alone), ratio(beside, alone)].map((figure) => decimal(figure))
+    const latencies = (['p50Ms', 'p99Ms'] as const).flatMap((which) => {
+      const [besideMs, aloneMs] = [beside.map((each) => each[which]), alone.map((each) => each[which])]
+      return [median(besideMs), median(aloneMs), ratio(besideMs, aloneMs)].map((figure) => decimal(figure))
+    })
     table.row([name, whole(median(takes)), whole(Math.max(...takes)), ...latencies])
   }
 }
@@ -130,11 +137,11 @@ async function firstScreens({ endpoint }: KeelsonProcess, rounds: number): Promi
 
 export async function consoleBench(rounds: number): Promise<void> {
   await using data = await temporaryDirectory()
-  await using filled = await KeelsonProcess.start({ dataDir: data.path })
+  await using filled = await KeelsonProcess.start({ dataDir: data.path, env: serverEnvironment })
   await fill(filled)
   await besidePuts(filled, 'as they were written', rounds)
   await filled.stop()
-  await using restarted = await KeelsonProcess.start({ dataDir: data.path })
+  await using restarted = await KeelsonProcess.start({ dataDir: data.path, env: serverEnvironment })
   await besidePuts(restarted, 'after a restart', rounds)
   await firstScreens(restarted, rounds)
   await restarted.stop()

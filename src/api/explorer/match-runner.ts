@@ -16,6 +16,8 @@ export interface Hit extends Pick<SearchMatchInit, 'inKey' | 'inValue' | 'before
 interface Pattern {
   readonly source: string
   readonly flags: string
+  /** `source` is escaped text. */
+  readonly literal: boolean
   readonly keys: boolean
   readonly values: boolean
   /** Of each key, left out. */
@@ -28,6 +30,7 @@ interface Listeners {
 }
 
 export interface Runner {
+  /** Not again before `onHits`. */
   send(content: Batch['content']): void
   stop(): Promise<unknown>
 }
@@ -47,11 +50,13 @@ export function compilesQuickly(source: string): boolean {
 export function inThread(workerData: Pattern, { onHits, onError }: Listeners): Runner {
   const thread = new Worker(new URL('./match-thread.mjs', import.meta.url), { execArgv: [], workerData })
   thread.on('message', onHits).on('error', onError)
+  // Not a transfer: after the first of those V8 compiles all code that touches a Buffer anew, with a check at each access.
+  let shared = new Uint8Array(new SharedArrayBuffer(0))
   return {
     send({ bytes, ends }) {
-      // Posting the view would copy all the memory behind it.
-      const copy = new Uint8Array(bytes)
-      thread.postMessage({ bytes: copy, ends }, [copy.buffer])
+      if (bytes.length > shared.length) shared = new Uint8Array(new SharedArrayBuffer(2 * bytes.length))
+      shared.set(bytes)
+      thread.postMessage({ bytes: shared.subarray(0, bytes.length), ends })
     },
     stop: () => thread.terminate(),
   }

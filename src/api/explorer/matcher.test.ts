@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { SearchRequest } from '../../generated/keelson/explorer.ts'
 import { Batch } from '../../mvcc/explore/batch.ts'
 import { FakeTimers } from '../fakes.fixture.ts'
@@ -10,6 +11,31 @@ function batchOf(value: string): Batch {
   const batch = new Batch()
   batch.add('k', Buffer.from(value), 2, false)
   return batch
+}
+
+const patterns = [
+  { request: { pattern: 'ab' }, same: /ab/ },
+  { request: { pattern: 'A.', ignoreCase: true }, same: /a\./ },
+  { request: { pattern: '^a|b$', regex: true }, same: /^a|b$/ },
+]
+for (const { request, same } of patterns) {
+  test(`${request.pattern} is matched against each key and value by itself, in batches of any size`, async (t) => {
+    const matcher = new Matcher(SearchRequest.create({ ...request, namespaceBytes: 2 }), new FakeTimers())
+    t.after(() => matcher.close())
+    const word = fc.string({ unit: fc.constantFrom(...'aaaaabbbbb...é'), maxLength: 2 })
+    const padded = fc.tuple(word, fc.constantFrom(0, 0, 12_000, 40_000), word).map(([a, n, b]) => a + ' '.repeat(n) + b)
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.tuple(word, padded), { maxLength: 6 }), async (pairs) => {
+        const batch = new Batch()
+        for (const [key, value] of pairs) batch.add(`ab${key}`, Buffer.from(value), 2, false)
+        const wanted = pairs.map(([key, value], at) => ({ at, inKey: same.test(key), inValue: same.test(value) }))
+        assert.deepEqual(
+          (await matcher.match(batch)).map(({ at, inKey, inValue }) => ({ at, inKey, inValue })),
+          wanted.filter(({ inKey, inValue }) => inKey || inValue),
+        )
+      }),
+    )
+  })
 }
 
 test('everyday patterns need no process; long ones, many choices and repeated groups do', () => {

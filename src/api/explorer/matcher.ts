@@ -18,6 +18,7 @@ export class Matcher {
     const wanted = {
       source: regex ? pattern : pattern.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
       flags: ignoreCase ? 'i' : '',
+      literal: !regex,
       keys: target !== SearchTarget.VALUES,
       values: target !== SearchTarget.KEYS,
       namespaceBytes,

@@ -9,21 +9,21 @@ const wordBits = 30
 const shards = 64
 
 export class RevisionSet {
-  readonly #maps = new Map<number, Map<number, number>>()
+  readonly #maps: (Map<number, number> | undefined)[] = []
 
   add(main: number, sub: number): void {
     const at = Math.floor(main / wordBits)
-    let words = this.#maps.get(mapOf(at, sub))
+    let words = this.#maps[mapOf(at, sub)]
     if (words === undefined) {
       words = new Map()
-      this.#maps.set(mapOf(at, sub), words)
+      this.#maps[mapOf(at, sub)] = words
     }
     words.set(at, (words.get(at) ?? 0) | (1 << (main - at * wordBits)))
   }
 
   has(main: number, sub: number): boolean {
     const at = Math.floor(main / wordBits)
-    const word = this.#maps.get(mapOf(at, sub))?.get(at) ?? 0
+    const word = this.#maps[mapOf(at, sub)]?.get(at) ?? 0
     return (word & (1 << (main - at * wordBits))) !== 0
   }
 }

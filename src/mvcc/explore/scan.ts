@@ -20,6 +20,10 @@ export interface ScanQuery {
 
 /** Reading one row by its key costs about as much as passing so many. */
 const passedPerLookup = 4
+/** A quarter of a millisecond where rows are small. With so little between two turns, standing back for writes gained them nothing. */
+const chunkBytes = 16 * 1024
+/** Matters for the memory engine: each chunk from RocksDB comes in a turn of its own. */
+const chunksPerTurn = 4
 
 /** Two batches take turns: one stays as it is until the one after the next is asked for. */
 export function scan(survey: Survey, query: ScanQuery): AsyncGenerator<Batch> {
@@ -62,7 +66,7 @@ class Scan {
         if (!this.#batch.isFull) continue
         const full = this.#batch
         yield full
-        await this.#survey.pause()
+        await this.#survey.nextTurn()
         this.#batch = this.#spare
         this.#batch.clear()
         this.#spare = full
@@ -102,8 +106,10 @@ function valueInMemory({ index, state }: Survey, slot: number, record: number): 
 async function* allRows(survey: Survey): AsyncGenerator<readonly Row[]> {
   const range = revisionRange(0, survey.revision + 1)
   await survey.pause()
-  for await (const rows of survey.state.engine.scan({ ...range, chunkEntries: sliceKeys })) {
-    await survey.pause()
+  let chunks = 0
+  for await (const rows of survey.state.engine.scan({ ...range, chunkEntries: sliceKeys, chunkBytes })) {
+    if (++chunks % chunksPerTurn === 0) await survey.nextTurn()
+    else survey.check()
     yield rows
   }
   survey.check()

@@ -70,6 +70,12 @@ export class Survey {
     this.check()
   }
 
+  /** A pause of one turn of the event loop, whoever else is at work. */
+  async nextTurn(): Promise<void> {
+    await this.state.yieldToLoop()
+    this.check()
+  }
+
   /** The parts of a span that the caller may read. */
   within(span: Span): Span[] {
     return this.#readable
