@@ -71,7 +71,7 @@ test('a leader that ends sends what it held back, once', () => {
   assert.deepEqual(left(), [])
 })
 
-test('an acknowledgement is repeated only after a heartbeat, a refusal or a change of term', () => {
+test('an acknowledgement is repeated at once after a heartbeat, a refusal or a change of term', () => {
   const { send, left } = open()
   const leaves = (fields: Partial<Message> = {}): boolean => {
     send({ type: 'MsgAppResp', term: 1, index: 5, ...fields })
@@ -87,4 +87,10 @@ test('an acknowledgement is repeated only after a heartbeat, a refusal or a chan
   ]) {
     assert.deepEqual([leaves(between), leaves(), leaves()], [true, true, false])
   }
+})
+
+test('an answer that the core keeps repeating keeps leaving', () => {
+  const { send, left } = open()
+  for (let i = 0; i < 6; i++) send({ type: 'MsgAppResp', term: 3 })
+  assert.equal(left().length, 3)
 })

@@ -5,7 +5,8 @@
  *    next append says the same. It does not wait when the follower's own clients do.
  *  - An acknowledgement that repeats the last one, as the answer to a notice does.
  *
- * To Raft these are late or lost messages, so nothing here bears on safety.
+ * To Raft these are late or lost messages, so nothing here bears on safety. For liveness, what is sent again and again has to
+ * arrive in the end, such as the answer that tells an old leader of a later term. So no two in a row are dropped.
  */
 import type { Timer } from '../../io/clock.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -61,11 +62,8 @@ export class Outbox {
       case 'MsgReadIndexResp':
         this.#release(this.#follower(message.to))
         return true
-      case 'MsgAppResp': {
-        const last = this.#acknowledged
-        this.#acknowledged = message.reject ? undefined : message
-        return message.reject || last?.index !== message.index || last.term !== message.term || last.to !== message.to
-      }
+      case 'MsgAppResp':
+        return this.#onAnswer(message)
       case 'MsgHeartbeatResp':
         // A leader that lacks an acknowledgement asks again when it gets this.
         this.#acknowledged = undefined
@@ -73,6 +71,13 @@ export class Outbox {
       default:
         return true
     }
+  }
+
+  #onAnswer(answer: TracedMessage): boolean {
+    const last = this.#acknowledged
+    const repeats = !answer.reject && last?.index === answer.index && last.term === answer.term && last.to === answer.to
+    this.#acknowledged = answer.reject || repeats ? undefined : answer
+    return !repeats
   }
 
   #onAppend(follower: Follower, append: TracedMessage): boolean {
