@@ -32,7 +32,10 @@ export interface PeerLimits {
   readonly callsInFlight: number
   /** Largest piece of a snapshot, and its description. */
   readonly pieceBytesMax: number
-  /** A snapshot transfer on which nothing moves for so long is broken off. */
+  /**
+   * A snapshot transfer on which nothing moves for so long is broken off. `silenceMs` applies instead once a new transfer could
+   * take its place: the receiver has been reached anew, or is offered another one. A quorum may be waiting for it.
+   */
   readonly snapshotSilenceMs: number
   /** Snapshots being sent to members at once, at most one to each; as etcd. */
   readonly snapshotSendsInFlight: number

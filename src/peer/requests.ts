@@ -34,6 +34,8 @@ export class PeerRequests {
   readonly #options: PeerRequestsOptions
   /** Snapshots being received, with what ends them early. */
   readonly #receiving = new Map<Promise<void>, IncomingMessage>()
+  /** Since the one that is being received began. */
+  #refusedSnapshot = false
   #callsInFlight = 0
   /** Of their bodies. */
   #callsBytes = 0
@@ -147,8 +149,10 @@ export class PeerRequests {
       const refusal = this.#options.gate.memberRefusal(greeting, request)
       if (refusal !== undefined) refuseRequest(response, refusal)
       else if (this.#receiving.size > 0 || this.#closed) {
+        this.#refusedSnapshot = true
         refuseRequest(response, { status: 503, text: 'a snapshot is being received already' })
       } else {
+        this.#refusedSnapshot = false
         const done = this.#receive(request, response, greeting.memberId).finally(() => this.#receiving.delete(done))
         this.#receiving.set(done, request)
       }
@@ -168,6 +172,7 @@ export class PeerRequests {
       clock,
       limits,
       install: (meta, pieces) => handlers.onSnapshot(from, meta, pieces),
+      isInTheWay: () => this.#refusedSnapshot,
       onBytes: (bytes) => {
         stats.receivedBytes += bytes
         stats.snapshotReceivedBytes += bytes

@@ -13,6 +13,8 @@ export interface ReceiveSnapshotOptions {
   readonly limits: PeerLimits
   /** Resolves when it is installed; only a whole iteration of `pieces` may be. */
   readonly install: (meta: Buffer, pieces: AsyncIterable<Buffer>) => Promise<void>
+  /** Whether another snapshot was refused because of this one. */
+  readonly isInTheWay: () => boolean
   readonly onBytes: (bytes: number) => void
 }
 
@@ -23,8 +25,9 @@ export async function receiveSnapshot(options: ReceiveSnapshotOptions): Promise<
   const waiting: Waiting = { sinceMs: undefined }
   const beat = clock.every(limits.probeMs, () => {
     const { sinceMs } = waiting
-    if (sinceMs !== undefined && clock.monotonicMs() - sinceMs > limits.snapshotSilenceMs) {
-      request.destroy(new Error(`nothing came for ${limits.snapshotSilenceMs} ms`))
+    const limitMs = options.isInTheWay() ? limits.silenceMs : limits.snapshotSilenceMs
+    if (sinceMs !== undefined && clock.monotonicMs() - sinceMs > limitMs) {
+      request.destroy(new Error(`nothing came for ${limitMs} ms`))
     } else if (!response.headersSent && !response.destroyed && response.writableLength === 0) {
       // Installing may take long: this tells the sender, again and again, that somebody is at it.
       response.writeProcessing()

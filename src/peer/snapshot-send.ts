@@ -5,6 +5,7 @@
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { Clock } from '../io/clock.ts'
 import { readBody } from './http-body.ts'
+import type { PeerLimits } from './peer-limits.ts'
 import { SnapshotWriter } from './snapshot-format.ts'
 
 export interface OutgoingSnapshot {
@@ -19,8 +20,9 @@ export interface SendSnapshotOptions extends OutgoingSnapshot {
   /** `POST /keelson/snapshot`, not begun. */
   readonly request: ClientRequest
   readonly clock: Clock
-  readonly silenceMs: number
-  readonly pieceBytesMax: number
+  readonly limits: PeerLimits
+  /** Since when the streams to the receiver have been open; undefined: they are not. */
+  readonly activeSinceMs: () => number | undefined
   readonly onBytes: (bytes: number) => void
 }
 
@@ -28,7 +30,7 @@ const answerBytesMax = 4096
 
 /** @throws Error that says why it did not arrive, or whatever `pieces` throws */
 export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> {
-  const { request, clock, silenceMs, signal } = options
+  const { request, clock, limits, signal } = options
   let movedMs = clock.monotonicMs()
   let outcome: { readonly answer: IncomingMessage } | { readonly error: Error } | undefined
   let wake: () => void = () => undefined
@@ -49,8 +51,9 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   request.on('response', (answer) => finish({ answer }))
   request.on('error', (error) => finish({ error }))
   request.on('close', () => finish({ error: new Error('the connection broke') }))
-  const watch = clock.every(silenceMs / 4, () => {
-    if (clock.monotonicMs() - movedMs > silenceMs) request.destroy(new Error(`nothing moved for ${silenceMs} ms`))
+  const watch = clock.every(limits.probeMs, () => {
+    const reason = reasonToGiveUp(options, movedMs)
+    if (reason !== undefined) request.destroy(new Error(reason))
   })
   const onAbort = (): void => {
     request.destroy(new Error('the snapshot is not wanted any more'))
@@ -76,7 +79,7 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
     if (wanted) {
       for await (const piece of options.pieces) {
         if (piece.length === 0) continue
-        if (piece.length > options.pieceBytesMax) throw new Error(`a piece of a snapshot has ${piece.length} bytes`)
+        if (piece.length > limits.pieceBytesMax) throw new Error(`a piece of a snapshot has ${piece.length} bytes`)
         wanted = await send(piece)
         if (!wanted) break
       }
@@ -90,6 +93,15 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
     signal?.removeEventListener('abort', onAbort)
     request.destroy()
   }
+}
+
+/** A receiver that loses power does not close the connection. One that lives says so on it with each probe. */
+function reasonToGiveUp({ clock, limits, activeSinceMs }: SendSnapshotOptions, movedMs: number): string | undefined {
+  const nowMs = clock.monotonicMs()
+  if (nowMs - movedMs > limits.snapshotSilenceMs) return `nothing moved for ${limits.snapshotSilenceMs} ms`
+  const reachedMs = activeSinceMs()
+  if (reachedMs === undefined || reachedMs <= movedMs || nowMs - reachedMs <= limits.silenceMs) return undefined
+  return `nothing moved for ${limits.silenceMs} ms after the member was reached again`
 }
 
 async function expectAcknowledged(answer: IncomingMessage): Promise<void> {

@@ -194,8 +194,8 @@ export class PeerTransport<M> {
         signal: snapshot.signal === undefined ? stop.signal : AbortSignal.any([snapshot.signal, stop.signal]),
         request: this.#dialSnapshot(to, url),
         clock,
-        silenceMs: this.#limits.snapshotSilenceMs,
-        pieceBytesMax: this.#limits.pieceBytesMax,
+        limits: this.#limits,
+        activeSinceMs: () => this.#peers.get(to)?.activeSinceMs,
         onBytes: (bytes) => {
           stats.sentBytes += bytes
           stats.snapshotSentBytes += bytes

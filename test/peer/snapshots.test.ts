@@ -1,7 +1,7 @@
 /** Snapshots over real sockets: whole, or not at all. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { test } from 'node:test'
 import type { PeerHandlers } from '../../src/peer/handlers.ts'
 import { TcpProxy } from './proxy.ts'
@@ -204,6 +204,16 @@ for (const { name, body, reason } of [
   })
 }
 
+function beginAndFallSilent(two: TestMember): Socket {
+  const socket = connect({ host: '127.0.0.1', port: two.port })
+  socket.on('error', () => undefined)
+  socket.write(
+    `POST /keelson/snapshot?from=1&to=2&cluster=${testCluster.toString(16)}&version=3.7.1 HTTP/1.1\r\n` +
+      'Host: x\r\nContent-Length: 1000\r\n\r\n\x01\0\0\0A',
+  )
+  return socket
+}
+
 test('a sender that stops in the middle is given up', { timeout }, async () => {
   const { two } = await startPair(
     async (_from, _meta, pieces) => {
@@ -211,14 +221,27 @@ test('a sender that stops in the middle is given up', { timeout }, async () => {
     },
     { limits: { snapshotSilenceMs: 100, probeMs: 20 } },
   )
-  const socket = connect({ host: '127.0.0.1', port: two.port })
-  socket.on('error', () => undefined)
-  socket.write(
-    `POST /keelson/snapshot?from=1&to=2&cluster=${testCluster.toString(16)}&version=3.7.1 HTTP/1.1\r\n` +
-      'Host: x\r\nContent-Length: 1000\r\n\r\n\x01\0\0\0A',
-  )
+  const socket = beginAndFallSilent(two)
   await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
   assert.ok(two.hasLogged('nothing came for 100 ms'))
+  socket.destroy()
+})
+
+test('a sender that has fallen silent makes way for the next leader', { timeout }, async () => {
+  const { two } = await startPair(
+    async (_from, _meta, pieces) => {
+      for await (const piece of pieces) assert.ok(piece.length > 0)
+    },
+    { limits: { snapshotSilenceMs: 10 * timeout, silenceMs: 500, probeMs: 20 } },
+  )
+  const socket = beginAndFallSilent(two)
+  await two.until(() => two.transport.peers().some((peer) => peer.snapshotReceivesInFlight === 1))
+  const three = await TestMember.start({ id: 3n })
+  three.transport.setPeer(2n, [two.url])
+  const offer = (): Promise<void> => three.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(1, 1) })
+  await assert.rejects(offer(), /503/)
+  await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
+  await offer()
   socket.destroy()
 })
 
