@@ -17,6 +17,7 @@ npm run sim:mutants -- [--mutant A,B] [--from SEED] [--jobs N]                  
 
 /** A mutant that survives so many seeds counts as not found. */
 const seedsPerMutant = 2_000
+const progressMs = 60_000
 
 type Options = ReturnType<typeof parseOptions>
 
@@ -76,6 +77,7 @@ async function search(options: Options): Promise<boolean> {
   const totals = new Totals()
   let next = options.from
   let failures = 0
+  setInterval(() => print(`so far ${failures} failed of ${totals}`), progressMs).unref()
   await inParallel(options, async () => {
     using simulator = await Simulator.open(options.bundled)
     do {

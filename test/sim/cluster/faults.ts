@@ -51,6 +51,14 @@ const networkFaults = {
       operations.moveLeader(s),
     ])
   },
+  muteSuccessor: async (s) => {
+    let successor: bigint | undefined
+    const mute: Meddler = ({ type, from, to }) => {
+      if (type === 'MsgTimeoutNow') successor ??= to
+      return from === successor ? [] : undefined
+    }
+    await Promise.all([last(s, 'all that the next leader says is lost', meddle(s, mute)), operations.moveLeader(s)])
+  },
   flap: async (s) => {
     s.tell(`the links of ${s.target.name} flap for ${s.forMs} ms`)
     for (const untilMs = s.world.nowMs + s.forMs; s.world.nowMs < untilMs; ) {
@@ -120,10 +128,11 @@ const processFaults = {
     return crashAtFileCall(s)
   },
   crashWhileInstalling: async (s) => {
-    await Promise.all([crash(s, [s.target]), flood({ ...s, target: s.random.pick(s.world.inService) })])
+    await leaveBehind(s)
     const traps = s.world.inService.map((machine) => crashAfterRename(s, machine, '/state.incoming'))
     await last({ ...s, forMs: 3_000 }, 'who receives a state may crash', traps)
   },
+  crashInTransfer,
   crashWhileReading: async (s) => {
     await slowReads(s)
     s.target.crash(drawStop(s))
@@ -278,6 +287,23 @@ function crash(s: Strike, machines: readonly Machine[]): Promise<void> {
 function crashAtFileCall(s: Strike): Promise<void> {
   s.target.crashAtFileCall(drawStop(s), s.random.between(1, 40))
   return last(s, `a call to a file may end ${s.target.name}`, [() => s.target.drive.disk.heal()])
+}
+
+/** The target is down during a burst of writes, and may need a state afterwards. */
+async function leaveBehind(s: Strike): Promise<void> {
+  await Promise.all([crash(s, [s.target]), flood({ ...s, target: s.random.pick(s.world.inService) })])
+}
+
+/** One end loses power while a state travels, so that the other one hears nothing more. */
+async function crashInTransfer(s: Strike): Promise<void> {
+  const { world, target, random } = s
+  await leaveBehind(s)
+  const looking = world.outside.every(2, () => {
+    if (!target.process?.host?.peers?.transport.peers().some((peer) => peer.snapshotReceivesInFlight > 0)) return
+    looking.cancel()
+    random.pick([target, world.leader ?? target]).crash('power', 'while a state travels')
+  })
+  await last({ ...s, forMs: 3_000 }, `a transfer to ${target.name} may lose an end`, [() => looking.cancel()])
 }
 
 /** Some calls after the next rename of `name`. */

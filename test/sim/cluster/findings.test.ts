@@ -45,6 +45,24 @@ const findings: readonly Finding[] = [
     times: 1,
     runs: 10,
   },
+  {
+    name: 'a member that reached a later term unheard comes back',
+    profile: { thinkMs: 10_000, config: { preVote: true } },
+    faults: ['muteSuccessor'],
+    everyMs: 3_000,
+    forMs: 2_000,
+    times: 1,
+    runs: 5,
+  },
+  {
+    name: 'a member that lost power while it received a state soon gets another',
+    profile: { thinkMs: 10_000, config: { snapshotCount: 5, snapshotCatchupEntries: 1 } },
+    faults: ['crashInTransfer'],
+    everyMs: 29_000,
+    forMs: 4_000,
+    times: 1,
+    runs: 10,
+  },
 ]
 
 const plain: Profile = {

@@ -102,6 +102,16 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'state-replaces-acknowledged-tail': [
     patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
   ],
+  'later-term-told-once': [
+    patch('server/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),
+  ],
+  'revert-keeps-new-keys': [
+    patch(
+      'api/explorer/edits.ts',
+      'if (old === undefined ||',
+      'if (BROKEN && !old) continue; if (old === undefined ||',
+    ),
+  ],
   'install-not-finished-by-start': [
     patch('server/transfer/incoming-state.ts', 'if (decided) {', 'if (decided && !BROKEN) {'),
   ],

@@ -5,6 +5,7 @@ import { compareHashes, inspectMembers } from './checks/members.ts'
 import { setLimits } from './checks/queues.ts'
 import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'
 import { Client } from './clients/client.ts'
+import { explore } from './clients/explorer.ts'
 import { useKeys } from './clients/keys.ts'
 import { holdLeases } from './clients/leases.ts'
 import { compete } from './clients/locks.ts'
@@ -71,6 +72,7 @@ async function direct(world: World, pending: PlannedFault[]): Promise<void> {
     holdLeases(world, 'holder1'),
     holdLeases(world, 'holder2'),
     compete(world),
+    explore(world),
     askReplacedLeaders(world),
     checkRestored(world),
     world.profile.auth && changeRights(world),

@@ -39,6 +39,7 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   LeaseKeepAlive: () => true,
   Lock: () => true,
   Campaign: () => true,
+  Apply: () => true,
   'rights withdrawn': ({ profile }) => profile.auth,
   'fast votes': ({ profile }) => profile.fastPath === 1,
   'writes refused': ({ profile }) => profile.smallQueues,

@@ -4,6 +4,9 @@ import type { Journal } from '../../../chaos/journal.ts'
 import type { Scheduler } from '../platform/scheduler.ts'
 import type { Story } from '../story.ts'
 
+/** Keys below it are given an old value again on purpose. */
+export const revertedPrefix = 'reverted/'
+
 export class History {
   readonly #story: Story
   readonly #scheduler: Scheduler
@@ -31,7 +34,7 @@ export class History {
     this.#story.count('revisions watched')
     for (const event of events) {
       if (event.type === EventType.DELETE) this.onGone(event.kv?.key ?? '')
-      else if (event.kv?.value.length) this.#onPut(revision, textOf(event))
+      else if (event.kv?.value.length && !event.kv.key.startsWith(revertedPrefix)) this.#onPut(revision, textOf(event))
     }
   }
 

@@ -8,15 +8,13 @@ import { electionTimeoutMs, type World } from '../world.ts'
 import { compareHashes } from './members.ts'
 import { isDrained } from './queues.ts'
 
-/** A sync that began slow, a dead connection, a start and some split votes, one after the other. */
-const firstWriteMs = 25 * electionTimeoutMs
-/** A transfer of a state to a machine that lost power is given up after 30 s of silence. */
-const everyMemberMs = 60 * electionTimeoutMs
+/** For each step of the recovery: a sync that began slow, a dead connection, a start and some split votes, one after the other. */
+const stepMs = 25 * electionTimeoutMs
 
 export async function awaitRecovery(client: Client): Promise<void> {
   const { world } = client
-  await within(world, firstWriteMs, 'a write succeeds after the faults', () => client.call(kv.put, { key: 'alive' }))
-  await within(world, everyMemberMs, 'every member is up again', async () => {
+  await within(world, stepMs, 'a write succeeds after the faults', () => client.call(kv.put, { key: 'alive' }))
+  await within(world, stepMs, 'every member is up again', async () => {
     for (const at of await listedMachines(client)) await client.call(kv.put, { key: 'alive' }, { at })
   })
 }
@@ -26,7 +24,7 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
   const { world } = client
   await within(
     world,
-    longestTtlSeconds * 1000 * world.profile.stretch + firstWriteMs,
+    longestTtlSeconds * 1000 * world.profile.stretch + stepMs,
     'no lease lives for ever',
     async () => {
       if ((await client.call(lease.leaseLeases, {})).leases.length > 0) return false
@@ -35,18 +33,18 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
       return kvs.every((each) => each.lease === 0n)
     },
   )
-  await within(world, firstWriteMs, 'watches catch up', async () =>
+  await within(world, stepMs, 'watches catch up', async () =>
     watchers.every(({ revision }) => revision >= world.revision),
   )
   world.history.check(world.journal)
-  await within(world, everyMemberMs, 'members agree', async () => compareHashes(client, await listedMachines(client)))
+  await within(world, stepMs, 'members agree', async () => compareHashes(client, await listedMachines(client)))
   await within(
     world,
-    firstWriteMs,
+    stepMs,
     'no alarm is raised',
     async () => (await client.call(maintenance.alarm, {})).alarms.length === 0,
   )
-  await within(world, firstWriteMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
+  await within(world, stepMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
   await checkRemovedEnd(world)
 }
 
@@ -70,7 +68,7 @@ async function checkRemovedEnd(world: World): Promise<void> {
     .filter(({ member }) => member?.machine.membership.isRemoved(member.memberId))
     .filter(({ member }) => member?.machine.confState.voters.some((id) => voters.includes(id)))
     .map(({ process }) => process)
-  await within(world, firstWriteMs, 'a removed member ends', async () => removed.every((process) => !process?.alive))
+  await within(world, stepMs, 'a removed member ends', async () => removed.every((process) => !process?.alive))
 }
 
 async function listedMachines(client: Client): Promise<Machine[]> {

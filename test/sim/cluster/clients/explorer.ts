@@ -1,0 +1,67 @@
+/** Does what the console does: lists a folder, reads the history of a key, puts a prefix back. Ranges at any member have to agree. */
+
+import { prefixEnd } from '../../../../src/base/bytes.ts'
+import { ExplorerService } from '../../../../src/generated/keelson/explorer.ts'
+import type { KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
+import { revertedPrefix } from '../checks/history.ts'
+import type { World } from '../world.ts'
+import { Client, kv } from './client.ts'
+
+const explorer = ExplorerService.methods
+
+export function explore(world: World): Promise<void> {
+  const client = new Client(world, 'explorer')
+  return client.repeat(() => client.random.pick([listFolder, readHistory, editAndRevert])(client))
+}
+
+async function listFolder(client: Client): Promise<void> {
+  const past = client.random.pick([0, drawPast(client)])
+  const { header, entries } = await client.call(explorer.tree, { prefix: 'churn/', revision: past })
+  const revision = past || (header?.revision ?? 0)
+  const kvs = await read(client, 'churn/', revision)
+  const show = ({ key, modRevision }: Pick<KeyValue, 'key' | 'modRevision'>): string => `${key}@${modRevision}`
+  expectSame(client, `the tree at revision ${revision}`, entries.map(show), kvs.map(show))
+}
+
+async function readHistory(client: Client): Promise<void> {
+  const key = `churn/${client.random.below(8)}`
+  const revision = drawPast(client)
+  const { revisions, compactRevision } = await client.call(explorer.history, { key, limit: 50 })
+  if (revision < compactRevision) return
+  const then = revisions.find(({ modRevision }) => modRevision <= revision)
+  const told = then === undefined || then.deleted ? [] : [pairOf({ key, value: then.value })]
+  const { kvs } = await client.call(kv.range, { key, revision })
+  expectSame(client, `the history of ${key} at revision ${revision}`, told, kvs.map(pairOf))
+}
+
+/** Under a prefix of its own each time, so that no write that timed out earlier can come between. */
+async function editAndRevert(client: Client): Promise<void> {
+  const { random, world } = client
+  const prefix = `${revertedPrefix}${world.nowMs}/`
+  const put = (value: string) => client.call(kv.put, { key: prefix + random.below(2), value: Buffer.from(value) })
+  const revision = (await put('old')).header?.revision ?? 0
+  await put('new')
+  const edit = { case: 'revert', value: { key: prefix, prefix: true, revision } } as const
+  const { digest } = await client.call(explorer.preview, { edit })
+  await client.call(explorer.apply, { edit, digest })
+  const { prevKvs } = await client.call(kv.deleteRange, { key: prefix, rangeEnd: prefixEnd(prefix), prevKv: true })
+  const wanted = await read(client, prefix, revision)
+  expectSame(client, `a revert to revision ${revision}`, prevKvs.map(pairOf), wanted.map(pairOf))
+}
+
+function drawPast({ world, random }: Client): number {
+  return Math.max(1, world.revision - random.below(30))
+}
+
+async function read(client: Client, prefix: string, revision: number): Promise<readonly KeyValue[]> {
+  return (await client.call(kv.range, { key: prefix, rangeEnd: prefixEnd(prefix), revision })).kvs
+}
+
+function pairOf({ key, value }: Pick<KeyValue, 'key' | 'value'>): string {
+  return `${key}=${value}`
+}
+
+function expectSame({ world }: Client, what: string, found: readonly string[], wanted: readonly string[]): void {
+  if (found.join() !== wanted.join())
+    world.story.fail('the explorer agrees with reads', `${what} has [${found}], a range has [${wanted}]`)
+}
