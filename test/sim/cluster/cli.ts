@@ -77,7 +77,7 @@ async function search(options: Options): Promise<boolean> {
   const totals = new Totals()
   let next = options.from
   let failures = 0
-  setInterval(() => print(`so far ${failures} failed of ${totals}`), progressMs).unref()
+  setInterval(() => print(`so far ${failures} failed of ${totals.extent}`), progressMs).unref()
   await inParallel(options, async () => {
     using simulator = await Simulator.open(options.bundled)
     do {

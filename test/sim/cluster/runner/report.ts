@@ -27,12 +27,15 @@ export class Totals {
     for (const [name, count] of Object.entries(census)) this.census[name] = (this.census[name] ?? 0) + count
   }
 
+  get extent(): string {
+    return `${this.#runs} seeds, ${Math.round(this.#simulated)} simulated seconds in ${Math.round(this.#processor)} s of processor time`
+  }
+
   toString(): string {
     const counts = Object.entries(this.census).map(([name, count]) => `${name} ${count}`)
-    const time = `${Math.round(this.#simulated)} simulated seconds in ${Math.round(this.#processor)} s of processor time`
     const { requests, faults } = this.census
     const rate = (count = 0): number => Math.round(count / this.#processor)
     const rates = `${rate(this.#simulated)} simulated seconds, ${rate(requests)} requests, ${rate(faults)} faults`
-    return `${this.#runs} seeds, ${time}\nin each second: ${rates}\n${counts.sort().join(', ')}`
+    return `${this.extent}\nin each second: ${rates}\n${counts.sort().join(', ')}`
   }
 }
