@@ -11,7 +11,10 @@ export interface PeerLimits {
   readonly controlQueueBytes: number
   readonly logQueueMessages: number
   readonly logQueueBytes: number
-  /** Handed to the socket and not yet taken by the kernel; more waits in the queue, where it counts against its bound. */
+  /**
+   * Handed to the socket and not yet taken by the kernel; more waits in the queue, where it counts against its bound. At least the
+   * socket's high-water mark: below that Node.js emits no `drain`.
+   */
   readonly socketBytes: number
   /** What waits for a connection longer than this is not worth sending any more: about an election time-out. */
   readonly staleMs: number

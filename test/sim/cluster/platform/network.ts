@@ -5,6 +5,7 @@
  * process resets its connections and its port refuses; a machine without power says nothing at all.
  */
 import { Duplex } from 'node:stream'
+import { peerLimitsDefault } from '../../../../src/peer/peer-limits.ts'
 import { SeededEntropy } from '../../io/entropy.ts'
 import { failure } from '../../io/names.ts'
 import { Inbox, type Process, Valve } from './scheduler.ts'
@@ -114,7 +115,7 @@ class Socket extends Duplex {
   #carriesFrames: boolean | undefined
 
   constructor(network: Network, owner: Process, remoteAddress: string, side: 'dials' | 'accepts') {
-    super({ allowHalfOpen: side === 'accepts', highWaterMark: windowBytes })
+    super({ allowHalfOpen: side === 'accepts', highWaterMark: Math.min(windowBytes, peerLimitsDefault.socketBytes) })
     this.owner = owner
     this.remoteAddress = remoteAddress
     this.connecting = side === 'dials'
