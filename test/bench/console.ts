@@ -2,24 +2,25 @@
  * The console over a million keys: how soon its page is on screen, and what others' puts feel of a search or a weighing.
  *
  * One member, measured as it was filled and again after a restart, when no value is in memory. Each round has the work with paced
- * puts beside it, and then the same puts alone for as long.
+ * puts beside it, and then the same puts alone for as long. The puts come from h2load: the p99 of a client in Node.js is that of
+ * its own collector and compiler.
  */
 import assert from 'node:assert/strict'
-import { setTimeout as pause } from 'node:timers/promises'
+import { join } from 'node:path'
 import { routes, type SearchResponse } from '../../src/console/messages.ts'
 import { KvService } from '../../src/generated/etcdserverpb/kv.ts'
 import { TestClient } from '../e2e/client.ts'
 import { Visitor } from '../e2e/console-visitor.ts'
 import { KeelsonProcess, temporaryDirectory } from '../e2e/keelson-process.ts'
 import { decimal, median, ratio, Table, whole } from './figures.ts'
-import { type Latencies, pacedPuts } from './paced.ts'
+import { type Ran, timedRun, warmUp, writeBody } from './h2load.ts'
 import { serverEnvironment } from './subjects.ts'
 
 const keys = 1_000_000
 const valueBytes = 100
 const perSecond = 500
-/** Work that is shorter is repeated: with fewer puts, a single pause of this process decides the 99th percentile. */
-const roundMsMin = 3000
+/** The work is repeated for so long. */
+const seconds = 5
 const putsPerTxn = 125
 
 async function fill({ endpoint }: KeelsonProcess): Promise<void> {
@@ -66,12 +67,30 @@ const works: Readonly<Record<string, (visitor: Visitor) => Promise<unknown>>> = 
   weigh: (visitor) => textOf(visitor.call(routes.weigh, { depth: 2 })),
 }
 
+type Latencies = Pick<Ran, 'p50Ms' | 'p99Ms'>
+
+/** How long it took each time. */
+async function repeatUntil(end: Promise<unknown>, work: () => Promise<unknown>): Promise<number[]> {
+  let isOver = false
+  const stop = (): void => {
+    isOver = true
+  }
+  end.then(stop, stop)
+  const takes: number[] = []
+  while (!isOver) takes.push(await msOf(work))
+  // The last one ended without the puts beside it.
+  return takes.length > 1 ? takes.slice(0, -1) : takes
+}
+
 async function besidePuts({ endpoint }: KeelsonProcess, phase: string, rounds: number): Promise<void> {
-  using client = new TestClient(endpoint)
+  await using folder = await temporaryDirectory()
   const visitor = await Visitor.open(endpoint)
-  const puts = (until: Promise<unknown>): Promise<Latencies> => pacedPuts(client, { perSecond, until })
-  // Until the code of a put is compiled, its latency would hide what the work adds.
-  for (let i = 0; i < 1000; i++) await Promise.all(Array.from({ length: 5 }, () => client.put(`paced/${i}`, 'warm')))
+  const { path, request } = KvService.methods.put
+  const target = { endpoint, path, bodyFile: join(folder.path, 'put') }
+  await writeBody(target.bodyFile, request.encode({ key: 'paced', value: Buffer.alloc(256, 'p') }))
+  await warmUp(target)
+  const puts = (): Promise<Latencies> =>
+    timedRun({ ...target, seconds, load: { connections: 1, streams: 100, perSecond } })
   const table = new Table(`${whole(keys)} keys ${phase}, beside ${perSecond} puts a second; milliseconds`, [
     { title: 'work', width: 18, align: 'left' },
     ...['takes', 'at most', 'put p50', 'alone', 'ratio', 'put p99', 'alone', 'ratio'].map((title) => ({
@@ -82,12 +101,10 @@ async function besidePuts({ endpoint }: KeelsonProcess, phase: string, rounds: n
   for (const [name, work] of Object.entries(works)) {
     const [takes, beside, alone]: [number[], Latencies[], Latencies[]] = [[], [], []]
     for (let round = 0; round < rounds; round++) {
-      const done = msOf(async () => {
-        for (const startMs = performance.now(); performance.now() - startMs < roundMsMin; )
-          takes.push(await msOf(() => work(visitor)))
-      })
-      beside.push(await puts(done))
-      alone.push(await puts(pause(await done)))
+      const putting = puts()
+      takes.push(...(await repeatUntil(putting, () => work(visitor))))
+      beside.push(await putting)
+      alone.push(await puts())
     }
     const latencies = (['p50Ms', 'p99Ms'] as const).flatMap((which) => {
       const [besideMs, aloneMs] = [beside.map((each) => each[which]), alone.map((each) => each[which])]

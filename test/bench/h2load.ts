@@ -9,6 +9,8 @@ export interface Load {
   readonly connections: number
   /** In flight on each connection. */
   readonly streams: number
+  /** On each connection, whatever the answers take. Undefined: as fast as they come. */
+  readonly perSecond?: number
 }
 
 export interface Ran {
@@ -91,6 +93,7 @@ async function run(
   const child = spawn('h2load', [
     ...['-t', '1', ...more],
     ...['-c', String(load.connections), '-m', String(load.streams), ...(http1 === undefined ? [] : ['--h1'])],
+    ...(load.perSecond === undefined ? [] : [`--rps=${load.perSecond}`]),
     ...(http1 === 'GET' ? [] : ['-d', bodyFile]),
     ...[...spoken, ...headers].flatMap((header) => ['-H', header]),
     `http://${endpoint}${path}`,
