@@ -223,3 +223,25 @@ test('a renewal whose checkpoint cannot be taken back fails', async () => {
   open.shift()?.finish(new RequestError('NotLeader'))
   await assert.rejects(renewed, { reason: 'NoLeader' })
 })
+
+for (const timedOut of [false, true]) {
+  test(`a renewal takes back a checkpoint that is not applied yet${timedOut ? ' and has timed out' : ''}`, async () => {
+    const { clock, lessor, grant, apply, open } = setUp({ checkpoints: true })
+    lessor.onLeader(true)
+    grant(7n, 900)
+    clock.advance(300_500)
+    const checkpoint = open[0]
+    assert.ok(checkpoint?.request.case === 'leaseCheckpoint')
+    if (timedOut) {
+      checkpoint.finish(new RequestError('Timeout'))
+      open[0] = { ...checkpoint, finish: () => undefined }
+    }
+    const renewed = lessor.renew(7n)
+    await new Promise(setImmediate)
+    apply()
+    assert.equal(await renewed, 900)
+    lessor.onLeader(false)
+    lessor.onLeader(true)
+    assert.equal(lessor.remainingMs(7n), 901_000)
+  })
+}

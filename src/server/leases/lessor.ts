@@ -62,6 +62,8 @@ export class Lessor {
   #expiring: { readonly span: Span | undefined; leases: number } | undefined
   /** Leases whose remaining time goes through the log next. */
   #toCheckpoint: bigint[] = []
+  /** Leases whose checkpoint is proposed and may yet be applied, even after a time-out. */
+  readonly #checkpointing = new Set<bigint>()
   #toClear: Clear[] = []
   #clearing = false
   renewed = 0
@@ -127,6 +129,7 @@ export class Lessor {
 
   onRevoked(id: bigint): void {
     this.#expiry.revoked(id)
+    this.#checkpointing.delete(id)
     const waiting = this.#awaitingRevoke.get(id)
     if (waiting === undefined) return
     this.#awaitingRevoke.delete(id)
@@ -142,9 +145,11 @@ export class Lessor {
     const askedMs = clock.monotonicMs()
     for (let looked = false; ; ) {
       if (!this.#expiry.primary) throw new Failure('NoLeader')
-      if ((leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
+      const isCheckpointing = this.#checkpointing.has(id)
+      if (isCheckpointing || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
         // A new primary would start from the checkpoint, and end a lease early that it did not see renewed.
         await this.#clearCheckpoint(id)
+        if (isCheckpointing) this.#checkpointing.delete(id)
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
@@ -242,8 +247,11 @@ export class Lessor {
       return remainingTtl > 0 ? [{ id, remainingTtl }] : []
     })
     if (checkpoints.length === 0) return
+    for (const { id } of checkpoints) this.#checkpointing.add(id)
     // Lost checkpoints cost nothing but a longer lease after a change of leader.
-    this.#options.propose({ case: 'leaseCheckpoint', value: { checkpoints } }, () => undefined)
+    this.#options.propose({ case: 'leaseCheckpoint', value: { checkpoints } }, (error) => {
+      if (error === undefined) for (const { id } of checkpoints) this.#checkpointing.delete(id)
+    })
   }
 
   /** Resolves when the log says that the lease has its full time. All that ask while one entry is under way share the next. */
