@@ -200,7 +200,8 @@ export class Peers implements PeerLink {
     const report = (ok: boolean, error?: Error): void => {
       this.#sending.delete(message.to)
       span?.end(error)
-      member.consensus.reportSnapshot(message.to, ok)
+      // A member that has replaced the sender may have asked too, and would wait for its whole term.
+      this.#options.member()?.consensus.reportSnapshot(message.to, ok)
     }
     const about = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }
     this.#options.logger.info('sending database snapshot', about)
