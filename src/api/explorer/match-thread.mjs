@@ -48,6 +48,8 @@ function refuseForeignSyntax() {
 
 function around({ input, index, 0: match }) {
   const end = index + Math.min(match.length, matchLengthMax)
-  const part = (from, to) => input.slice(Math.max(0, from), to).toWellFormed()
+  // No cut between the halves of a surrogate pair.
+  const cut = (at) => (input.codePointAt(at - 1) > 0xffff ? at + 1 : Math.max(0, at))
+  const part = (from, to) => input.slice(cut(from), cut(to))
   return { before: part(index - contextLength, index), match: part(index, end), after: part(end, end + contextLength) }
 }

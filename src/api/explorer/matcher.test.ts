@@ -38,6 +38,26 @@ for (const { request, same } of patterns) {
   })
 }
 
+const far = 'x'.repeat(39)
+const excerpts = [
+  { request: { pattern: '[😁]', regex: true }, value: '😀', want: [] },
+  { request: { pattern: '\\u{1F600}', regex: true }, value: 'a😀', want: ['a|😀|'] },
+  { request: { pattern: '^.', regex: true }, value: '😀a', want: ['|😀|a'] },
+  { request: { pattern: '{"ü\\-', regex: true }, value: '{"ü-', want: ['|{"ü-|'] },
+  { request: { pattern: '{/straße-', ignoreCase: true }, value: '{/STRAẞE-', want: ['|{/STRAẞE-|'] },
+  { request: { pattern: 'hit' }, value: `😀${far}hit${far}😀`, want: [`${far}|hit|${far}😀`] },
+]
+for (const { request, value, want } of excerpts) {
+  test(`${request.pattern} matches and shows whole characters`, async () => {
+    const matcher = new Matcher(SearchRequest.create(request), new FakeTimers())
+    const hits = await matcher.match(batchOf(value)).finally(() => matcher.close())
+    assert.deepEqual(
+      hits.map(({ before, match, after }) => `${before}|${match}|${after}`),
+      want,
+    )
+  })
+}
+
 test('everyday patterns need no process; long ones, many choices and repeated groups do', () => {
   const everyday = ['^/app/.*(prod|staging)\\d+$', 'https?://\\S+', '\\d{1,3}\\.\\d{1,3}']
   const others = ['(|)'.repeat(9), '.?'.repeat(9), 'a{0,3}'.repeat(9), '((|)(|)){3}', '(a|b)+', '()'.repeat(101)]

@@ -8,6 +8,11 @@ import { compilesQuickly, type Hit, inProcess, inThread, type Runner } from './m
 /** An ordinary pattern needs about a millisecond for a batch. */
 const batchSecondsMax = 10
 
+/** Not always: the `u` flag refuses everyday expressions such as `a\-b` and `{"id"`, and makes a choice of each `.` and class. */
+function needsUnicode(pattern: string, regex: boolean): boolean {
+  return (regex ? /[\u{10000}-\u{10ffff}]|\\u\{/u : /\P{ASCII}/u).test(pattern)
+}
+
 export class Matcher {
   readonly #runner: Runner
   readonly #timers: Timers
@@ -15,16 +20,17 @@ export class Matcher {
   #ended: unknown
 
   constructor({ pattern, regex, ignoreCase, target, namespaceBytes }: SearchRequest, timers: Timers) {
+    const unicode = needsUnicode(pattern, regex)
     const wanted = {
       source: regex ? pattern : pattern.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
-      flags: ignoreCase ? 'i' : '',
+      flags: (ignoreCase ? 'i' : '') + (unicode ? 'u' : ''),
       literal: !regex,
       keys: target !== SearchTarget.VALUES,
       values: target !== SearchTarget.KEYS,
       namespaceBytes,
     }
     this.#timers = timers
-    this.#runner = (!regex || compilesQuickly(pattern) ? inThread : inProcess)(wanted, {
+    this.#runner = (!regex || (!unicode && compilesQuickly(pattern)) ? inThread : inProcess)(wanted, {
       onHits: (hits) => this.#waiting?.resolve(hits),
       onError: (error) => {
         // A RangeError: the pattern has used up the stack.
