@@ -173,8 +173,8 @@ test('the explorer', async (t) => {
   })
 
   await t.test('keelsonctl: search, weigh, history, revert', async () => {
-    const first = await write({ 'c/k': 'red\x1b[0m\n' })
-    assert.equal((await ctl('search', '-i', 'RED', '--under=c/')).stdout, 'c/k\tred\\x1b[0m\\x0a\n')
+    const first = await write({ 'c/k': 'red\x1b[0m\u202e\n' })
+    assert.equal((await ctl('search', '-i', 'RED', '--under=c/')).stdout, 'c/k\tred\\x1b[0m\\u202e\\x0a\n')
     assert.match((await ctl('weigh', '--sort-by=keys')).stdout, /Prefix\n +3000 .* r\/\n/)
     await client.kv.delete('c/k')
     assert.match(
@@ -187,7 +187,7 @@ test('the explorer', async (t) => {
     assert.match(dry.stdout, /^CREATE\tc\/k\nDry run: 1 to change/)
     assert.deepEqual(await read('c/'), {})
     await ctl('revert', 'c/', `--to-revision=${first}`, ...dry.stdout.trim().split(' ').slice(-2))
-    assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\n' })
+    assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\u202e\n' })
   })
 
   await t.test('keelsonctl: a revert of a key does not take its neighbors along unasked', async () => {

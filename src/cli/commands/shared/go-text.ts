@@ -19,10 +19,11 @@ export function quote(text: string | Uint8Array): string {
   return `"${quoted}"`
 }
 
-/** Text that others have written, for a terminal: what would move its cursor or change its colours is shown as an escape. */
+/** Text that others have written, for a terminal: what would move its cursor, change its colours or reorder the line is shown as an escape. */
 export function visible(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-  return text.replace(/[\0-\x1f\x7f-\x9f]/g, (control) => `\\x${hexByte(control.charCodeAt(0))}`)
+  const plain = text.replace(/[\0-\x1f\x7f-\x9f]/g, (control) => `\\x${hexByte(control.charCodeAt(0))}`)
+  return plain.replace(/\p{Bidi_Control}/gu, escapeRune)
 }
 
 const shortEscapes: { readonly [rune: string]: string } = {
