@@ -5,14 +5,23 @@
 import { type Document, isCollection, isScalar, LineCounter, type Node, parseAllDocuments, visit } from 'yaml'
 import { isJsonDocument } from './json.ts'
 
-/** UTF-8, or UTF-16 with a byte order mark as PowerShell writes it. */
+/** UTF-16 shows by its byte order mark, or else by the zero beside a first character of ASCII. */
+function encodingOf([first, second]: Uint8Array): string {
+  if (second === 0 || (first === 0xff && second === 0xfe)) return 'utf-16le'
+  return first === 0 || (first === 0xfe && second === 0xff) ? 'utf-16be' : 'utf-8'
+}
+
+/** UTF-8, or UTF-16 as PowerShell writes it. */
 export function decodeFile(file: Uint8Array): string {
-  const encoding = { '255,254': 'utf-16le', '254,255': 'utf-16be' }[file.subarray(0, 2).join()] ?? 'utf-8'
+  const advice = 'Save it as UTF-8 and choose it again.'
+  let text: string
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(file)
+    text = new TextDecoder(encodingOf(file), { fatal: true }).decode(file)
   } catch (cause) {
-    throw new Error('The file is not Unicode text. Save it as UTF-8 and choose it again.', { cause })
+    throw new Error(`The file is not Unicode text. ${advice}`, { cause })
   }
+  if (text.slice(0, 2).includes('\0')) throw new Error(`The file is binary, or UTF-32. ${advice}`)
+  return text
 }
 
 /** The same lines as a stream of YAML documents. */

@@ -123,9 +123,15 @@ test('any keys and values come back from an export', () => {
   )
 })
 
+test('an import names UTF-32 as the reason', () => {
+  assert.throws(() => readKeyFile(Buffer.from('fffe00007b0000007d000000', 'hex')), /UTF-32. Save it as UTF-8/)
+})
+
 const ordinaryFiles = {
   'YAML with a byte order mark and CRLF': Buffer.from('\ufeff# note\r\na: 1.10\r\n'),
   'JSON in UTF-16': Buffer.from('\ufeff{\r\n\t"a": 1.10\r\n}', 'utf16le'),
+  'UTF-16LE without a mark': Buffer.from('a: 1.10', 'utf16le'),
+  'UTF-16BE without a mark': Buffer.from('a: 1.10', 'utf16le').swap16(),
   'YAML with CR alone': Buffer.from('# note\ra: 1.10\r'),
   'YAML between separators': Buffer.from('---\na: 1.10\n---\n'),
   'one entry without a list, as PowerShell writes it': Buffer.from('{"key":"a","value":"1.10"}'),
