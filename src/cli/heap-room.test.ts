@@ -16,5 +16,6 @@ test('V8 heeds the share by which the heap may grow: less for a larger one', () 
     ? /HeapController\] Limit: .*\(([\d.]+)/g
     : /HeapController\] factor ([\d.]+)/g
   const factors = [...trace.matchAll(printed)].map(([, factor]) => Number(factor))
-  assert.deepEqual(factors.slice(-4), [4, 2.5, 2, 1.5])
+  // V8 may collect once more by itself.
+  assert.deepEqual(factors.filter((factor, i) => factor !== factors[i - 1]).slice(-4), [4, 2.5, 2, 1.5])
 })
