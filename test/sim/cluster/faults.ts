@@ -148,11 +148,8 @@ const processFaults = {
     s.target.process?.terminate()
     return last(s, `${s.target.name} is told to stop, and not started`, [s.target.supervisor.shut()])
   },
-  sleep: (s) => {
-    const { process } = s.target
-    process?.pause()
-    return last(s, `${s.target.name} sleeps`, [() => process?.resume()])
-  },
+  sleep,
+  sleepOnceElected,
   jumpClock: async ({ target, random, tell }) => {
     const ms = random.pick([-1, 1]) * random.below(random.pick([5_000, 36_000_000]))
     tell(`the wall clock of ${target.name} jumps by ${ms} ms`)
@@ -267,6 +264,21 @@ function slowReads(s: Strike): Promise<void> {
     `reads of the engine of ${name} take ${ms} ms more`,
     process ? [raise(process, 'engineReadMs', ms)] : [],
   )
+}
+
+function sleep(s: Strike): Promise<void> {
+  const { process } = s.target
+  process?.pause()
+  return last(s, `${s.target.name} sleeps`, [() => process?.resume()])
+}
+
+/** It wakes up with the first tasks of a leader half done. */
+async function sleepOnceElected(s: Strike): Promise<void> {
+  const { world, random } = s
+  world.leader?.crash('kill')
+  for (let ms = 0; ms < 3_000 && world.leader === undefined; ms += 2) await world.outside.sleep(2)
+  await world.outside.sleep(random.below(4) * world.profile.latencyMs)
+  await sleep({ ...s, target: world.leader ?? s.target })
 }
 
 function drawStop({ random }: Strike): Stop {

@@ -102,6 +102,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'state-replaces-acknowledged-tail': [
     patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
   ],
+  'renewal-leaves-checkpoint': [
+    patch('server/leases/lessor.ts', 'if (isCheckpointing ||', 'if (!BROKEN) if (isCheckpointing ||'),
+  ],
   'later-term-told-once': [
     patch('server/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),
   ],

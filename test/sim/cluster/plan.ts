@@ -44,6 +44,11 @@ export interface Plan {
 /** Faults begin within this time, times `stretch`. */
 export const faultsMs = 30_000
 
+const autoCompactions = [
+  { mode: 'periodic', periodMs: 5_000 },
+  { mode: 'revision', revisions: 20 },
+] as const
+
 /** @param only numbers of the faults to keep */
 export function planOf(seed: number, only?: readonly number[]): Plan {
   const random = new Random(seed)
@@ -78,6 +83,8 @@ function drawProfile(random: Random): Profile {
       strictReconfigCheck: random.chance(0.3),
       corruptCheckMs: random.pick([0, 0, 5_000]),
       compactHashCheckMs: random.pick([0, 0, 5_000]),
+      leaseCheckpoints: random.chance(0.4),
+      autoCompaction: random.chance(0.2) ? random.pick(autoCompactions) : { mode: 'off' },
       watchProgressNotifyMs: 1_000,
     },
   }

@@ -8,6 +8,7 @@ export class Replicas {
   readonly #story: Story
   /** By index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
+  #rulesInForceAt = Number.POSITIVE_INFINITY
 
   constructor(story: Story) {
     this.#story = story
@@ -16,7 +17,8 @@ export class Replicas {
   /** A command is carried out, and its entry is about to count as applied. */
   onApplied({ name, member }: Machine): void {
     if (member === undefined) return
-    const { appliedIndex, store, leases, auth, confState } = member.machine
+    const { appliedIndex, store, leases, auth, confState, membership } = member.machine
+    this.#checkVersion(appliedIndex, membership.rules)
     const state = [store.revision, store.compactRevision, leases.size, auth.revision, confState.voters.length]
     const first = this.#first.get(appliedIndex) ?? { name, state }
     this.#first.set(appliedIndex, first)
@@ -26,5 +28,12 @@ export class Replicas {
       'members agree',
       `after entry ${appliedIndex + 1} the ${counters[i]} is ${state[i]} at ${name}, and was ${first.state[i]} at ${first.name}`,
     )
+  }
+
+  /** Nobody asks for a downgrade here. */
+  #checkVersion(index: number, rules: number): void {
+    if (rules > 0) this.#rulesInForceAt = Math.min(this.#rulesInForceAt, index)
+    else if (index > this.#rulesInForceAt)
+      this.#story.fail('the cluster version never goes back', `entry ${index + 1} puts its rules out of force`)
   }
 }

@@ -17,17 +17,22 @@ export interface Patch {
 
 export const root = fileURLToPath(new URL('../../../..', import.meta.url))
 
-/** Constants, by file. A run has hundreds of rows, and should still cross pages, work in slices and start from copies of the index. */
+/**
+ * Constants, by file. A run has hundreds of rows, and should still cross pages, work in slices, start from copies of the index
+ * and reach what is done every five minutes.
+ */
 const smallSizes = {
   'api/watch.ts': { eventsAtOnce: 8 },
+  'lease/expiry.ts': { checkpointLeftMs: 500 },
   'mvcc/change.ts': { changesAtOnce: 3 },
   'mvcc/change-reader.ts': { rowsMax: 12 },
   'mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
   'mvcc/index-keeper.ts': { rowsMin: 50 },
   'mvcc/key-slots.ts': { pageBits: 5 },
   'mvcc/state.ts': { loadRows: 8 },
-  'server/leases/lessor.ts': { takenInTogether: 3 },
+  'server/leases/lessor.ts': { takenInTogether: 3, checkpointMs: 1_500 },
   'server/state/state-machine.ts': { sliceEntries: 8 },
+  'server/upkeep/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/kept-copy.ts': { pieceBytes: 2_048 },
   'wal/wal.ts': { firstBufferBytes: 1_024 },
 }
