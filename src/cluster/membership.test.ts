@@ -6,6 +6,7 @@ import { Counts } from '../storage/applied.ts'
 import type { KeyRange, Row, WriteOp } from '../storage/engine.ts'
 import { clusterIdOf, memberId } from './ids.ts'
 import { bootstrapMembers, type Member, Membership, type Scanned } from './membership.ts'
+import { withRules } from './versions.ts'
 
 test('ids are those of etcd', () => {
   // Seen on a running etcd: one member at this URL, with the default token.
@@ -164,3 +165,16 @@ test('what was written restores the same membership and row counts', async () =>
     }),
   )
 })
+
+const lateVersions = [
+  { name: 'does not put rules out of force', rules: 2, want: '3.7.0' },
+  { name: 'is taken, as by the first release, while no rule is in force', rules: 0, want: '3.0.0' },
+]
+for (const { name, rules, want } of lateVersions) {
+  test(`a first version that comes late ${name}`, () => {
+    const membership = new Membership(new Counts())
+    membership.setVersion(withRules('3.7.0', rules))
+    assert.deepEqual(membership.setVersion('3.0.0'), { from: '3.7.0', to: want })
+    assert.deepEqual([membership.version, membership.rules], [want, rules])
+  })
+}

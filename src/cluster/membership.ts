@@ -18,7 +18,7 @@ import type { Engine, WriteOp } from '../storage/engine.ts'
 import { idKey, parseIdKey, spaceBody, spaceKey, spaceRange } from '../storage/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { clusterIdOf, memberId } from './ids.ts'
-import { rulesOf, withRules } from './versions.ts'
+import { lowestClusterVersion, rulesOf, withRules } from './versions.ts'
 
 export type { Member, MemberRow }
 
@@ -192,6 +192,8 @@ export class Membership implements Members {
   /** What the members agree on from now on, with its rules. */
   setVersion(version: string): { readonly from: string | undefined; readonly to: string } {
     const from = this.version
+    // Proposed by a leader that had not applied the real version yet. Without rules in force, members of the first release take it.
+    if (from !== undefined && version === lowestClusterVersion && this.rules > 0) return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)
     this.#version = version
     this.#ops.push({ key: versionKey, value: Buffer.from(version) })
