@@ -102,8 +102,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'state-replaces-acknowledged-tail': [
     patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
   ],
-  'renewal-leaves-checkpoint': [
-    patch('server/leases/lessor.ts', 'if (isCheckpointing ||', 'if (!BROKEN) if (isCheckpointing ||'),
+  'renewal-overtakes-checkpoint': [
+    patch('server/leases/lessor.ts', 'const isCheckpointing =', 'const isCheckpointing = !BROKEN &&'),
   ],
   'later-term-told-once': [
     patch('server/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),

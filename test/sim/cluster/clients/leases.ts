@@ -4,6 +4,8 @@ import type { World } from '../world.ts'
 import { CallFailed, Client, kv, lease, outcomeOf } from './client.ts'
 
 export const longestTtlSeconds = 5
+/** By then a checkpoint that was on its way during a renewal has mostly arrived. */
+const checkpointAppliedMs = 200
 
 export function holdLeases(world: World, name: string): Promise<void> {
   const client = new Client(world, name)
@@ -29,7 +31,26 @@ async function hold(client: Client, key: string): Promise<void> {
     if (renewed.ttl <= 0) return world.history.onGone(key)
     world.history.onPromised(key, askedMs + renewed.ttl * 1000)
     checkSuccessor(world, renewed, askedMs)
+    const untilMs = askedMs + renewed.ttl * 1000
+    world.outside.after(checkpointAppliedMs, () => checkCheckpoint(world, renewed, untilMs))
   }
+}
+
+/** The next leader would start from the checkpoint. Few runs change their leader at the moment that shows it. */
+function checkCheckpoint(
+  { leader, nowMs, story }: World,
+  { header, id }: LeaseKeepAliveResponse,
+  untilMs: number,
+): void {
+  const member = leader?.member
+  if (member === undefined || member.raftTerm !== header?.raftTerm || member.machine.appliedTerm !== member.raftTerm)
+    return
+  const seconds = member.machine.leases.get(id)?.remainingTtlSeconds ?? 0
+  if (seconds > 0 && nowMs + seconds * 1000 < untilMs)
+    story.fail(
+      'no lease ends early',
+      `a checkpoint leaves ${seconds} s of the ${Math.ceil(untilMs - nowMs)} ms that are promised`,
+    )
 }
 
 /** What a leader promises after it was replaced, its successor has to keep, although it never hears of it. */
