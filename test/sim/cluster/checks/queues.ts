@@ -59,6 +59,9 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
       return member?.consensus.elections === 0 ? largestEntryBytes : Number.POSITIVE_INFINITY
     case 'applyBytes':
       return largestEntryBytes
+    case 'inflightBytes':
+      // The core counts an append a turn before it leaves, so it may be larger than any that was seen.
+      return Math.max(largestMessageBytes, largestEntryBytes)
     case 'uncommitted':
       return largestBatchBytes
     default:
