@@ -41,6 +41,11 @@ const perScanMax = 500
 /** Checkpoints taken back in one entry. */
 const clearsMax = 1000
 
+interface Checkpoint {
+  readonly id: bigint
+  readonly remainingTtl: number
+}
+
 /** A renewal that waits until its lease's checkpoint is taken back. */
 interface Clear {
   readonly id: bigint
@@ -62,8 +67,8 @@ export class Lessor {
   #expiring: { readonly span: Span | undefined; leases: number } | undefined
   /** Leases whose remaining time goes through the log next. */
   #toCheckpoint: bigint[] = []
-  /** Leases whose checkpoint is proposed and may yet be applied, even after a time-out. */
-  readonly #checkpointing = new Set<bigint>()
+  /** By lease, the newest checkpoint that is proposed and may yet be applied, even after a time-out. */
+  readonly #checkpointing = new Map<bigint, Checkpoint>()
   #toClear: Clear[] = []
   #clearing = false
   renewed = 0
@@ -145,11 +150,11 @@ export class Lessor {
     const askedMs = clock.monotonicMs()
     for (let looked = false; ; ) {
       if (!this.#expiry.primary) throw new Failure('NoLeader')
-      const isCheckpointing = this.#checkpointing.has(id)
-      if (isCheckpointing || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
+      const proposed = this.#checkpointing.get(id)
+      if (proposed !== undefined || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
         // A new primary would start from the checkpoint, and end a lease early that it did not see renewed.
         await this.#clearCheckpoint(id)
-        if (isCheckpointing) this.#checkpointing.delete(id)
+        if (proposed !== undefined) this.#settle(proposed)
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
@@ -247,11 +252,16 @@ export class Lessor {
       return remainingTtl > 0 ? [{ id, remainingTtl }] : []
     })
     if (checkpoints.length === 0) return
-    for (const { id } of checkpoints) this.#checkpointing.add(id)
+    for (const checkpoint of checkpoints) this.#checkpointing.set(checkpoint.id, checkpoint)
     // Lost checkpoints cost nothing but a longer lease after a change of leader.
     this.#options.propose({ case: 'leaseCheckpoint', value: { checkpoints } }, (error) => {
-      if (error === undefined) for (const { id } of checkpoints) this.#checkpointing.delete(id)
+      if (error === undefined) for (const checkpoint of checkpoints) this.#settle(checkpoint)
     })
+  }
+
+  /** It cannot be applied any more. A later one of the same lease still can. */
+  #settle(checkpoint: Checkpoint): void {
+    if (this.#checkpointing.get(checkpoint.id) === checkpoint) this.#checkpointing.delete(checkpoint.id)
   }
 
   /** Resolves when the log says that the lease has its full time. All that ask while one entry is under way share the next. */

@@ -103,7 +103,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('raft/follower.ts', ' && !log.matches(snapshot)', ' && (BROKEN || !log.matches(snapshot))'),
   ],
   'renewal-overtakes-checkpoint': [
-    patch('server/leases/lessor.ts', 'const isCheckpointing =', 'const isCheckpointing = !BROKEN &&'),
+    patch('server/leases/lessor.ts', 'const proposed =', 'const proposed = BROKEN ? undefined :'),
   ],
   'later-term-told-once': [
     patch('server/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),
