@@ -289,7 +289,7 @@ test('keelsonctl snapshot: saved whole, and its status says what it holds', asyn
   assert.deepEqual([status.revision, status.totalSize, status.version], [revision, bytes.length - 32, '3.7.0'])
   assert.ok(status.totalKey >= 2)
   const table = await keelsonctl(['snapshot', 'status', file, '-w', 'table'])
-  const hash = status.hash.toString(16).padStart(8, '0')
+  const hash = status.hash.toString(16)
   assert.ok(table.stdout.includes(`│ ${hash} │`), table.stdout)
   assert.ok(table.stdout.startsWith(border('┌', '┬', '┐', [8, 8, 10, 10, 7])), table.stdout)
 })

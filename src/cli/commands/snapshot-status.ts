@@ -4,7 +4,7 @@ import { sizeText } from '../../base/size-text.ts'
 import { command } from './shared/command.ts'
 import { badArguments } from './shared/failure.ts'
 import { field } from './shared/fields.ts'
-import type { Session } from './shared/session.ts'
+import type { Report, Session } from './shared/session.ts'
 import { readingSnapshot } from './shared/snapshot-file.ts'
 import { type StoreFlags, storeFlags, storeHelp } from './shared/snapshot-store.ts'
 
@@ -32,22 +32,24 @@ ${storeHelp}`,
     session.refuseFormats('protobuf')
     const [path] = args
     if (path === undefined || args.length > 1) throw badArguments('snapshot status requires exactly one argument')
-    const { hash, revision, keys, bytes, version } = await readStatus(path, flags, session)
-    const hex = hash.toString(16).padStart(8, '0')
-    const cells = [hex, String(revision), String(keys), sizeText(bytes), version]
-    await session.print({
-      simple: () => [`${cells.join(', ')}\n`],
-      json: () => ({ hash, revision, totalKey: keys, totalSize: bytes, version }),
-      fields: () =>
-        field('Hash', hash) +
-        field('Revision', revision) +
-        field('Keys', keys) +
-        field('Size', bytes) +
-        field('Version', version),
-      table: () => ({ headers: ['Hash', 'Revision', 'Total Keys', 'Total Size', 'Version'], rows: [cells] }),
-    })
+    await session.print(statusReport(await readStatus(path, flags, session)))
   },
 })
+
+export function statusReport({ hash, revision, keys, bytes, version }: SnapshotStatus): Report {
+  const cells = [hash.toString(16), String(revision), String(keys), sizeText(bytes), version]
+  return {
+    simple: () => [`${cells.join(', ')}\n`],
+    json: () => ({ hash, revision, totalKey: keys, totalSize: bytes, version }),
+    fields: () =>
+      field('Hash', hash) +
+      field('Revision', revision) +
+      field('Keys', keys) +
+      field('Size', bytes) +
+      field('Version', version),
+    table: () => ({ headers: ['Hash', 'Revision', 'Total Keys', 'Total Size', 'Version'], rows: [cells] }),
+  }
+}
 
 function readStatus(path: string, flags: StoreFlags, session: Session): Promise<SnapshotStatus> {
   return readingSnapshot(path, flags, session, async (file) => {
