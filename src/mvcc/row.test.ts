@@ -54,8 +54,11 @@ test('rows laid out for the engine are the same rows under the keys of their rev
       sealLaidRow(each)
     }
     const row = encodeRow(key, createRevision, modRevision, version, value, lease)
-    assert.deepEqual(openRow(laid), { key: revisionKey(modRevision, sub), value: row })
-    assert.deepEqual(openRow(tombstone), { key: revisionKey(modRevision, sub, true), value: encodeTombstone(key) })
+    assert.deepEqual({ ...openRow(laid) }, { key: revisionKey(modRevision, sub), value: row })
+    assert.deepEqual(
+      { ...openRow(tombstone) },
+      { key: revisionKey(modRevision, sub, true), value: encodeTombstone(key) },
+    )
   })
   fc.assert(property, { seed: 4 })
 })
