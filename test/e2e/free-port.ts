@@ -5,6 +5,8 @@
  * keep it for as long as it likes.
  */
 import { randomInt } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
 /** Of Linux (32768) and of others, which begin higher. */
@@ -19,11 +21,24 @@ export async function freePorts(count: number): Promise<number[]> {
   return held.map(({ port }) => port)
 }
 
+/** The UDP port of the same number, held while this process lives, keeps other test files off a port whose member is down. */
+async function reserve(port: number): Promise<void> {
+  const socket = createSocket('udp4').bind(port, '127.0.0.1')
+  try {
+    await once(socket, 'listening')
+    socket.unref()
+  } catch (error) {
+    socket.close()
+    throw error
+  }
+}
+
 async function listenSomewhere(): Promise<{ readonly server: Server; readonly port: number }> {
   for (let tries = 1; ; tries++) {
     const port = randomInt(first, firstOutgoing)
     const server = createServer()
     try {
+      await reserve(port)
       await new Promise<void>((resolve, reject) => {
         server.once('error', reject)
         server.listen(port, '127.0.0.1', resolve)

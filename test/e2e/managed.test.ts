@@ -67,6 +67,8 @@ const probes = (slot: number): string => `http://127.0.0.1:${ports[2 * slots + s
 const dataDir = (slot: number): string => join(directory, `k-${slot}`)
 
 function start(slot: number, ...more: readonly string[]): KeelsonProcess {
+  // A process that waits outside the cluster ends after five seconds if its slot is still called unwanted.
+  intents.set(`k-${slot}`, 'restart')
   const others = Array.from({ length: slots }, (_, i) => peerUrl(i)).join()
   const started = KeelsonProcess.spawn({
     dataDir: dataDir(slot),
