@@ -289,9 +289,9 @@ test('keelsonctl snapshot: saved whole, and its status says what it holds', asyn
   assert.deepEqual([status.revision, status.totalSize, status.version], [revision, bytes.length - 32, '3.7.0'])
   assert.ok(status.totalKey >= 2)
   const table = await keelsonctl(['snapshot', 'status', file, '-w', 'table'])
-  const hash = status.hash.toString(16)
+  const hash = status.hash.toString(16).padStart('HASH'.length)
   assert.ok(table.stdout.includes(`│ ${hash} │`), table.stdout)
-  assert.ok(table.stdout.startsWith(border('┌', '┬', '┐', [8, 8, 10, 10, 7])), table.stdout)
+  assert.ok(table.stdout.startsWith(border('┌', '┬', '┐', [hash.length, 8, 10, 10, 7])), table.stdout)
 })
 
 test('keelsonctl snapshot status: refuses a file in which one bit is wrong, and what is no snapshot', async () => {
