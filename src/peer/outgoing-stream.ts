@@ -29,6 +29,11 @@ interface Open {
   rest: Buffer
   heardMs: number
   pingOutstanding: boolean
+  /**
+   * For how long that ping has been unanswered while nothing waited to be written, so that no slow link explains it. A receiver
+   * that has read a damaged length takes all that follows for one long frame: bytes keep moving, and nothing arrives.
+   */
+  unexplainedMs: number
 }
 
 type State =
@@ -120,8 +125,11 @@ export class OutgoingStream {
       return
     }
     if (late) state.heardMs = nowMs
+    else if (state.pingOutstanding && state.socket.writableLength === 0) state.unexplainedMs += limits.probeMs
     if (nowMs - state.heardMs > limits.silenceMs) {
       this.#lose(state, `nothing heard for ${limits.silenceMs} ms`)
+    } else if (state.unexplainedMs > 2 * limits.silenceMs) {
+      this.#lose(state, `no answer to a ping for ${state.unexplainedMs} ms`)
     } else if (!state.pingOutstanding && state.rest.length === 0) {
       // One at a time: a stalled stream gathers no pings.
       state.pingOutstanding = true
@@ -225,6 +233,7 @@ export class OutgoingStream {
       rest: nothing,
       heardMs: clock.monotonicMs(),
       pingOutstanding: false,
+      unexplainedMs: 0,
     }
     this.#state = open
     const reader = new FrameReader({
@@ -264,6 +273,7 @@ export class OutgoingStream {
     const nowMs = clock.monotonicMs()
     open.heardMs = nowMs
     open.pingOutstanding = false
+    open.unexplainedMs = 0
     // Only now: a peer that accepts and hangs up at once is not to be called again at once.
     backOff.reset()
     onRoundTrip(Math.max(0, nowMs - buffer.readDoubleLE(start)) / 1000)

@@ -96,6 +96,25 @@ test('a message that takes longer than any silence may last arrives, as long as 
   assert.ok(seconds * 1000 > 2 * peerLimitsDefault.silenceMs)
 })
 
+test('a stream that takes all it is given and answers no ping is given up', { timeout: 6 * timeout }, async () => {
+  const clock = new SimulatedClock()
+  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault })
+  const two = await TestMember.start({ id: 2n, limits: { silenceMs: 6 * timeout } })
+  const proxy = closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }))
+  one.transport.setPeer(2n, [`http://127.0.0.1:${proxy.port}`])
+  clock.advance(1)
+  await one.connected(two)
+  proxy.hold('toClient', isLog)
+  const isLost = (): boolean => one.unreachable.length > 0
+  for (let seconds = 0; !isLost(); seconds++) {
+    assert.ok(seconds < 20, 'the stream is still open')
+    // More than the kernel takes at once, so that the socket emits `drain`.
+    one.transport.send(2n, 'x'.repeat(8 << 20), false)
+    await two.until(() => two.received.length > seconds || isLost())
+    clock.advance(1000)
+  }
+})
+
 test('a log stream on which nothing moves does not hold up control messages', { timeout }, async () => {
   const { one, two, proxy } = await startBehindProxy()
   proxy.hold('toTarget', isLog)
