@@ -5,6 +5,7 @@ import { keptCopyName } from '../../../src/storage/kept-copy.ts'
 import { dumpName } from '../../../src/storage/memory-dump.ts'
 import type { Stop } from '../io/disk.ts'
 import type { Random } from '../raft/random.ts'
+import { forceNewCluster } from './clients/disaster.ts'
 import { flood } from './clients/flood.ts'
 import { operations } from './clients/operator.ts'
 import type { Machine } from './machine.ts'
@@ -148,6 +149,12 @@ const processFaults = {
     s.target.process?.terminate()
     return last(s, `${s.target.name} is told to stop, and not started`, [s.target.supervisor.shut()])
   },
+  changeEngine: async ({ target, random, tell }) => {
+    target.storageEngine = target.storageEngine === 'memory' ? 'rocksdb' : 'memory'
+    tell(`${target.name} gets --storage-engine ${target.storageEngine}`)
+    target.crash(drawStop({ random }))
+    if (random.chance(0.5)) target.crashAtFileCall(drawStop({ random }), random.between(1, 80))
+  },
   sleep,
   sleepOnceElected,
   jumpClock: async ({ target, random, tell }) => {
@@ -187,12 +194,12 @@ const diskFaults = {
     if (lastFlush !== undefined) flipBit(s, lastFlush.path, lastFlush.position)
   },
   flipBitInState: async (s) => {
-    const path = `/data/member/state/${s.world.profile.engine === 'memory' ? dumpName : keptCopyName}`
+    const path = `/data/member/state/${s.target.storageEngine === 'memory' ? dumpName : keptCopyName}`
     flipBit(s, path, s.target.drive.disk.sizeOf(path))
   },
 } satisfies Record<string, Fault>
 
-export const faults = { ...networkFaults, ...processFaults, ...diskFaults, ...operations, flood }
+export const faults = { ...networkFaults, ...processFaults, ...diskFaults, ...operations, forceNewCluster, flood }
 
 /** Lets what was just done last for the strike's time. */
 async function last({ world, forMs, tell }: Strike, what: string, undo: readonly Undo[]): Promise<void> {
@@ -281,7 +288,7 @@ async function sleepOnceElected(s: Strike): Promise<void> {
   await sleep({ ...s, target: world.leader ?? s.target })
 }
 
-function drawStop({ random }: Strike): Stop {
+function drawStop({ random }: Pick<Strike, 'random'>): Stop {
   return random.pick(['kill', 'power', 'power'])
 }
 

@@ -73,7 +73,7 @@ const plain: Profile = {
   thinkMs: 1_000,
   stretch: 1,
   smallQueues: false,
-  auth: false,
+  workloads: ['keys', 'churn', 'leases', 'locks', 'explorer'],
   fastPath: 0,
   wal: { segmentBytes: 32_768, preparedBytes: 0 },
   config: {},

@@ -3,6 +3,7 @@ import type { Files } from '../../../src/io/files.ts'
 import type { HostOptions } from '../../../src/server/host.ts'
 import type { Member } from '../../../src/server/member.ts'
 import type { InitialMember } from '../../../src/server/start/bootstrap.ts'
+import type { EngineKind } from '../../../src/storage/open.ts'
 import type { Stop } from '../io/disk.ts'
 import type { Random } from '../raft/random.ts'
 import { MemberProcess } from './member-process.ts'
@@ -34,6 +35,9 @@ export class Machine {
   readonly supervisor = new Valve()
   process: MemberProcess | undefined
   wallOffsetMs = 0
+  /** Flags of its next start. */
+  storageEngine: EngineKind
+  forcesNewCluster = false
   /** It is not started again. */
   retired = false
   /** A process has opened a member here. */
@@ -50,6 +54,7 @@ export class Machine {
     this.address = address
     this.peerUrls = peerUrls
     this.options = options
+    this.storageEngine = world.profile.engine === 'memory' ? 'memory' : 'rocksdb'
     this.#world = world
     this.random = world.newRandom()
     this.drive = new Drive(drawSeed(this.random), world.profile.syncMs)

@@ -61,6 +61,7 @@ export class MemberProcess extends Process {
     const host = await openHost(this.#hostOptions())
     this.host = host
     this.#machine.hasOpened = true
+    this.#machine.forcesNewCluster = false
     this.#machine.repair = undefined
     this.#world.promises.onStart(this.#machine.name, host.member.consensus.status())
     this.#machine.outbox.attach(this, host)
@@ -92,7 +93,8 @@ export class MemberProcess extends Process {
         advertisePeerUrls: peerUrls,
         listenPeerUrls: peerUrls,
         advertiseClientUrls: [`http://${address}:2379`],
-        storageEngine: profile.engine === 'memory' ? 'memory' : 'rocksdb',
+        storageEngine: this.#machine.storageEngine,
+        forceNewCluster: this.#machine.forcesNewCluster,
         electionTimeoutMs,
         fastPath: this.#drawFastPath(),
         ...profile.config,

@@ -1,10 +1,12 @@
 /**
  * What a seed stands for: a cluster, its clients, and faults at their moments.
  *
- * Each seed takes only a few kinds of faults. A run with many of two kinds gets deeper than one with a little of everything.
+ * Each seed takes only a few kinds of faults and of clients. A run with many of two kinds gets deeper than one with a little of
+ * everything, and steady traffic hides the faults of a cluster that has nothing to do.
  */
 import type { HostOptions } from '../../../src/server/host.ts'
 import { Random } from '../raft/random.ts'
+import { type WorkloadName, workloadNames } from './clients/workloads.ts'
 import { type FaultName, faults } from './faults.ts'
 
 export interface PlannedFault {
@@ -28,7 +30,7 @@ export interface Profile {
   readonly stretch: number
   /** See `checks/queues.ts`. */
   readonly smallQueues: boolean
-  readonly auth: boolean
+  readonly workloads: readonly WorkloadName[]
   /** The chance, at each start of a member, that it has `--enable-fast-path`. */
   readonly fastPath: number
   readonly wal: { readonly segmentBytes: number; readonly preparedBytes: number }
@@ -70,7 +72,7 @@ function drawProfile(random: Random): Profile {
     thinkMs: random.pick([400, 1_000, 3_000]) * stretch,
     stretch,
     smallQueues: random.chance(0.3),
-    auth: random.chance(0.3),
+    workloads: drawWorkloads(random),
     fastPath: random.pick([0, 0, 0, 1, 1, 0.8]),
     wal: { segmentBytes: random.pick([4_096, 32_768]), preparedBytes: random.pick([0, 0, 2_048]) },
     config: {
@@ -78,6 +80,7 @@ function drawProfile(random: Random): Profile {
       snapshotCatchupEntries: random.pick([1, 5, 50]),
       valueCacheBytes: random.pick([0, 1_024, 1 << 20]),
       writeBehindBytes: random.pick([2_048, 1 << 20]),
+      quotaBackendBytes: random.chance(0.15) ? 40_000 : -1,
       compactionBatchLimit: random.pick([3, 1_000]),
       preVote: random.chance(0.8),
       strictReconfigCheck: random.chance(0.3),
@@ -88,6 +91,12 @@ function drawProfile(random: Random): Profile {
       watchProgressNotifyMs: 1_000,
     },
   }
+}
+
+function drawWorkloads(random: Random): WorkloadName[] {
+  const share = random.pick([0.2, 0.4, 0.8])
+  const certain = random.pick(workloadNames)
+  return workloadNames.filter((name) => name === certain || random.chance(share))
 }
 
 function drawFaults(random: Random, { members, stretch, smallQueues }: Profile): PlannedFault[] {

@@ -5,13 +5,9 @@ import { compareHashes, inspectMembers } from './checks/members.ts'
 import { setLimits } from './checks/queues.ts'
 import { awaitRecovery, checkAtRest, checkRestored } from './checks/recovery.ts'
 import { Client } from './clients/client.ts'
-import { explore } from './clients/explorer.ts'
-import { useKeys } from './clients/keys.ts'
-import { holdLeases } from './clients/leases.ts'
-import { compete } from './clients/locks.ts'
-import { askReplacedLeaders } from './clients/replaced-leader.ts'
-import { changeRights } from './clients/rights.ts'
+import { keepRoom } from './clients/janitor.ts'
 import { Watcher } from './clients/watcher.ts'
+import { workloads } from './clients/workloads.ts'
 import { faults } from './faults.ts'
 import { faultsMs, type Plan, type PlannedFault } from './plan.ts'
 import { Engines } from './platform/engine.ts'
@@ -68,14 +64,9 @@ async function direct(world: World, pending: PlannedFault[]): Promise<void> {
   const watchers = [new Watcher(world, { rewinds: false }), new Watcher(world, { rewinds: true })]
   const watching = Promise.all(watchers.map((watcher) => watcher.follow()))
   const working = Promise.all([
-    useKeys(world),
-    holdLeases(world, 'holder1'),
-    holdLeases(world, 'holder2'),
-    compete(world),
-    explore(world),
-    askReplacedLeaders(world),
+    ...world.profile.workloads.map((name) => workloads[name](world)),
     checkRestored(world),
-    world.profile.auth && changeRights(world),
+    (world.profile.config.quotaBackendBytes ?? 0) > 0 && keepRoom(world),
     inspector.repeat(() => compareHashes(inspector, world.inService).then(() => inspector.pause(10_000))),
   ])
   const strikes = await beginFaults(world, pending)

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import type { WorkloadName } from './clients/workloads.ts'
 import { type FaultName, faults } from './faults.ts'
 import { mutants, patchesOf } from './mutants.ts'
 import { type Plan, planOf } from './plan.ts'
@@ -35,17 +36,27 @@ function coveringSeeds(): number[] {
 
 /** What some run has to get to, and which plans may. */
 const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
-  Txn: () => true,
-  LeaseKeepAlive: () => true,
-  Lock: () => true,
-  Campaign: () => true,
-  Apply: () => true,
-  'rights withdrawn': ({ profile }) => profile.auth,
+  Txn: runs('keys'),
+  LeaseKeepAlive: runs('leases'),
+  Lock: runs('locks'),
+  Campaign: runs('locks'),
+  Apply: runs('explorer'),
+  'rights withdrawn': runs('rights'),
+  'progress requests answered': runs('informer'),
+  fragments: runs('informer', 'transactions'),
+  'answers in parts': runs('lists', 'transactions'),
+  'compactions under an alarm': (plan) => plan.profile.config.quotaBackendBytes !== -1 && has(plan, 'flood'),
+  'new clusters forced': (plan) => has(plan, 'forceNewCluster'),
+  Downgrade: (plan) => has(plan, 'downgrade'),
   'fast votes': ({ profile }) => profile.fastPath === 1,
   'writes refused': ({ profile }) => profile.smallQueues,
   'states installed': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'proposals doubled': (plan) => has(plan, 'doubleMessages'),
   'restored keys compared': (plan) => has(plan, 'restore'),
+}
+
+function runs(...names: WorkloadName[]): (plan: Plan) => boolean {
+  return ({ profile }) => names.every((name) => profile.workloads.includes(name))
 }
 
 function has(plan: Plan, fault: FaultName): boolean {

@@ -1,11 +1,28 @@
 /** The one history of the store, as watches tell it. Whatever else a client is told has to agree with it. */
+import { inRange, type KeyRange, keyRange } from '../../../../src/base/bytes.ts'
 import { type Event, EventType, type KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
 import type { Journal } from '../../../chaos/journal.ts'
+import { allKeys } from '../clients/client.ts'
+import type { Keys } from '../clients/key-ranges.ts'
 import type { Scheduler } from '../platform/scheduler.ts'
 import type { Story } from '../story.ts'
 
 /** Keys below it are given an old value again on purpose. */
 export const revertedPrefix = 'reverted/'
+
+interface Listing {
+  readonly revision: number
+  readonly kvs: readonly KeyValue[]
+  readonly range: KeyRange
+}
+
+/** All that a narrow watch was told of some revisions. */
+interface Excerpt {
+  readonly after: number
+  readonly upTo: number
+  readonly wants: (event: Event) => boolean
+  readonly events: readonly Event[]
+}
 
 export class History {
   readonly #story: Story
@@ -14,7 +31,8 @@ export class History {
   readonly #events = new Map<number, readonly Event[]>()
   /** The revision of each put that has a value: no client writes the same twice. */
   readonly #puts = new Map<string, number>()
-  readonly #listings: { readonly revision: number; readonly kvs: readonly KeyValue[] }[] = []
+  readonly #listings: Listing[] = []
+  readonly #excerpts: Excerpt[] = []
   readonly #refused: string[] = []
   readonly #promisedMs = new Map<string, number>()
   readonly #goneMs = new Map<string, number>()
@@ -38,9 +56,13 @@ export class History {
     }
   }
 
-  /** All keys, as they were read at a revision. */
-  onListing(revision: number, kvs: readonly KeyValue[]): void {
-    this.#listings.push({ revision, kvs })
+  /** The keys of a range, as they were read at a revision. */
+  onListing(revision: number, kvs: readonly KeyValue[], { key, rangeEnd }: Keys = allKeys): void {
+    this.#listings.push({ revision, kvs, range: keyRange(key, rangeEnd) })
+  }
+
+  onExcerpt(excerpt: Excerpt): void {
+    this.#excerpts.push(excerpt)
   }
 
   /** A member had no room for this put. */
@@ -62,21 +84,38 @@ export class History {
   /** When the watchers have seen everything. */
   check({ writes }: Journal): void {
     for (const [revision, told] of writes) this.#compare('nothing acknowledged is lost', revision, told)
-    for (const { revision, kvs } of this.#listings) this.#checkListing(revision, kvs)
+    for (const listing of this.#listings) this.#checkListing(listing)
+    for (const excerpt of this.#excerpts) this.#checkExcerpt(excerpt)
     for (const put of this.#refused) {
       if (this.#puts.has(put))
         this.#story.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
     }
   }
 
-  #checkListing(revision: number, kvs: readonly KeyValue[]): void {
+  #checkExcerpt({ after, upTo, wants, events }: Excerpt): void {
+    const wanted: Event[] = []
+    for (let at = after + 1; at <= upTo; at++) {
+      const all = this.#events.get(at)
+      if (all === undefined) return
+      wanted.push(...all.filter(wants))
+    }
+    for (const { kv, prevKv } of events) if (kv && prevKv) this.#checkPrevious(kv.modRevision, prevKv)
+    const [told, happened] = [events, wanted].map((some) => some.map(({ kv }) => kv && rowOf(kv)).join('; '))
+    if (told === happened) return
+    const detail = `a narrow watch has "${told}" for the revisions ${after + 1} to ${upTo}, which are "${happened}"`
+    this.#story.fail('watches are whole and in order', detail)
+  }
+
+  #checkListing({ revision, kvs, range }: Listing): void {
     // Back to the first gap; what is older than that cannot be judged.
     const newest = new Map<string | undefined, Event>()
     let gap = revision
     for (; this.#events.has(gap); gap--) {
       for (const event of this.#events.get(gap) ?? []) if (!newest.has(event.kv?.key)) newest.set(event.kv?.key, event)
     }
-    const watched = [...newest.values()].flatMap(({ type, kv }) => (type === EventType.PUT && kv ? [kv] : []))
+    const watched = [...newest.values()].flatMap(({ type, kv }) =>
+      type === EventType.PUT && kv && inRange(range, kv.key) ? [kv] : [],
+    )
     const read = kvs.filter(({ key, modRevision }) => modRevision > gap || newest.has(key))
     const [wanted, found] = [watched.map(rowOf), read.map(rowOf)]
     const differences = [

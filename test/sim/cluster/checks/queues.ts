@@ -24,6 +24,7 @@ const smallBounds: Partial<Record<Queue, number>> = {
   peerCalls: 2,
   snapshotSends: 1,
   leaseRevokes: 1,
+  longAnswers: 2_000,
 }
 
 const largestEntryBytes = 6_200
@@ -53,6 +54,9 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
     case 'applyBacklog':
     case 'logInMemory':
       // From these bounds on a member refuses or trims, but what others commit still arrives.
+      return Number.POSITIVE_INFINITY
+    case 'longAnswers':
+      // Answers that cannot be read again are held, however many began while there was room.
       return Number.POSITIVE_INFINITY
     case 'forwarded':
       // What it took as the leader did not count.

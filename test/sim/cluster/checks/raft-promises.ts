@@ -44,6 +44,12 @@ export class RaftPromises {
     }
   }
 
+  /** Whether it has acknowledged the log up to there, and nobody has led a later term. */
+  hasNewestLog(name: string, { term, index }: Pick<Message, 'term' | 'index'>): boolean {
+    const told = this.#acknowledged.get(name)
+    return told?.term === term && told.index >= index && Math.max(...this.#leaders.keys()) === term
+  }
+
   #onVote(name: string, message: Message): void {
     const before = this.#votes.get(name)
     if (before?.term === message.term && before.to !== message.to) {

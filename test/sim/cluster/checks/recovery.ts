@@ -1,5 +1,6 @@
 /** What must come true, and how soon, once the faults have stopped. */
-import { allKeys, CallFailed, Client, cluster, kv, lease, maintenance, outcomeOf } from '../clients/client.ts'
+import { allKeys, CallFailed, Client, cluster, kv, lease, outcomeOf } from '../clients/client.ts'
+import { makeRoom } from '../clients/janitor.ts'
 import { longestTtlSeconds } from '../clients/leases.ts'
 import type { Watcher } from '../clients/watcher.ts'
 import type { Machine } from '../machine.ts'
@@ -38,17 +39,12 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
       return kvs.every((each) => each.lease === 0n)
     },
   )
+  await within(world, stepMs, 'no alarm stays', () => makeRoom(client))
   await within(world, stepMs, 'watches catch up', async () =>
     watchers.every(({ revision }) => revision >= world.revision),
   )
   world.history.check(world.journal)
   await within(world, stepMs, 'members agree', async () => compareHashes(client, await listedMachines(client)))
-  await within(
-    world,
-    stepMs,
-    'no alarm is raised',
-    async () => (await client.call(maintenance.alarm, {})).alarms.length === 0,
-  )
   await within(world, stepMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
   await checkRemovedEnd(world)
 }

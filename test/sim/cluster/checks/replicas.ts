@@ -9,6 +9,7 @@ export class Replicas {
   /** By index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
   #rulesInForceAt = Number.POSITIVE_INFINITY
+  #mayDowngrade = false
 
   constructor(story: Story) {
     this.#story = story
@@ -30,10 +31,13 @@ export class Replicas {
     )
   }
 
-  /** Nobody asks for a downgrade here. */
+  expectDowngrade(): void {
+    this.#mayDowngrade = true
+  }
+
   #checkVersion(index: number, rules: number): void {
     if (rules > 0) this.#rulesInForceAt = Math.min(this.#rulesInForceAt, index)
-    else if (index > this.#rulesInForceAt)
+    else if (index > this.#rulesInForceAt && !this.#mayDowngrade)
       this.#story.fail('the cluster version never goes back', `entry ${index + 1} puts its rules out of force`)
   }
 }

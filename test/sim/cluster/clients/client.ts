@@ -29,6 +29,8 @@ export interface CallOptions {
   readonly token?: string
   /** From now. */
   readonly deadlineMs?: number
+  /** Gives further requests of a stream, for as long as it is open. */
+  readonly next?: () => unknown
 }
 
 /** The result of `work`, or how a call in it failed. */
@@ -48,10 +50,10 @@ export class Client {
   }
 
   /** Does `work` again and again while the run lasts, whether or not its calls succeed. */
-  async repeat(work: () => Promise<unknown>): Promise<void> {
+  async repeat(work: () => Promise<unknown>, thinkMs = this.world.profile.thinkMs): Promise<void> {
     while (this.world.busy) {
       await outcomeOf(work())
-      await this.pause(2 * this.world.profile.thinkMs)
+      await this.pause(2 * thinkMs)
     }
   }
 
@@ -73,7 +75,9 @@ export class Client {
     })
     if (answer === undefined) throw new CallFailed('no answer')
     this.world.story.count(method.name)
-    if (linearizable.has(method)) this.#checkRevision(method, answer as ResponseOf<typeof kv.put>, floor)
+    const { serializable } = request as { readonly serializable?: boolean }
+    if (linearizable.has(method) && !serializable)
+      this.#checkRevision(method, answer as ResponseOf<typeof kv.put>, floor)
     return answer
   }
 
@@ -81,7 +85,7 @@ export class Client {
   async stream<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
-    { at = this.#pickMember(), token, deadlineMs = 3_000 }: CallOptions,
+    { at = this.#pickMember(), token, deadlineMs = 3_000, next }: CallOptions,
     take: (response: ResponseOf<M>) => 'more' | 'enough',
   ): Promise<void> {
     const { story, outside } = this.world
@@ -105,6 +109,14 @@ export class Client {
       const timer = outside.after(deadlineMs, () => onEnd('deadline exceeded'))
       const exchange = new Exchange(this.world, server, { method, token, timeoutMs: deadlineMs, onMessage, onEnd })
       exchange.begin(request)
+      const sendNext = (): void => {
+        if (!open) return
+        const further = next?.()
+        story.trace(() => `${this.name} tells ${at.name}: ${brief(further)}`)
+        exchange.request(further)
+        outside.after(this.random.below(this.random.pick([2, 1_500])), sendNext)
+      }
+      if (next !== undefined) sendNext()
     })
     if (error === undefined) return
     story.trace(() => `${this.name} hears from ${at.name}: ${error}`)

@@ -1,5 +1,12 @@
 /** One call between a client and a member, in the place of gRPC: messages are encoded, take time, and keep their order. */
-import { type BidiStream, failureOf, type RequestListener, type UnaryCall } from '../../../../src/api/service.ts'
+import {
+  attempt,
+  type BidiStream,
+  failureOf,
+  type PartedAnswer,
+  type RequestListener,
+  type UnaryCall,
+} from '../../../../src/api/service.ts'
 import type { MethodDefinition } from '../../../../src/generated/runtime/service.ts'
 import { silentLogger } from '../../../../src/telemetry/log.ts'
 import { isBug, type MemberProcess } from '../member-process.ts'
@@ -19,6 +26,8 @@ export interface Caller {
 export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown> {
   readonly deadlineMs: number
   readonly commonName: string | undefined
+  /** All calls to a member share one. */
+  readonly connection: object
   canceled = false
   ended = false
   readonly #world: World
@@ -27,12 +36,15 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
   readonly #toServer: Inbox
   readonly #toClient: Inbox
   readonly #onEnd: (() => void)[] = []
+  readonly #unread: unknown[] = []
+  #paused = false
   #onDrain: (() => void) | undefined
   #listener: RequestListener<unknown> | undefined
 
   constructor(world: World, server: MemberProcess, caller: Caller) {
     this.#world = world
     this.#server = server
+    this.connection = server
     this.#caller = caller
     this.#toServer = new Inbox(server)
     this.#toClient = new Inbox(world.outside)
@@ -43,9 +55,13 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
   // --- the client's side ---
 
   begin(request: unknown): void {
-    const codec = this.#caller.method.request
     this.#server.connections.add(this.#hangUp)
-    this.#toServer.post(this.#delayMs(), () => this.#handle(codec.decode(codec.encode(request))))
+    this.#post(request, (decoded) => this.#handle(decoded))
+  }
+
+  /** A further message of a stream. */
+  request(request: unknown): void {
+    this.#post(request, (decoded) => this.#receive(decoded))
   }
 
   cancel(): void {
@@ -61,24 +77,40 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
     return name === 'token' ? this.#caller.token : undefined
   }
 
-  // No client here sends or reads other metadata, or sends a second message that could be held back.
+  // No client here sends or reads other metadata.
   readonly metadataBytes = (): undefined => undefined
   readonly answerMetadata = (): void => undefined
-  readonly pause = (): void => undefined
-  readonly resume = (): void => undefined
+
+  pause(): void {
+    this.#paused = true
+  }
+
+  resume(): void {
+    this.#paused = false
+    attempt(this, () => this.#receive())
+  }
 
   listen(listener: RequestListener<unknown>): void {
     this.#listener = listener
   }
 
   reply(response: unknown): void {
-    this.#send(response)
+    this.#send(this.#encode(response))
     this.end()
   }
 
-  /** Now and then the client is slow to read. */
+  replyInParts(answer: PartedAnswer<unknown>): void {
+    this.onEnd(() => answer.close())
+    this.#takeParts(answer).catch((error: unknown) => this.fail(error))
+  }
+
   write(response: unknown): boolean {
-    this.#send(response)
+    return this.writeEncoded([this.#encode(response)])
+  }
+
+  /** Now and then the client is slow to read. */
+  writeEncoded(parts: readonly Buffer[]): boolean {
+    this.#send(Buffer.concat(parts))
     const { entropy } = this.#server
     if (!entropy.chance(0.05)) return true
     this.#server.after(entropy.below(800), () => this.ended || this.#onDrain?.())
@@ -107,22 +139,52 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
     this.onEnd(() => this.canceled && listener())
   }
 
+  #post(request: unknown, deliver: (decoded: unknown) => void): void {
+    const codec = this.#caller.method.request
+    this.#toServer.post(this.#delayMs(), () => attempt(this, () => deliver(codec.decode(codec.encode(request)))))
+  }
+
   #handle(request: unknown): void {
     const hosted = this.#server.methods?.get(this.#caller.method.path)
-    try {
-      if (hosted === undefined) this.#finish('connection refused')
-      else if (hosted.kind === 'bidi') hosted.handle(this)
-      else hosted.handle(request, this)
-      if (!this.ended) this.#listener?.onMessage(request)
-    } catch (error) {
-      this.fail(error)
+    if (hosted === undefined) this.#finish('connection refused')
+    else if (hosted.kind !== 'bidi') hosted.handle(request, this)
+    else {
+      hosted.handle(this)
+      this.#receive(request)
     }
   }
 
-  #send(response: unknown): void {
+  #receive(...requests: unknown[]): void {
+    this.#unread.push(...requests)
+    while (this.#unread.length > 0 && !this.#paused && !this.ended) this.#listener?.onMessage(this.#unread.shift())
+  }
+
+  async #takeParts(answer: PartedAnswer<unknown>): Promise<void> {
+    const { story } = this.#world
+    const { entropy } = this.#server
+    const parts: Buffer[] = []
+    while (!this.ended) {
+      const part = await answer.next()
+      if (part === undefined) break
+      parts.push(this.#encode(part))
+      await this.#server.sleep(entropy.below(entropy.chance(0.1) ? 800 : 5))
+    }
+    if (this.ended) return
+    const bytes = Buffer.concat(parts)
+    story.count('answers in parts')
+    if (bytes.length !== answer.bytes)
+      story.fail('an answer is as long as announced', `its parts have ${bytes.length} of ${answer.bytes} bytes`)
+    this.#send(bytes)
+    this.end()
+  }
+
+  #encode(response: unknown): Buffer {
+    return this.#caller.method.response.encode(response)
+  }
+
+  #send(bytes: Buffer): void {
     if (this.ended) return
     const { method, onMessage } = this.#caller
-    const bytes = method.response.encode(response)
     this.#world.story.onAnswer(bytes)
     this.#toClient.post(this.#delayMs(), () => onMessage(method.response.decode(bytes)))
   }

@@ -1,11 +1,10 @@
 /** Does what the console does: lists a folder, reads the history of a key, puts a prefix back. Ranges at any member have to agree. */
-
-import { prefixEnd } from '../../../../src/base/bytes.ts'
 import { ExplorerService } from '../../../../src/generated/keelson/explorer.ts'
 import type { KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
 import { revertedPrefix } from '../checks/history.ts'
 import type { World } from '../world.ts'
 import { Client, kv } from './client.ts'
+import { withPrefix } from './key-ranges.ts'
 
 const explorer = ExplorerService.methods
 
@@ -44,7 +43,7 @@ async function editAndRevert(client: Client): Promise<void> {
   const edit = { case: 'revert', value: { key: prefix, prefix: true, revision } } as const
   const { digest } = await client.call(explorer.preview, { edit })
   await client.call(explorer.apply, { edit, digest })
-  const { prevKvs } = await client.call(kv.deleteRange, { key: prefix, rangeEnd: prefixEnd(prefix), prevKv: true })
+  const { prevKvs } = await client.call(kv.deleteRange, { ...withPrefix(prefix), prevKv: true })
   const wanted = await read(client, prefix, revision)
   expectSame(client, `a revert to revision ${revision}`, prevKvs.map(pairOf), wanted.map(pairOf))
 }
@@ -54,7 +53,7 @@ function drawPast({ world, random }: Client): number {
 }
 
 async function read(client: Client, prefix: string, revision: number): Promise<readonly KeyValue[]> {
-  return (await client.call(kv.range, { key: prefix, rangeEnd: prefixEnd(prefix), revision })).kvs
+  return (await client.call(kv.range, { ...withPrefix(prefix), revision })).kvs
 }
 
 function pairOf({ key, value }: Pick<KeyValue, 'key' | 'value'>): string {

@@ -13,7 +13,7 @@ export async function useKeys(world: World): Promise<void> {
     new Registers({ prefix: `register${world.generation}/`, ...shared }),
     new Lists({ prefix: `list${world.generation}/`, ...shared }),
   ]
-  await Promise.all([churn(world), ...Array.from({ length: clients }, (_, i) => work(world, i, workloads))])
+  await Promise.all(Array.from({ length: clients }, (_, i) => work(world, i, workloads)))
   for (const workload of workloads) {
     const problem = workload.problem()
     if (problem !== undefined) world.story.fail('histories are linearizable', problem)
@@ -36,7 +36,7 @@ function work(world: World, number: number, workloads: readonly Workload[]): Pro
   })
 }
 
-function churn(world: World): Promise<void> {
+export function churn(world: World): Promise<void> {
   const client = new Client(world, 'churner')
   const { random } = client
   let puts = 0

@@ -1,4 +1,5 @@
 /** What an operator does to a cluster, at any moment: rows of the fault table. Each may be refused, or stay without an answer. */
+import { DowngradeAction } from '../../../../src/generated/etcdserverpb/maintenance.ts'
 import { EtcdDatabase } from '../../../../src/server/etcd-files/database.ts'
 import { SimulatedDisk } from '../../io/disk.ts'
 import type { Fault, Strike } from '../faults.ts'
@@ -22,6 +23,13 @@ export const operations = {
   defragment: operation(async (client, { target, tell }) => {
     tell(`${target.name} is defragmented`)
     await client.call(maintenance.defragment, {}, { at: target })
+  }),
+  downgrade: operation(async (client, { world, forMs, tell }) => {
+    tell(`a downgrade is enabled, and canceled ${forMs} ms later`)
+    world.replicas.expectDowngrade()
+    await client.call(maintenance.downgrade, { action: DowngradeAction.ENABLE, version: '3.6' })
+    await world.outside.sleep(forMs)
+    await client.call(maintenance.downgrade, { action: DowngradeAction.CANCEL })
   }),
   restore: operation(restore),
   join: operation(join),

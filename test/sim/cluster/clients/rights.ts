@@ -13,6 +13,7 @@ const withdrawals: readonly ((client: Client, name: string) => Promise<unknown>)
   (client, name) => client.call(auth.userRevokeRole, { name, role: name }),
   (client, name) => client.call(auth.roleDelete, { role: name }),
   (client, name) => client.call(auth.userDelete, { name }),
+  (client, name) => client.call(auth.userChangePassword, { name, password: 'another' }),
 ]
 
 export function changeRights(world: World): Promise<void> {
@@ -39,10 +40,15 @@ async function grantAndWithdraw(client: Client, name: string): Promise<void> {
   await client.call(auth.roleAdd, { name })
   await client.call(auth.roleGrantPermission, { name, perm: { permType: PermissionType.READWRITE, key: name } })
   await client.call(auth.userGrantRole, { user: name, role: name })
-  const { token } = await client.call(auth.authenticate, { name, password })
-  await client.call(kv.put, { key: name }, { token })
+  const logIn = () => client.call(auth.authenticate, { name, password })
+  const first = await logIn()
+  await client.call(kv.put, { key: name }, { token: first.token })
   await client.pause(1_000)
+  // A token from a login that overlaps the withdrawal must be as useless.
+  const overlapping = outcomeOf(client.pause(150).then(logIn))
   await client.random.pick(withdrawals)(client, name)
+  const second = client.random.chance(0.5) ? await overlapping : first
+  const { token } = second instanceof CallFailed ? first : second
   story.count('rights withdrawn')
   const tries = inService.flatMap((at) =>
     [kv.range, kv.put].map(async (method) => {

@@ -22,18 +22,25 @@ export const root = fileURLToPath(new URL('../../../..', import.meta.url))
  * and reach what is done every five minutes.
  */
 const smallSizes = {
+  'api/long-answers.ts': { longBytes: 1_000, streamedBytes: 1_000 },
+  'api/long-reads.ts': { longBytes: 1_000 },
+  'api/range-answer.ts': { partBytes: 500 },
   'api/watch.ts': { eventsAtOnce: 8 },
   'lease/expiry.ts': { checkpointLeftMs: 500 },
   'mvcc/change.ts': { changesAtOnce: 3 },
-  'mvcc/change-reader.ts': { rowsMax: 12 },
+  'mvcc/change-reader.ts': { rowsMax: 12, sliceBytes: 4_000, loadRows: 4 },
   'mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
   'mvcc/index-keeper.ts': { rowsMin: 50 },
   'mvcc/key-slots.ts': { pageBits: 5 },
+  'mvcc/key-tree.ts': { leafSlots: 8 },
+  'mvcc/range.ts': { sortedAtOnce: 4 },
+  'mvcc/range-stream.ts': { firstKeys: 2 },
   'mvcc/state.ts': { loadRows: 8 },
   'server/leases/lessor.ts': { takenInTogether: 3, checkpointMs: 1_500 },
   'server/state/state-machine.ts': { sliceEntries: 8 },
   'server/upkeep/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/kept-copy.ts': { pieceBytes: 2_048 },
+  'storage/memory.ts': { chunkEntriesMost: 40 },
   'wal/wal.ts': { firstBufferBytes: 1_024 },
 }
 
@@ -49,6 +56,7 @@ const seams: readonly Patch[] = [
     find: "import { setImmediate as nextTurn } from 'node:timers/promises'",
     put: 'const nextTurn = () => new Promise((resolve) => setImmediate(resolve))',
   },
+  { file: 'src/server/state/state-machine.ts', find: 'options.watchFragmentBytes', put: '500' },
   // Lets `checks/queues.ts` make this queue smaller than a largest request.
   { file: 'src/server/limits.ts', find: 'maxRequestBytes + entryOverheadBytes', put: '0' },
   {

@@ -1,0 +1,33 @@
+/** All members but one are lost for good, and that one goes on with `--force-new-cluster`: a row of the fault table. */
+import type { Strike } from '../faults.ts'
+import type { Machine } from '../machine.ts'
+import type { World } from '../world.ts'
+import { operations } from './operator.ts'
+
+export async function forceNewCluster(strike: Strike): Promise<void> {
+  const { world, random, forMs, tell } = strike
+  for (let ms = 0; ms < 2_000 && completeFollower(world) === undefined; ms++) await world.outside.sleep(1)
+  const survivor = completeFollower(world)
+  if (survivor === undefined) return
+  tell(`only ${survivor.name} is left, and starts with --force-new-cluster`)
+  world.story.count('new clusters forced')
+  for (const machine of world.machines) if (machine !== survivor) machine.scrap()
+  survivor.crash('power')
+  survivor.forcesNewCluster = true
+  if (random.chance(0.5)) survivor.crashAtFileCall('power', random.between(1, 80))
+  await world.outside.sleep(forMs)
+  await operations.join(strike)
+}
+
+/** One that has the leader's whole log on its disk, so that no acknowledged write may be lost. */
+function completeFollower({ leader, inService, promises, newestMember }: World): Machine | undefined {
+  if (leader?.member === undefined) return undefined
+  const { term, lastIndex, commit } = leader.member.consensus.status()
+  // A removal that is committed and not yet applied may be the survivor's own.
+  if (leader.member.machine.appliedIndex < commit) return undefined
+  return inService.find(
+    ({ name, member }) =>
+      promises.hasNewestLog(name, { term, index: lastIndex }) &&
+      newestMember?.machine.confState.voters.includes(member?.memberId ?? 0n),
+  )
+}

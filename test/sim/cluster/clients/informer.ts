@@ -1,0 +1,136 @@
+/**
+ * Uses the store as the Kubernetes API server does: many narrow watches on one stream, which come and go, and progress requests
+ * to learn how far they are. Each resumes at another member from what it was last told.
+ */
+import { inRange, keyRange } from '../../../../src/base/bytes.ts'
+import {
+  FilterType,
+  type WatchRequestInit,
+  type WatchResponse,
+  WatchService,
+} from '../../../../src/generated/etcdserverpb/watch.ts'
+import { type Event, EventType } from '../../../../src/generated/mvccpb/kv.ts'
+import type { World } from '../world.ts'
+import { Client } from './client.ts'
+import { drawRange } from './key-ranges.ts'
+
+interface Watch {
+  readonly key: string
+  readonly rangeEnd: string
+  readonly filters: FilterType[]
+  /** It has seen everything up to here. Undefined: it begins wherever its member stands. */
+  revision: number | undefined
+}
+
+type Request = NonNullable<WatchRequestInit['requestUnion']>
+
+const watchesAtOnce = 3
+const wholeStream = -1
+
+export function inform(world: World): Promise<void> {
+  const client = new Client(world, 'informer')
+  const watches = new Set<Watch>()
+  return client.repeat(() => new Session(client, watches).run())
+}
+
+/** One stream. */
+class Session {
+  readonly #client: Client
+  readonly #watches: Set<Watch>
+  /** Clients match a creation with its request by their order. */
+  readonly #asked: [id: number, Watch][] = []
+  readonly #created = new Map<number, Watch>()
+  #fragments: Event[] = []
+  #lastId = 0
+
+  constructor(client: Client, watches: Set<Watch>) {
+    this.#client = client
+    this.#watches = watches
+  }
+
+  run(): Promise<void> {
+    const client = this.#client
+    const requests = this.#requests()
+    const next = (): WatchRequestInit => ({ requestUnion: requests.next().value })
+    const options = { deadlineMs: client.random.between(500, 8_000), next }
+    return client.stream(WatchService.methods.watch, next(), options, (response) => {
+      this.#take(response)
+      return 'more'
+    })
+  }
+
+  *#requests(): Generator<Request, never> {
+    const { random } = this.#client
+    for (const watch of [...this.#watches]) yield this.#create(watch)
+    for (;;) {
+      if (this.#watches.size < watchesAtOnce) yield this.#create(this.#drawWatch())
+      else if (random.chance(0.8)) yield { case: 'progressRequest', value: {} }
+      else yield { case: 'cancelRequest', value: { watchId: random.between(1, this.#lastId) } }
+    }
+  }
+
+  #drawWatch(): Watch {
+    const { random, world } = this.#client
+    return {
+      ...drawRange(this.#client),
+      filters: random.pick([[], [], [FilterType.NOPUT], [FilterType.NODELETE]]),
+      revision: random.chance(0.3) ? undefined : Math.max(world.firstRevision, world.revision + random.between(-30, 3)),
+    }
+  }
+
+  #create(watch: Watch): Request {
+    const { random } = this.#client
+    const { revision = -1, ...what } = watch
+    const watchId = ++this.#lastId
+    this.#watches.add(watch)
+    this.#asked.push([watchId, watch])
+    const how = { prevKv: random.chance(0.5), fragment: random.chance(0.5), progressNotify: random.chance(0.5) }
+    return { case: 'createRequest', value: { ...what, ...how, watchId, startRevision: revision + 1 } }
+  }
+
+  #take(response: WatchResponse): void {
+    const { header, watchId, created, canceled, fragment, events } = response
+    const { story } = this.#client.world
+    const revision = header?.revision ?? 0
+    const watch = this.#created.get(watchId)
+    if (created) this.#onCreated(response)
+    else if (watchId === wholeStream) {
+      story.count('progress requests answered')
+      for (const each of this.#created.values()) this.#advance(each, revision, [])
+    } else if (watch === undefined) {
+      // The answer to a cancel that crossed a compaction.
+      if (!canceled) this.#fail(`hears of watch ${watchId}, which it does not have`)
+    } else if (canceled) {
+      this.#created.delete(watchId)
+      this.#watches.delete(watch)
+    } else if (fragment) {
+      story.count('fragments')
+      this.#fragments.push(...events)
+    } else this.#advance(watch, events.at(-1)?.kv?.modRevision ?? revision, [...this.#fragments.splice(0), ...events])
+  }
+
+  #onCreated({ header, watchId, canceled }: WatchResponse): void {
+    const [id, watch] = this.#asked.shift() ?? []
+    if (canceled) return
+    if (watch === undefined || id !== watchId) this.#fail(`waits for the creation of watch ${id}, and gets ${watchId}`)
+    else {
+      watch.revision ??= header?.revision
+      this.#created.set(watchId, watch)
+    }
+  }
+
+  #advance(watch: Watch, upTo: number, events: readonly Event[]): void {
+    const { key, rangeEnd, filters, revision: after = 0 } = watch
+    if (upTo < after) this.#fail(`has seen ${key} up to revision ${after}, and is taken back to ${upTo}`)
+    const range = keyRange(key, rangeEnd)
+    const wants = ({ type, kv }: Event): boolean =>
+      inRange(range, kv?.key ?? '') &&
+      !filters.includes(type === EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE)
+    this.#client.world.history.onExcerpt({ after, upTo, wants, events })
+    watch.revision = upTo
+  }
+
+  #fail(what: string): void {
+    this.#client.world.story.fail('watches are whole and in order', `the informer ${what}`)
+  }
+}
