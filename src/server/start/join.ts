@@ -26,6 +26,7 @@ import type { Engine } from '../../storage/engine.ts'
 import type { Logger } from '../../telemetry/log.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
 import type { FirstWrite, InitialMember, MemberIdentity } from './bootstrap.ts'
+import { firstAnswer } from './first-answer.ts'
 import { refuseForgotten } from './newcomer.ts'
 import { StartRefused } from './start-refused.ts'
 
@@ -94,22 +95,18 @@ async function listMembers(client: PeerClient, url: string, linearizable: boolea
   return { clusterId: answer.header?.clusterId ?? 0n, members: answer.members }
 }
 
-/**
- * Asks one after the other until one answers. `linearizable`: one that is cut off does not; but where a new voter is what
- * makes the quorum, nobody would.
- */
+/** `linearizable`: one that is cut off does not answer; but where a new voter is what makes the quorum, nobody would. */
 async function listFromAny(
   client: PeerClient,
   urls: readonly string[],
-  { linearizable, logger }: { linearizable: boolean; logger: Logger },
-): Promise<Listed> {
-  for (const url of urls) {
-    try {
-      return await listMembers(client, url, linearizable)
-    } catch (error) {
-      logger.warn('failed to get cluster response', { 'peer-url': url, error })
-    }
-  }
+  { linearizable, clock, logger }: JoinOptions & { readonly linearizable: boolean },
+): Promise<Listed & { readonly url: string }> {
+  const first = await firstAnswer(urls, {
+    clock,
+    ask: (url) => listMembers(client, url, linearizable),
+    onFailure: (url, error) => logger.warn('failed to get cluster response', { 'peer-url': url, error }),
+  })
+  if (first !== undefined) return { ...first.answer, url: first.url }
   throw new Error(
     'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
   )
@@ -148,7 +145,7 @@ async function clusterVersionAt(client: PeerClient, url: string, logger: Logger)
 async function findSelf(client: PeerClient, options: JoinOptions): Promise<Found> {
   const { config, logger } = options
   const others = config.initialCluster.filter(({ name }) => name !== config.name).flatMap(({ peerUrls }) => peerUrls)
-  const { clusterId, members } = await listFromAny(client, others, { linearizable: false, logger })
+  const { clusterId, members } = await listFromAny(client, others, { ...options, linearizable: false })
   const about = `{ClusterID:${hexId(clusterId)} Members:[${members.map(({ id }) => hexId(id)).join(' ')}]}`
   if (members.length !== config.initialCluster.length) {
     throw new StartRefused('membersDisagree', `error validating peerURLs ${about}: member count is unequal`)
@@ -208,21 +205,33 @@ async function askToJoin(client: PeerClient, options: JoinOptions): Promise<Foun
 async function tryToJoin(client: PeerClient, options: JoinOptions): Promise<Found> {
   const { advertisePeerUrls, join } = options.config
   const sorted = [...advertisePeerUrls].sort().join()
-  const { clusterId, members } = await listFromAny(client, join, { linearizable: true, logger: options.logger })
+  const { clusterId, members, url: answered } = await listFromAny(client, join, { ...options, linearizable: true })
   await refuseIncompatible(client, { clusterId, members }, options)
   const self = members.find(({ name, peerUrls }) => name === '' && [...peerUrls].sort().join() === sorted)
   if (self !== undefined) return { clusterId, memberId: self.id, members }
   let cause: unknown
-  for (const url of join) {
-    try {
-      const body = MemberAddRequest.encode({ peerUrls: [...advertisePeerUrls], isLearner: true })
-      const added = MemberAddResponse.decode(await client.call(url, 'memberAdd', body, { timeoutMs: askTimeoutMs }))
-      if (added.member === undefined) throw new Error('the answer names no member')
-      return { clusterId, memberId: added.member.id, members: added.members }
-    } catch (error) {
+  // Should two peers propose it, the second is refused: the peer URLs are taken by then.
+  const added = await firstAnswer([...new Set([answered, ...join])], {
+    clock: options.clock,
+    ask: (url) => addLearner(client, url, advertisePeerUrls),
+    onFailure: (url, error) => {
       options.logger.warn('not added to the cluster', { 'peer-url': url, error })
-      cause = error
-    }
-  }
-  throw new Error(`join the cluster at ${join.join()}`, { cause })
+      cause ??= error
+    },
+  })
+  if (added === undefined) throw new Error(`join the cluster at ${join.join()}`, { cause })
+  return { clusterId, ...added.answer }
+}
+
+async function addLearner(
+  client: PeerClient,
+  url: string,
+  peerUrls: readonly string[],
+): Promise<Omit<Found, 'clusterId'>> {
+  const body = MemberAddRequest.encode({ peerUrls: [...peerUrls], isLearner: true })
+  const { member, members } = MemberAddResponse.decode(
+    await client.call(url, 'memberAdd', body, { timeoutMs: askTimeoutMs }),
+  )
+  if (member === undefined) throw new Error('the answer names no member')
+  return { memberId: member.id, members }
 }
