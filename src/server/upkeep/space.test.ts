@@ -108,3 +108,16 @@ test('without --auto-disarm-nospace an alarm stays', () => {
   space.tick()
   assert.equal(proposed.length, 0)
 })
+
+test('an alarm that is overtaken by the compaction that makes room is taken back too', () => {
+  const { state, alarms, space, commit } = setUp()
+  state.bytes = 990
+  space.check(300)
+  state.bytes = 100
+  space.onCompacted()
+  commit()
+  state.nowMs = 5_000
+  space.tick()
+  commit()
+  assert.deepEqual(alarms.list(), [])
+})

@@ -88,8 +88,9 @@ export class Space {
     const [own] =
       hasRoom && autoDisarm ? alarms.list(AlarmType.NOSPACE).filter(({ memberId }) => this.#isOurs(memberId)) : []
     if (own === undefined) {
-      // A follower may lead before anybody has taken back the alarm of a member that is gone.
-      if (!hasRoom || !autoDisarm || !alarms.has(AlarmType.NOSPACE)) this.#roomMadeMs = undefined
+      // Our alarm may still be on its way, and a follower may lead before anybody has taken back that of a member that is gone.
+      const mayBecomeOurs = this.#raising || alarms.has(AlarmType.NOSPACE)
+      if (!hasRoom || !autoDisarm || !mayBecomeOurs) this.#roomMadeMs = undefined
       return
     }
     if (nowMs() - this.#roomMadeMs >= disarmAfterMs) this.#disarm(own.memberId)
