@@ -39,6 +39,7 @@ function open() {
   watchHandlers(backend, timers).watch(stream)
   const send = (init: Parameters<typeof WatchRequest.create>[0]): void => stream.send(WatchRequest.create(init))
   return {
+    backend,
     asked,
     stream,
     timers,
@@ -192,4 +193,18 @@ test('watchers live on when the client closes its half, and end with the stream,
   const killed = open()
   killed.stream.end(new RequestError('NoLeader'))
   assert.deepEqual(killed.asked, ['close'])
+})
+
+test('no request overtakes a creation that waits for its rights, also when the client has room again', async () => {
+  const { backend, asked, stream, send, deliver } = open()
+  const verdict = Promise.resolve(undefined)
+  backend.auth.authorize = () => verdict
+  send({ requestUnion: { case: 'createRequest', value: { key: 'a', watchId: 9 } } })
+  send({ requestUnion: { case: 'cancelRequest', value: { watchId: 9 } } })
+  stream.roomFor = 0
+  deliver({})
+  stream.drain()
+  assert.deepEqual([...asked], ['drained'])
+  await verdict
+  assert.deepEqual(asked.slice(2), ['cancel 9'])
 })

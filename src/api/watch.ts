@@ -44,7 +44,9 @@ class WatchCall {
   readonly #observer: WatchObserver
   readonly #openedMs: number
   #progressTimer: Timer | undefined
-  #paused = false
+  /** Requests are held back for either reason. */
+  #full = false
+  #authorizing = false
   /** While a message of very many events is encoded: those that have to wait for it. */
   #afterLong: WatchMessage[] | undefined
   /** Messages of now are those of the progress timer, which nobody asked for. */
@@ -120,13 +122,15 @@ class WatchCall {
 
   /** The member has to catch up before it can say whose token this is; requests behind this one wait, too. */
   #createLater(request: HubRequest, verdict: Promise<RequestError | undefined>): void {
+    this.#authorizing = true
     this.#stream.pause()
     verdict
       .then((refused) => {
         if (this.#stream.ended) return
         if (refused === undefined) this.#watches.create(request)
         else this.#refuse(refused)
-        if (!this.#paused) this.#stream.resume()
+        this.#authorizing = false
+        if (!this.#full) this.#stream.resume()
       })
       .catch((error: unknown) => this.#stream.end(error))
   }
@@ -151,17 +155,17 @@ class WatchCall {
    */
   #send(message: WatchMessage): boolean {
     const hasRoom = this.#take(message)
-    if (!hasRoom && !this.#paused) {
-      this.#paused = true
+    if (!hasRoom && !this.#full) {
+      this.#full = true
       this.#stream.pause()
     }
     return hasRoom
   }
 
   #onRoom(): void {
-    if (this.#paused) {
-      this.#paused = false
-      this.#stream.resume()
+    if (this.#full) {
+      this.#full = false
+      if (!this.#authorizing) this.#stream.resume()
     }
     this.#watches.drained()
   }
