@@ -95,6 +95,31 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'proposals-without-bound': [
     patch('server/loop/proposer.ts', 'limits.proposals.bound', '(BROKEN ? Infinity : limits.proposals.bound)'),
   ],
+  'apply-backlog-without-bound': [
+    patch('server/loop/proposer.ts', 'limits.applyBacklog.bound', '(BROKEN ? Infinity : limits.applyBacklog.bound)'),
+  ],
+  'write-behind-without-bound': [
+    patch('server/state/state-machine.ts', '!this.#writeBehind.full', 'BROKEN || !this.#writeBehind.full'),
+  ],
+  'log-in-memory-without-bound': [
+    patch('server/upkeep/trimmer.ts', '< limits.logInMemory.bound', '< (BROKEN ? Infinity : limits.logInMemory.bound)'),
+  ],
+  'progress-before-events': [
+    patch(
+      'mvcc/watch-stream.ts',
+      'if (!watcher.hasHeard(revision)) return',
+      'if (!BROKEN && !watcher.hasHeard(revision)) return',
+    ),
+  ],
+  'long-answer-changes-revision': [
+    patch('api/long-answers.ts', 'key, limit, revision }', 'key, limit, revision: BROKEN ? 0 : revision }'),
+  ],
+  'alarm-stays-after-compaction': [
+    patch('server/upkeep/space.ts', 'this.#roomMadeMs ??=', 'if (!BROKEN) this.#roomMadeMs ??='),
+  ],
+  'forced-cluster-drops-its-tail': [
+    patch('server/start/force-new-cluster.ts', 'removes(memberId, entry) ?', '(BROKEN || removes(memberId, entry)) ?'),
+  ],
   'send-queue-without-bound': [patch('peer/send-queue.ts', 'const fits =', 'const fits = BROKEN ||')],
   'appends-without-bound': [
     patch('server/open-member.ts', 'limits.inflightMessages.bound', 'BROKEN ? 512 : limits.inflightMessages.bound'),

@@ -87,6 +87,12 @@ export class World {
     return members.sort((a, b) => b.machine.appliedIndex - a.machine.appliedIndex)[0]
   }
 
+  /** As far as the members that run know. */
+  isVoter({ peerUrls }: Machine): boolean {
+    const members = this.newestMember?.cluster.members() ?? []
+    return members.some((each) => !each.isLearner && each.peerUrls[0] === peerUrls[0])
+  }
+
   /** A source of chance that draws without moving the others. */
   newRandom(): Random {
     return new Random(drawSeed(this.#random))

@@ -2,6 +2,7 @@
 import type { Queue } from '../../../../src/cli/queue-metrics.ts'
 import { peerLimitsDefault } from '../../../../src/peer/peer-limits.ts'
 import { limits } from '../../../../src/server/limits.ts'
+import type { Member } from '../../../../src/server/member.ts'
 import type { Machine } from '../machine.ts'
 import type { Profile } from '../plan.ts'
 import type { World } from '../world.ts'
@@ -28,6 +29,8 @@ const smallBounds: Partial<Record<Queue, number>> = {
 }
 
 const largestEntryBytes = 6_200
+/** The rows of the entries that are applied in one go. */
+const largestSliceBytes = 30_000
 const envelopeBytes = 300
 /** The most that clients write at one member within one turn of its loop. */
 const largestBatchBytes = 20_000
@@ -41,11 +44,21 @@ export function setLimits({ smallQueues }: Profile): void {
 
 export function inspectQueues(world: World, machine: Machine): void {
   for (const [queue, depth] of machine.process?.queueDepths() ?? []) {
-    const { bound } = limits[queue]
+    const bound = (queue === 'writeBehind' ? world.profile.config.writeBehindBytes : undefined) ?? limits[queue].bound
     if (depth >= 0.9 * bound) world.story.count(`full ${queue}`)
     if (depth < 0 || depth > bound + excessAllowed(queue, world, machine))
       world.story.fail('queues stay within their bounds', `${machine.name}: ${queue} holds ${depth} of ${bound}`)
   }
+}
+
+/** Runs `handle`, in which a member gets a request. One that is too far behind with applying must not propose it. */
+export function checkAdmission({ story }: World, member: Member | undefined, handle: () => void): void {
+  const waiting = member?.proposals.count ?? 0
+  handle()
+  if (member === undefined || member.proposals.count <= waiting) return
+  const backlog = member.consensus.applyBacklog
+  if (backlog > limits.applyBacklog.bound)
+    story.fail('queues stay within their bounds', `a write is taken while ${backlog} entries wait to be applied`)
 }
 
 /** A queue of bytes that has room takes one more item, of any size. */
@@ -53,7 +66,7 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
   switch (queue) {
     case 'applyBacklog':
     case 'logInMemory':
-      // From these bounds on a member refuses or trims, but what others commit still arrives.
+      // From these bounds on a member refuses or trims, but what others commit still arrives. See `checkAdmission`, `isDrained`.
       return Number.POSITIVE_INFINITY
     case 'longAnswers':
       // Answers that cannot be read again are held, however many began while there was room.
@@ -61,6 +74,8 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
     case 'forwarded':
       // What it took as the leader did not count.
       return member?.consensus.elections === 0 ? largestEntryBytes : Number.POSITIVE_INFINITY
+    case 'writeBehind':
+      return largestSliceBytes
     case 'applyBytes':
       return largestEntryBytes
     case 'inflightBytes':
@@ -76,5 +91,7 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
 /** Whether nothing waits in a member. Once the clients are gone, what still waits has leaked. */
 export function isDrained({ member, process }: Machine): boolean {
   if (member === undefined || process === undefined || member.reads.count > 0) return false
-  return process.queueDepths().every(([queue, depth]) => depth === 0 || queue === 'logInMemory')
+  return process
+    .queueDepths()
+    .every(([queue, depth]) => depth === 0 || (queue === 'logInMemory' && depth < limits[queue].bound))
 }

@@ -15,14 +15,9 @@ const stepMs = 25 * electionTimeoutMs
 export async function awaitRecovery(client: Client): Promise<void> {
   const { world } = client
   await within(world, stepMs, 'a write succeeds after the faults', () => client.call(kv.put, { key: 'alive' }))
-  await within(world, stepMs + joinMs(world), 'every member is up again', async () => {
+  await within(world, stepMs, 'every member is up again', async () => {
     for (const at of await listedMachines(client)) await client.call(kv.put, { key: 'alive' }, { at })
   })
-}
-
-/** A new member asks its peers in turn, for the list and to be added, and like etcd waits 10 s for each that is gone. */
-function joinMs({ machines, inService }: World): number {
-  return inService.every(({ hasOpened }) => hasOpened) ? 0 : 20_000 * (machines.length - inService.length)
 }
 
 /** When the clients have ended. */

@@ -20,14 +20,11 @@ export async function forceNewCluster(strike: Strike): Promise<void> {
 }
 
 /** One that has the leader's whole log on its disk, so that no acknowledged write may be lost. */
-function completeFollower({ leader, inService, promises, newestMember }: World): Machine | undefined {
+function completeFollower(world: World): Machine | undefined {
+  const { leader, inService, promises } = world
   if (leader?.member === undefined) return undefined
   const { term, lastIndex, commit } = leader.member.consensus.status()
   // A removal that is committed and not yet applied may be the survivor's own.
   if (leader.member.machine.appliedIndex < commit) return undefined
-  return inService.find(
-    ({ name, member }) =>
-      promises.hasNewestLog(name, { term, index: lastIndex }) &&
-      newestMember?.machine.confState.voters.includes(member?.memberId ?? 0n),
-  )
+  return inService.find((each) => promises.hasNewestLog(each.name, { term, index: lastIndex }) && world.isVoter(each))
 }

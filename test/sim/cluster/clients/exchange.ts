@@ -9,6 +9,7 @@ import {
 } from '../../../../src/api/service.ts'
 import type { MethodDefinition } from '../../../../src/generated/runtime/service.ts'
 import { silentLogger } from '../../../../src/telemetry/log.ts'
+import { checkAdmission } from '../checks/queues.ts'
 import { isBug, type MemberProcess } from '../member-process.ts'
 import { Inbox } from '../platform/scheduler.ts'
 import type { World } from '../world.ts'
@@ -147,7 +148,8 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
   #handle(request: unknown): void {
     const hosted = this.#server.methods?.get(this.#caller.method.path)
     if (hosted === undefined) this.#finish('connection refused')
-    else if (hosted.kind !== 'bidi') hosted.handle(request, this)
+    else if (hosted.kind !== 'bidi')
+      checkAdmission(this.#world, this.#server.host?.running, () => hosted.handle(request, this))
     else {
       hosted.handle(this)
       this.#receive(request)

@@ -70,8 +70,19 @@ async function restore(client: Client, { world, random, target, tell }: Strike):
 
 async function join(_: Client, { world, tell }: Strike): Promise<void> {
   if (world.inService.length >= machinesMax) return
-  const urls = world.inService.flatMap(({ peerUrls }) => peerUrls)
-  tell(`${world.addMachine({ config: { initialClusterState: 'existing', join: urls } }).name} starts with --join`)
+  const urls = (): string[] => world.inService.flatMap(({ peerUrls }) => peerUrls)
+  const config = { initialClusterState: 'existing' as const, join: urls() }
+  const machine = world.addMachine({ config })
+  tell(`${machine.name} starts with --join`)
+  // An operator who has removed all that the flag names has to correct it.
+  const looking = world.outside.every(500, () => {
+    const named = world.inService.filter(({ peerUrls }) => config.join.includes(peerUrls[0] ?? ''))
+    if (machine.hasOpened || machine.retired) looking.cancel()
+    else if (!named.some((each) => world.isVoter(each)) && world.inService.some((each) => world.isVoter(each))) {
+      config.join = urls()
+      machine.crash('kill', 'to get another --join')
+    }
+  })
 }
 
 async function addVoter(client: Client, { world, tell }: Strike): Promise<void> {
