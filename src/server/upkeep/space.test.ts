@@ -24,7 +24,7 @@ function setUp(options: Partial<SpaceOptions> = {}) {
     logger: silentLogger,
     logicalBytes: () => state.bytes,
     isLeader: () => state.leads,
-    isMember: (id) => id <= 3n,
+    isPresent: (id) => id <= 3n,
     propose: (request, finish) => proposed.push({ request, finish }),
     ...options,
   })
@@ -109,15 +109,35 @@ test('without --auto-disarm-nospace an alarm stays', () => {
   assert.equal(proposed.length, 0)
 })
 
-test('an alarm that is overtaken by the compaction that makes room is taken back too', () => {
-  const { state, alarms, space, commit } = setUp()
+test('an alarm that is applied after its time-out, and after the compaction that made room, is taken back', () => {
+  const { state, alarms, space, commit, fail } = setUp()
   state.bytes = 990
   space.check(300)
+  fail()
   state.bytes = 100
   space.onCompacted()
-  commit()
-  state.nowMs = 5_000
-  space.tick()
+  alarms.activate(1n, AlarmType.NOSPACE)
+  for (state.nowMs of [0, 5_000]) space.tick()
   commit()
   assert.deepEqual(alarms.list(), [])
+})
+
+test('the alarm of one large request goes by itself where the store is compacted and has room', () => {
+  for (const [compacted, bytes, disarms] of [
+    [true, 600, 1],
+    [true, 901, 0],
+    [false, 600, 0],
+  ] as const) {
+    const { state, proposed, space, commit } = setUp()
+    state.bytes = bytes
+    if (compacted) space.onCompacted()
+    state.nowMs = 60_000
+    space.check(450)
+    commit()
+    for (state.nowMs of [60_000, 64_999]) space.tick()
+    assert.equal(proposed.length, 0)
+    state.nowMs = 65_000
+    space.tick()
+    assert.equal(proposed.length, disarms)
+  }
 })

@@ -7,8 +7,11 @@
  * A member that passes its quota raises its own alarm, which holds for the cluster. With `autoDisarm` it also takes its own
  * alarm back, through the log, when a compaction has left a tenth of the quota free: between the two lies that tenth, and
  * a compaction, so that the alarm does not flap. It does so some seconds later: scripts made for etcd disarm after the
- * compaction, and expect to find what they disarm. The alarm of somebody who is no member any more, which nobody else
+ * compaction, and expect to find what they disarm. The alarm of a member that is removed or down, which nobody else
  * would take back, is the leader's.
+ *
+ * The compaction may also come before the alarm: it overtakes the proposal, or one large request does not fit into a store that has
+ * room. No later one can be counted on, since under the alarm no put makes a revision to compact at.
  */
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -28,7 +31,8 @@ export interface SpaceOptions {
   /** Bytes of all rows now. */
   readonly logicalBytes: () => number
   readonly isLeader: () => boolean
-  readonly isMember: (id: bigint) => boolean
+  /** Whether it is a member, and connected. */
+  readonly isPresent: (id: bigint) => boolean
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
 }
 
@@ -44,6 +48,9 @@ export class Space {
   readonly #options: SpaceOptions
   /** An alarm of ours is on its way. */
   #raising = false
+  /** It has not been seen yet, and may still be applied after a time-out. */
+  #awaited = false
+  #hasCompacted = false
   /** When a compaction was over whose room has not been looked at, or not yet been made known. */
   #roomMadeMs: number | undefined
   #disarming = false
@@ -76,29 +83,37 @@ export class Space {
 
   /** The rows of a compaction are gone from this member. */
   onCompacted(): void {
+    this.#hasCompacted = true
     this.#roomMadeMs ??= this.#options.nowMs()
     this.tick()
   }
 
   /** To be called now and then. */
   tick(): void {
+    if (this.#awaited) this.#lookForOwnAlarm()
     if (this.#roomMadeMs === undefined || this.#disarming) return
     const { nowMs, autoDisarm, quotaBytes, logicalBytes, alarms } = this.#options
     const hasRoom = quotaBytes <= 0 || logicalBytes() <= disarmShare * quotaBytes
     const [own] =
       hasRoom && autoDisarm ? alarms.list(AlarmType.NOSPACE).filter(({ memberId }) => this.#isOurs(memberId)) : []
     if (own === undefined) {
-      // Our alarm may still be on its way, and a follower may lead before anybody has taken back that of a member that is gone.
-      const mayBecomeOurs = this.#raising || alarms.has(AlarmType.NOSPACE)
-      if (!hasRoom || !autoDisarm || !mayBecomeOurs) this.#roomMadeMs = undefined
+      // A follower may lead before anybody has taken back the alarm of a member that is away.
+      if (!hasRoom || !autoDisarm || !alarms.has(AlarmType.NOSPACE)) this.#roomMadeMs = undefined
       return
     }
     if (nowMs() - this.#roomMadeMs >= disarmAfterMs) this.#disarm(own.memberId)
   }
 
+  #lookForOwnAlarm(): void {
+    const { alarms, memberId, nowMs } = this.#options
+    if (!alarms.list(AlarmType.NOSPACE).some((alarm) => alarm.memberId === memberId)) return
+    this.#awaited = false
+    if (this.#hasCompacted) this.#roomMadeMs = nowMs()
+  }
+
   #isOurs(memberId: bigint): boolean {
-    const { isLeader, isMember } = this.#options
-    return memberId === this.#options.memberId || (isLeader() && !isMember(memberId))
+    const { isLeader, isPresent } = this.#options
+    return memberId === this.#options.memberId || (isLeader() && !isPresent(memberId))
   }
 
   #disarm(memberId: bigint): void {
@@ -121,6 +136,7 @@ export class Space {
     const { alarms, logger, quotaBytes, logicalBytes, memberId, propose } = this.#options
     if (this.#raising || alarms.has(AlarmType.NOSPACE)) return
     this.#raising = true
+    this.#awaited = true
     logger.warn('message exceeded backend quota; raising alarm', {
       'quota-size-bytes': quotaBytes,
       'db-size-in-use-bytes': logicalBytes(),

@@ -92,7 +92,7 @@ function createSpace(parts: MemberParts, isLeader: () => boolean): Space {
     logger: parts.logger,
     logicalBytes: () => machine.logicalBytes,
     isLeader,
-    isMember: (id) => machine.membership.member(id) !== undefined,
+    isPresent: (id) => machine.membership.member(id) !== undefined && parts.peers.reach.isConnected(id),
     propose: (request, finish) => consensus.propose(request, finish),
   })
 }
