@@ -159,6 +159,15 @@ export class Membership implements Members {
     return { ok: this.members() }
   }
 
+  /** The only way back for an id: a removed member is forced to go on alone. */
+  reinstate(id: bigint, peerUrls: readonly string[]): void {
+    assert(this.#members.size === 0 && this.#removed.has(id), 'a removed member comes back only alone', id)
+    this.#removed.delete(id)
+    this.#counts.add('removedMembers', -1)
+    this.#ops.push({ key: idKey('removedMembers', id), value: undefined })
+    this.#insert({ id, name: '', peerUrls, clientUrls: [], isLearner: false })
+  }
+
   /** A learner becomes a voter. Fails as `checkPromote`. */
   promote(id: bigint): Outcome<readonly Member[]> {
     const failed = checkPromote(this, id)

@@ -103,6 +103,37 @@ test('--force-new-cluster: one member goes on alone when the others are lost, an
   await cluster.agree()
 })
 
+test('--force-new-cluster: a removed member that is all that is left serves again', async () => {
+  await using cluster = await TestCluster.start({ members: 2, args: ['--strict-reconfig-check=false'] })
+  const removed = await cluster.leader()
+  await removed.client.put('k', 'v')
+  await removed.client.call(methods.memberRemove, { id: removed.id })
+  await removed.ended()
+  for (const member of cluster.running) await member.kill()
+  await removed.start(['--force-new-cluster'])
+  await removed.stop()
+  await removed.start()
+  assert.equal((await removed.client.get('k'))?.toString(), 'v')
+  const { members } = await removed.client.call(methods.memberList, { linearizable: true })
+  assert.deepEqual(
+    members.map(({ id, peerUrls }) => [id, peerUrls]),
+    [[removed.id, [removed.peerUrl]]],
+  )
+})
+
+test('after a compaction the leader takes back the NOSPACE alarm of a member that is down', async () => {
+  await using cluster = await TestCluster.start()
+  const { client } = await cluster.leader()
+  const [down] = await cluster.followers()
+  assert.ok(down !== undefined)
+  await client.put('k', 'v')
+  await client.call(methods.alarm, { action: AlarmAction.ACTIVATE, memberId: down.id, alarm: AlarmType.NOSPACE })
+  await down.kill()
+  await assert.rejects(client.put('k', 'refused'), /space exceeded/)
+  await client.call(methods.compact, { revision: 2 })
+  await eventually('no alarm', async () => (await client.call(methods.alarm, {})).alarms.length === 0 || undefined)
+})
+
 const corruptionChecks = [
   { name: 'the corruption check', args: ['--corrupt-check-time=500ms'] },
   {

@@ -3,7 +3,7 @@
  *
  * All of its log counts as committed. What it has not heard to be committed may have been acknowledged by those that are lost, or
  * by itself if it was alone; and what was not may take effect as after any request that nobody answered. Only its own removal is
- * left out. All other members are then removed, for ever, as if they had been removed one by one, and the log begins anew
+ * left out, or undone. All other members are then removed, for ever, as if they had been removed one by one, and the log begins anew
  * after that state. The cluster keeps its id.
  *
  * From the first change on there is no way back among the others: a start that is cut short is finished by the next one, whatever
@@ -41,7 +41,11 @@ export async function goingAlone(files: Files, member: string): Promise<Alone | 
 }
 
 /** Over state and log of this member, both closed; they are closed afterwards. */
-export async function goOnAlone(options: Omit<OpenMemberOptions, 'peers'>, how: Alone): Promise<void> {
+export async function goOnAlone(
+  options: Omit<OpenMemberOptions, 'peers'>,
+  how: Alone,
+  peerUrls: readonly string[],
+): Promise<void> {
   const { files, logger, onFatal, directory } = options
   const engine = await openStateEngine(options, stateFolders(directory.member).current)
   const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
@@ -74,7 +78,7 @@ export async function goOnAlone(options: Omit<OpenMemberOptions, 'peers'>, how: 
   checkVersion()
   const mark = join(directory.member, markNames[how])
   await files.makeDirectory(mark)
-  await forceNewCluster({ machine, log, memberId, logger })
+  await forceNewCluster({ machine, log, memberId, peerUrls, logger })
   const { revision } = machine.store
   await machine.close()
   if (how === 'skipRevisions') {
@@ -94,6 +98,7 @@ async function forceNewCluster(options: {
   readonly machine: StateMachine
   readonly log: OpenedWal
   readonly memberId: bigint
+  readonly peerUrls: readonly string[]
   readonly logger: Logger
 }): Promise<void> {
   const { machine, log, memberId, logger } = options
@@ -107,7 +112,7 @@ async function forceNewCluster(options: {
     entries.map((entry) => (entry.index > commit && removes(memberId, entry) ? emptied(entry) : entry)),
   )
   const confState = { voters: [memberId], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
-  const removed = machine.keepOnly(memberId, confState)
+  const removed = machine.keepOnly(memberId, confState, options.peerUrls)
   await machine.drain()
   await machine.sync()
   const { appliedIndex: index, appliedTerm } = machine

@@ -304,10 +304,14 @@ export class StateMachine {
     this.store.considerCopy()
   }
 
-  /** Removes all members but `id`, for whom `confState` is the configuration from now on; returns who was removed. */
-  keepOnly(id: bigint, confState: ConfState): bigint[] {
+  /**
+   * Removes all members but `id`, for whom `confState` is the configuration from now on; returns who was removed.
+   * @param peerUrls its own, in case it was removed itself
+   */
+  keepOnly(id: bigint, confState: ConfState, peerUrls: readonly string[]): bigint[] {
     const others = this.membership.members().flatMap((member) => (member.id === id ? [] : [member.id]))
     for (const other of others) this.membership.remove(other)
+    if (this.membership.isRemoved(id)) this.membership.reinstate(id, peerUrls)
     if (this.lacksProposals) this.appliedProposals.setInForce(true, this.appliedIndex)
     this.appliedProposals.dropRemovedMembers()
     if (this.membership.member(id)?.isLearner === true) this.membership.promote(id)
