@@ -92,7 +92,9 @@ type Listed = Pick<Found, 'clusterId' | 'members'>
 async function listMembers(client: PeerClient, url: string, linearizable: boolean): Promise<Listed> {
   const body = MemberListRequest.encode({ linearizable })
   const answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
-  return { clusterId: answer.header?.clusterId ?? 0n, members: answer.members }
+  const clusterId = answer.header?.clusterId ?? 0n
+  if (clusterId === 0n) throw new Error(`the answer of ${url} names no cluster: is that the peer URL of a member?`)
+  return { clusterId, members: answer.members }
 }
 
 /** `linearizable`: one that is cut off does not answer; but where a new voter is what makes the quorum, nobody would. */
@@ -205,22 +207,17 @@ async function askToJoin(client: PeerClient, options: JoinOptions): Promise<Foun
 async function tryToJoin(client: PeerClient, options: JoinOptions): Promise<Found> {
   const { advertisePeerUrls, join } = options.config
   const sorted = [...advertisePeerUrls].sort().join()
-  const { clusterId, members, url: answered } = await listFromAny(client, join, { ...options, linearizable: true })
+  const { clusterId, members, url } = await listFromAny(client, join, { ...options, linearizable: true })
   await refuseIncompatible(client, { clusterId, members }, options)
-  const self = members.find(({ name, peerUrls }) => name === '' && [...peerUrls].sort().join() === sorted)
-  if (self !== undefined) return { clusterId, memberId: self.id, members }
-  let cause: unknown
-  // Should two peers propose it, the second is refused: the peer URLs are taken by then.
-  const added = await firstAnswer([...new Set([answered, ...join])], {
-    clock: options.clock,
-    ask: (url) => addLearner(client, url, advertisePeerUrls),
-    onFailure: (url, error) => {
-      options.logger.warn('not added to the cluster', { 'peer-url': url, error })
-      cause ??= error
-    },
-  })
-  if (added === undefined) throw new Error(`join the cluster at ${join.join()}`, { cause })
-  return { clusterId, ...added.answer }
+  const self = members.find(({ peerUrls }) => [...peerUrls].sort().join() === sorted)
+  refuseForgotten(self)
+  if (self?.name === '') return { clusterId, memberId: self.id, members }
+  try {
+    // Only the peer that gave the list: it passes this on to its leader, and another URL may be that of another cluster.
+    return { clusterId, ...(await addLearner(client, url, advertisePeerUrls)) }
+  } catch (cause) {
+    throw new Error(`join the cluster at ${url}`, { cause })
+  }
 }
 
 async function addLearner(

@@ -1,0 +1,47 @@
+/** `--join` where its URLs, or the member itself, are not what they should be. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { rm } from 'node:fs/promises'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { MemberListResponse } from '../../src/generated/etcdserverpb/cluster.ts'
+import { methods } from './client.ts'
+import { TestCluster } from './cluster.ts'
+
+const lone = { members: 1, args: ['--strict-reconfig-check=false'] }
+
+async function serve(t: TestContext, listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.after(() => server.close().closeAllConnections())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test('a member joins past a web server, a cluster that refuses it and a silent peer', async (t) => {
+  await using cluster = await TestCluster.start(lone)
+  let asked = 0
+  const urls = [
+    await serve(t, (_, response) => response.end()),
+    await serve(t, (_, response) => {
+      if (asked++ === 0) response.end(MemberListResponse.encode({ header: { clusterId: 7n } }))
+      else response.writeHead(503).end()
+    }),
+    await serve(t, (request) => request.resume()),
+    cluster.member(0).peerUrl,
+  ]
+  const joined = await cluster.newMember([`--join=${urls}`])
+  await (await joined.start()).waitForLine(({ msg }) => msg === 'promoted to a voter')
+  const { members } = await joined.client.call(methods.memberList, { linearizable: true })
+  assert.equal(members.length, 2)
+})
+
+test('a member that has lost its data ends with 7 under --join too', async () => {
+  await using cluster = await TestCluster.start()
+  const [wiped] = await cluster.followers()
+  assert.ok(wiped !== undefined)
+  await wiped.kill()
+  await rm(wiped.dataDir, { recursive: true })
+  const { code } = await wiped.spawn([`--join=${(await cluster.leader()).peerUrl}`]).exited
+  assert.equal(code, 7)
+})
