@@ -33,6 +33,7 @@ class Group implements AsyncDisposable {
   /** Has applied the state that the leader sends. */
   source!: Host
   replaced = 0
+  onReplaced: (() => void) | undefined
   readonly #answers: TracedMessage[] = []
   readonly #directory: Awaited<ReturnType<typeof temporaryDirectory>>
   readonly #leader: PeerTransport<TracedMessage>
@@ -76,7 +77,9 @@ class Group implements AsyncDisposable {
         // Nobody but the test leads.
         config: { name, dataDir: join(directory.path, name), initialCluster, electionTimeoutMs: 50_000 },
         onReplaced: () => {
-          if (name === 'follower') group.replaced++
+          if (name !== 'follower') return
+          group.replaced++
+          group.onReplaced?.()
         },
       })
     group.follower = await open('follower')
@@ -187,4 +190,18 @@ test('a state takes the place of entries that another leader has overruled', asy
   assert.equal(group.replaced, 1)
   assert.equal(group.lastIndex, 81)
   assert.equal(await group.ask({ term: 5, index: 81 }), 'there')
+})
+
+test('a stop during the install of a state leaves no engine open', async () => {
+  await using group = await Group.start()
+  await group.append('source', entriesOf(5, 81), 81)
+  const stopped = new Promise<void>((resolve) => {
+    group.onReplaced = () => void setImmediate(() => resolve(group.follower.stop()))
+  })
+  // The sender may lose its connection before it has the answer.
+  await Promise.allSettled([group.sendState(5)])
+  await stopped
+  const { machine } = group.follower.member
+  assert.equal(machine.appliedIndex, 81)
+  await assert.rejects(async () => machine.engine.get(Buffer.from('a')), /closed/)
 })

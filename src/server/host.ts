@@ -52,6 +52,8 @@ export class Host implements MemberPort {
   #member: Member | undefined
   #peers: Peers | undefined
   #receiving = false
+  /** The last change from one member to the next. Its failure has gone to `onFatal`. */
+  #replacing: Promise<void> | undefined
   #stopping = false
   /** This start has made a new cluster, not found or joined one. */
   #founding = false
@@ -148,6 +150,7 @@ export class Host implements MemberPort {
 
   async stop(): Promise<void> {
     this.#stopping = true
+    if (this.#member === undefined) await Promise.allSettled([this.#replacing])
     await this.#member?.stop()
     await this.#peers?.transport.close()
     await this.#directory.release()
@@ -248,7 +251,8 @@ export class Host implements MemberPort {
       await this.#options.files.remove(stateFolders(this.#directory.member).next)
       throw new RequestError('SnapshotStale')
     }
-    await this.#replace(message)
+    this.#replacing = this.#replace(message)
+    await this.#replacing
     logger.info('applied database snapshot', about)
   }
 
