@@ -266,3 +266,23 @@ test('a renewal also takes back a checkpoint that is proposed while it waits', a
   lessor.onLeader(true)
   assert.equal(lessor.remainingMs(7n), 1_201_000)
 })
+
+for (const renews of [true, false]) {
+  test(`a late checkpoint does not shorten the next lease of its id, ${renews ? 'renewed' : 'not renewed'}`, async () => {
+    const { clock, lessor, leases, grant, apply, open } = setUp({ checkpoints: true })
+    lessor.onLeader(true)
+    grant(7n, 700)
+    clock.advance(300_500)
+    assert.equal(open.length, 1)
+    leases.revoke(7n)
+    lessor.onRevoked(7n)
+    grant(7n, 3_600)
+    const renewed = renews ? lessor.renew(7n) : clock.advance(500)
+    await new Promise(setImmediate)
+    apply()
+    await renewed
+    lessor.onLeader(false)
+    lessor.onLeader(true)
+    assert.equal(lessor.remainingMs(7n), 3_601_000)
+  })
+}

@@ -120,6 +120,8 @@ export class Lessor {
   onGranted(lease: Lease): void {
     this.#expiry.granted(lease, this.#options.clock.monotonicMs())
     this.#inherit(lease)
+    // A checkpoint of the lease that had this id before would count for this one: another has to follow it.
+    if (this.#expiry.primary && this.#checkpointing.has(lease.id)) this.#toCheckpoint.unshift(lease.id)
   }
 
   onCheckpoint(lease: Lease): void {
@@ -134,7 +136,6 @@ export class Lessor {
 
   onRevoked(id: bigint): void {
     this.#expiry.revoked(id)
-    this.#checkpointing.delete(id)
     const waiting = this.#awaitingRevoke.get(id)
     if (waiting === undefined) return
     this.#awaitingRevoke.delete(id)
@@ -241,6 +242,7 @@ export class Lessor {
   }
 
   #findCheckpoints(): void {
+    for (const id of this.#checkpointing.keys()) if (!this.#options.leases.exists(id)) this.#checkpointing.delete(id)
     if (!this.#expiry.primary || this.#toCheckpoint.length > 0) return
     this.#toCheckpoint = this.#expiry.worthCheckpoint(this.#options.clock.monotonicMs())
   }
