@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { constants } from 'node:buffer'
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { type ClientRequest, createServer, type IncomingMessage, request as sendRequest } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
@@ -407,4 +407,23 @@ test('JsonSplitter: other things than objects, and objects too long, are refused
   const open = new JsonSplitter(100)
   open.push(Buffer.from('{"a":1'))
   assert.throws(() => open.end(), JsonStreamError)
+})
+
+test('a stream that is paused holds back the further messages of the same chunk', async (t) => {
+  const asked = new EventEmitter()
+  const order: string[] = []
+  const note = (what: string) => (): void => {
+    if (order.push(what) === 2) asked.emit('both')
+  }
+  const nothing = (): void => undefined
+  const watches = { requestProgress: nothing, tickProgress: nothing, drained: nothing, close: nothing }
+  const { open } = await serving(t, {
+    backend: {
+      auth: { ...fakeMemberPort().auth, authorize: async () => undefined },
+      openWatch: () => ({ ...watches, create: note('create'), cancel: note('cancel') }),
+    },
+  })
+  open('/v3/watch').end('{"create_request":{"key":"YQ==","watch_id":9}}\n{"cancel_request":{"watch_id":9}}\n')
+  await once(asked, 'both')
+  assert.deepEqual(order, ['create', 'cancel'])
 })

@@ -203,16 +203,16 @@ function readStream(
 ): void {
   const splitter = new JsonSplitter(options.maxMessageBytes * jsonExpansion)
   const fail = (error: unknown): void => stream.end(error)
+  const inTurn = (step: () => void): void => stream.inTurn(() => attempt(fail, step))
   wire.read(
     (chunk) => {
       attempt(fail, () => {
         if (stream.ended) return
-        for (const text of splitter.push(chunk)) stream.deliver(parse(text))
+        for (const text of splitter.push(chunk)) inTurn(() => stream.deliver(parse(text)))
       })
     },
     () => {
-      attempt(fail, () => {
-        if (stream.ended) return
+      inTurn(() => {
         splitter.end()
         stream.deliverHalfClose()
       })
