@@ -402,7 +402,9 @@ export class Member implements MemberPort {
         this.#beginEpoch()
         return
       }
-      this.#logger.warn('failed to publish local member to cluster through raft', { ...about, error })
+      // Every member that joins is stopped once, for the state that it receives.
+      const level = error.reason === 'Stopped' ? 'debug' : 'warn'
+      this.#logger[level]('failed to publish local member to cluster through raft', { ...about, error })
       this.#clock.setTimer(publishRetryMs, () => this.#publish())
     })
   }

@@ -115,5 +115,6 @@ function readable(this: unknown, key: string, value: unknown): unknown {
 /** Message, then the messages of the causes: `open segment 7: ENOSPC: no space left on device`. */
 export function errorText(error: Error): string {
   const own = error.message === '' ? error.name : error.message
-  return error.cause instanceof Error ? `${own}: ${errorText(error.cause)}` : own
+  const cause = error.cause instanceof Error ? errorText(error.cause) : ''
+  return own.endsWith(cause) ? own : `${own}: ${cause}`
 }

@@ -43,6 +43,11 @@ const fieldRows: { name: string; fields: Fields; want: string }[] = [
     fields: { error: new Error('open segment 7', { cause: new Error('no space') }) },
     want: '"error":"open segment 7: no space"',
   },
+  {
+    name: 'a cause that the message ends with is not repeated',
+    fields: { error: new Error('m2: no answer', { cause: new Error('no answer') }) },
+    want: '"error":"m2: no answer"',
+  },
   { name: 'not a number is a word', fields: { took: Number.NaN }, want: '"took":"NaN"' },
   { name: 'quotes and newlines are escaped', fields: { why: 'a "b"\n' }, want: String.raw`"why":"a \"b\"\n"` },
 ]
