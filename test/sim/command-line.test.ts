@@ -5,6 +5,7 @@ import { test } from 'node:test'
 const cases: readonly [command: string, status: number, output: RegExp][] = [
   ['main.ts --help', 0, /--seed SEED/],
   ['main.ts --whole --seed 17 --only 999', 2, /^--only: seed 17 has the faults 1 to \d+, got 999$/m],
+  ['main.ts --whole --mutants --seed 2', 2, /^--seed runs one mutant/],
   ['regions/sim-cli.ts --seed 3', 2, /Unknown option '--seed'.*--from SEED --seeds 1/s],
 ]
 for (const [command, status, output] of cases) {

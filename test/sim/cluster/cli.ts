@@ -1,5 +1,5 @@
 /** `npm run sim -- --whole` and `npm run sim:mutants`; docs/testing.md has the flags. */
-import { availableParallelism } from 'node:os'
+import { availableParallelism, constants } from 'node:os'
 import { parseArgs } from 'node:util'
 import { optionsOrExit } from '../command-line.ts'
 import { mutants } from './mutants.ts'
@@ -34,6 +34,9 @@ function parseOptions(args: string[]) {
   }
   if (seed === undefined && (only !== undefined || values.trace || values.shrink)) {
     throw new RangeError('--only, --trace and --shrink are about one run: name it with --seed')
+  }
+  if (seed !== undefined && values.mutants) {
+    throw new RangeError(`--seed runs one mutant: npm run sim -- --whole --seed ${seed} --mutant NAME`)
   }
   return {
     ...values,
@@ -138,4 +141,7 @@ async function main(options: Options): Promise<number> {
   return (await (options.mutants ? huntMutants(options) : search(options))) ? 0 : 1
 }
 
+// An exit lets each simulator remove its folder.
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  process.on(signal, () => process.exit(128 + constants.signals[signal]))
 process.exitCode = await main(optionsOrExit(usage, parseOptions))

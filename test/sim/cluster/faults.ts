@@ -349,7 +349,7 @@ function crashAfter(s: Strike, wanted: MessageType): Promise<void> {
     s.world.outside.after(0.01, () => sender?.crash('power', `right after its ${type}`))
     return undefined
   }
-  return last(s, `the next to send a ${wanted} loses power`, meddle(s, watch))
+  return last(s, `a power failure waits for the next to send a ${wanted}`, meddle(s, watch))
 }
 
 /** As soon as one member has applied the removal of the target, all but the target crash. */

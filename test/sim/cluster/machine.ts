@@ -46,6 +46,7 @@ export class Machine {
   repair: (() => void) | undefined
   readonly #world: World
   #lastEnd = ''
+  #isRefusedAgain = false
   #plannedStop: Stop = 'kill'
 
   constructor(world: World, number: number, options: StartOptions) {
@@ -89,15 +90,15 @@ export class Machine {
     const { process } = this
     this.drive.disk.stop(how)
     if (process === undefined) return
-    const isRefusedAgain = process.host === undefined && told === this.#lastEnd
-    if (!isRefusedAgain) story.tell(`${this.name} ${told}`)
+    this.#isRefusedAgain = process.host === undefined && told === this.#lastEnd
+    if (!this.#isRefusedAgain) story.tell(`${this.name} ${told}`)
     this.#lastEnd = told
     this.process = undefined
     process.alive = false
     if (how === 'power') network.withoutPower.add(this.address)
     else for (const hangUp of process.connections) hangUp()
     network.onExit(process)
-    this.#startSoon(isRefusedAgain ? 4_000 : 600)
+    this.#startSoon(this.#isRefusedAgain ? 4_000 : 600)
   }
 
   #startSoon(withinMs = 600): void {
@@ -108,6 +109,7 @@ export class Machine {
     if (this.retired) return
     this.#world.network.withoutPower.delete(this.address)
     this.#world.story.count('starts')
+    if (this.#lastEnd !== '' && !this.#isRefusedAgain) this.#world.story.tell(`${this.name} starts again`)
     this.process = new MemberProcess(this.#world, this)
   }
 }

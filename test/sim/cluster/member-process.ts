@@ -8,6 +8,7 @@ import type { Passwords } from '../../../src/io/passwords.ts'
 import type { Host } from '../../../src/server/host.ts'
 import { createLoggerTo, type Logger, silentLogger } from '../../../src/telemetry/log.ts'
 import { type HostInTest, openHost } from '../../e2e/host.ts'
+import { checkWriteBehind } from './checks/queues.ts'
 import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
 import { Process } from './platform/scheduler.ts'
@@ -42,6 +43,13 @@ export class MemberProcess extends Process {
       Queue,
       number,
     ][]
+  }
+
+  /** Clients get such an error as `Unknown`, which they do not retry. */
+  onUnplanned(error: Error, method: string): void {
+    const { drive, name } = this.#machine
+    if (!drive.hasFailed)
+      this.#world.story.failWith('a call fails only with a known error', error, `${method} at ${name}: `)
   }
 
   /** SIGTERM. */
@@ -106,7 +114,10 @@ export class MemberProcess extends Process {
       files: this.#machine.mount(this),
       logger: this.#logger(),
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
-      onApplied: () => this.#world.replicas.onApplied(this.#machine),
+      onApplied: () => {
+        this.#world.replicas.onApplied(this.#machine)
+        checkWriteBehind(this.#world, this.#machine)
+      },
       onFatal: (error) => this.#onFatal(error),
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => {

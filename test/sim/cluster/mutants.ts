@@ -111,6 +111,15 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (!BROKEN && !watcher.hasHeard(revision)) return',
     ),
   ],
+  'cancel-ignored': [patch('api/watch.ts', 'this.#watches.cancel(', 'if (!BROKEN) this.#watches.cancel(')],
+  'watch-without-previous-state': [patch('api/watch.ts', '          prevKv,', 'prevKv: prevKv && !BROKEN,')],
+  'sort-always-ascends': [
+    patch(
+      'mvcc/range.ts',
+      'return sortOrder === SortOrder.Descend',
+      'return !BROKEN && sortOrder === SortOrder.Descend',
+    ),
+  ],
   'long-answer-changes-revision': [
     patch('api/long-answers.ts', 'key, limit, revision }', 'key, limit, revision: BROKEN ? 0 : revision }'),
   ],

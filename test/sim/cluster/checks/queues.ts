@@ -29,8 +29,8 @@ const smallBounds: Partial<Record<Queue, number>> = {
 }
 
 const largestEntryBytes = 6_200
-/** The rows of the entries that are applied in one go. */
-const largestSliceBytes = 30_000
+/** What a compaction adds to the write-behind without waiting for room. */
+const compactionBytes = 4_000
 const envelopeBytes = 300
 /** The most that clients write at one member within one turn of its loop. */
 const largestBatchBytes = 20_000
@@ -44,7 +44,7 @@ export function setLimits({ smallQueues }: Profile): void {
 
 export function inspectQueues(world: World, machine: Machine): void {
   for (const [queue, depth] of machine.process?.queueDepths() ?? []) {
-    const bound = (queue === 'writeBehind' ? world.profile.config.writeBehindBytes : undefined) ?? limits[queue].bound
+    const { bound } = limits[queue]
     if (depth >= 0.9 * bound) world.story.count(`full ${queue}`)
     if (depth < 0 || depth > bound + excessAllowed(queue, world, machine))
       world.story.fail('queues stay within their bounds', `${machine.name}: ${queue} holds ${depth} of ${bound}`)
@@ -61,6 +61,13 @@ export function checkAdmission({ story }: World, member: Member | undefined, han
     story.fail('queues stay within their bounds', `a write is taken while ${backlog} entries wait to be applied`)
 }
 
+/** As a command is applied: none may be while the write-behind is full. */
+export function checkWriteBehind({ story, profile }: World, { name, member }: Machine): void {
+  const bytes = member?.machine.pendingBytes ?? 0
+  if (bytes > (profile.config.writeBehindBytes ?? limits.writeBehind.bound) + compactionBytes)
+    story.fail('queues stay within their bounds', `${name} goes on applying with ${bytes} bytes in the write-behind`)
+}
+
 /** A queue of bytes that has room takes one more item, of any size. */
 function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }: Machine): number {
   switch (queue) {
@@ -74,8 +81,6 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
     case 'forwarded':
       // What it took as the leader did not count.
       return member?.consensus.elections === 0 ? largestEntryBytes : Number.POSITIVE_INFINITY
-    case 'writeBehind':
-      return largestSliceBytes
     case 'applyBytes':
       return largestEntryBytes
     case 'inflightBytes':

@@ -5,6 +5,8 @@ import type { Story } from '../story.ts'
 const counters = ['revision', 'compacted revision', 'number of leases', 'auth revision', 'number of voters']
 
 export class Replicas {
+  /** The highest that any member has applied. */
+  compactRevision = 0
   readonly #story: Story
   /** By index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
@@ -19,6 +21,8 @@ export class Replicas {
   onApplied({ name, member }: Machine): void {
     if (member === undefined) return
     const { appliedIndex, store, leases, auth, confState, membership } = member.machine
+    this.compactRevision = Math.max(this.compactRevision, store.compactRevision)
+    this.#mayDowngrade ||= membership.downgrade.enabled
     this.#checkVersion(appliedIndex, membership.rules)
     const state = [store.revision, store.compactRevision, leases.size, auth.revision, confState.voters.length]
     const first = this.#first.get(appliedIndex) ?? { name, state }
@@ -29,10 +33,6 @@ export class Replicas {
       'members agree',
       `after entry ${appliedIndex + 1} the ${counters[i]} is ${state[i]} at ${name}, and was ${first.state[i]} at ${first.name}`,
     )
-  }
-
-  expectDowngrade(): void {
-    this.#mayDowngrade = true
   }
 
   #checkVersion(index: number, rules: number): void {

@@ -7,6 +7,7 @@ import {
   type RequestListener,
   type UnaryCall,
 } from '../../../../src/api/service.ts'
+import { RequestError } from '../../../../src/base/errors.ts'
 import type { MethodDefinition } from '../../../../src/generated/runtime/service.ts'
 import { silentLogger } from '../../../../src/telemetry/log.ts'
 import { checkAdmission } from '../checks/queues.ts'
@@ -124,6 +125,8 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
 
   end(error?: unknown): void {
     if (isBug(error)) throw error
+    if (!this.ended && error instanceof Error && !(error instanceof RequestError))
+      this.#server.onUnplanned(error, this.#caller.method.name)
     this.#finish(error === undefined ? undefined : failureOf(error, silentLogger).message)
   }
 

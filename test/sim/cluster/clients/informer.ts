@@ -17,6 +17,7 @@ import { drawRange } from './key-ranges.ts'
 interface Watch {
   readonly key: string
   readonly rangeEnd: string
+  readonly prevKv: boolean
   readonly filters: FilterType[]
   /** It has seen everything up to here. Undefined: it begins wherever its member stands. */
   revision: number | undefined
@@ -38,7 +39,8 @@ class Session {
   readonly #client: Client
   readonly #watches: Set<Watch>
   /** Clients match a creation with its request by their order. */
-  readonly #asked: [id: number, Watch][] = []
+  readonly #asked: [id: number, Watch, canceledBefore: readonly number[]][] = []
+  readonly #canceled: number[] = []
   readonly #created = new Map<number, Watch>()
   #fragments: Event[] = []
   #lastId = 0
@@ -64,8 +66,8 @@ class Session {
     for (const watch of [...this.#watches]) yield this.#create(watch)
     for (;;) {
       if (this.#watches.size < watchesAtOnce) yield this.#create(this.#drawWatch())
-      else if (random.chance(0.8)) yield { case: 'progressRequest', value: {} }
-      else yield { case: 'cancelRequest', value: { watchId: random.between(1, this.#lastId) } }
+      else if (random.chance(0.8) || this.#created.size === 0) yield { case: 'progressRequest', value: {} }
+      else yield this.#cancel(...random.pick([...this.#created]))
     }
   }
 
@@ -73,6 +75,7 @@ class Session {
     const { random, world } = this.#client
     return {
       ...drawRange(this.#client),
+      prevKv: random.chance(0.5),
       filters: random.pick([[], [], [FilterType.NOPUT], [FilterType.NODELETE]]),
       revision: random.chance(0.3) ? undefined : Math.max(world.firstRevision, world.revision + random.between(-30, 3)),
     }
@@ -83,9 +86,15 @@ class Session {
     const { revision = -1, ...what } = watch
     const watchId = ++this.#lastId
     this.#watches.add(watch)
-    this.#asked.push([watchId, watch])
-    const how = { prevKv: random.chance(0.5), fragment: random.chance(0.5), progressNotify: random.chance(0.5) }
+    this.#asked.push([watchId, watch, this.#canceled.splice(0)])
+    const how = { fragment: random.chance(0.5), progressNotify: random.chance(0.5) }
     return { case: 'createRequest', value: { ...what, ...how, watchId, startRevision: revision + 1 } }
+  }
+
+  #cancel(watchId: number, watch: Watch): Request {
+    this.#watches.delete(watch)
+    this.#canceled.push(watchId)
+    return { case: 'cancelRequest', value: { watchId } }
   }
 
   #take(response: WatchResponse): void {
@@ -110,7 +119,9 @@ class Session {
   }
 
   #onCreated({ header, watchId, canceled }: WatchResponse): void {
-    const [id, watch] = this.#asked.shift() ?? []
+    const [id, watch, canceledBefore] = this.#asked.shift() ?? []
+    const ignored = canceledBefore?.find((each) => this.#created.has(each))
+    if (ignored !== undefined) this.#fail(`has canceled watch ${ignored}, and a later request is answered first`)
     if (canceled) return
     if (watch === undefined || id !== watchId) this.#fail(`waits for the creation of watch ${id}, and gets ${watchId}`)
     else {
@@ -122,12 +133,22 @@ class Session {
   #advance(watch: Watch, upTo: number, events: readonly Event[]): void {
     const { key, rangeEnd, filters, revision: after = 0 } = watch
     if (upTo < after) this.#fail(`has seen ${key} up to revision ${after}, and is taken back to ${upTo}`)
+    if (watch.prevKv) this.#expectPrevious(events)
     const range = keyRange(key, rangeEnd)
     const wants = ({ type, kv }: Event): boolean =>
       inRange(range, kv?.key ?? '') &&
       !filters.includes(type === EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE)
     this.#client.world.history.onExcerpt({ after, upTo, wants, events })
     watch.revision = upTo
+  }
+
+  #expectPrevious(events: readonly Event[]): void {
+    const { replicas, story } = this.#client.world
+    for (const { kv, prevKv } of events) {
+      if (kv === undefined || prevKv !== undefined || kv.version === 1 || kv.modRevision <= replicas.compactRevision)
+        continue
+      story.fail('watches tell the previous state', `none comes with ${kv.key} at revision ${kv.modRevision}`)
+    }
   }
 
   #fail(what: string): void {

@@ -26,7 +26,6 @@ export const operations = {
   }),
   downgrade: operation(async (client, { world, forMs, tell }) => {
     tell(`a downgrade is enabled, and canceled ${forMs} ms later`)
-    world.replicas.expectDowngrade()
     await client.call(maintenance.downgrade, { action: DowngradeAction.ENABLE, version: '3.6' })
     await world.outside.sleep(forMs)
     await client.call(maintenance.downgrade, { action: DowngradeAction.CANCEL })

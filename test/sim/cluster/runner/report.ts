@@ -1,8 +1,11 @@
 /** Outcomes as text. */
 import type { Outcome } from '../run.ts'
 
-export function storyOf({ plan, story, violation }: Outcome): string {
-  const end = violation === undefined ? 'passed' : `BROKEN: ${violation.rule}\n  ${violation.detail}`
+export function storyOf({ plan, story, violation, simulatedSeconds }: Outcome): string {
+  const end =
+    violation === undefined
+      ? 'passed'
+      : `BROKEN: ${violation.rule}, at ${simulatedSeconds.toFixed(4)} s\n  ${violation.detail}`
   return [`seed ${plan.seed}: ${JSON.stringify(plan.profile)}`, ...story, end].join('\n')
 }
 

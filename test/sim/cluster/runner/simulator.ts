@@ -16,12 +16,18 @@ const execArgv = [
   '--no-flush-bytecode',
 ]
 
+const open = new Set<Simulator>()
+process.on('exit', () => {
+  for (const simulator of open) simulator[Symbol.dispose]()
+})
+
 export class Simulator implements Disposable {
   readonly #folder: string
   #worker: ChildProcess | undefined
 
   private constructor(folder: string) {
     this.#folder = folder
+    open.add(this)
   }
 
   /** @param mutants those that an order may name */
@@ -61,6 +67,7 @@ export class Simulator implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    open.delete(this)
     this.restart()
     rmSync(this.#folder, { recursive: true })
   }
