@@ -28,7 +28,8 @@ test('a member joins past a web server, a cluster that refuses it and a silent p
       else response.writeHead(503).end()
     }),
     await serve(t, (request) => request.resume()),
-    cluster.member(0).peerUrl,
+    // URLs are asked in sorted order.
+    cluster.member(0).peerUrl.replace('127.0.0.1', 'localhost'),
   ]
   const joined = await cluster.newMember([`--join=${urls}`])
   await (await joined.start()).waitForLine(({ msg }) => msg === 'promoted to a voter')
