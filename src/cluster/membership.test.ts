@@ -171,6 +171,7 @@ const lateVersions = [
   { name: 'is taken, as by the first release, while no rule is in force', rules: 0, want: '3.0.0' },
 ]
 for (const { name, rules, want } of lateVersions) {
+  // Whole members: seed 2600094 at 83be224.
   test(`a first version that comes late ${name}`, () => {
     const membership = new Membership(new Counts())
     membership.setVersion(withRules('3.7.0', rules))

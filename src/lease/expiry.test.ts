@@ -64,6 +64,7 @@ test('a new primary gives each lease its time, or what a checkpoint left, and an
   assert.deepEqual(clock.byRemaining(), [2n, 1n])
 })
 
+// Whole members: seed 1200074 at 2fe0072.
 test('a renewal right after the change of primary keeps the time that the last one may still promise', () => {
   const clock = primary([lease(1, 2)], 0, 50_000)
   assert.deepEqual(clock.renew(1n, 0), { renewed: 2 })

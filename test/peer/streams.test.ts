@@ -96,6 +96,7 @@ test('a message that takes longer than any silence may last arrives, as long as 
   assert.ok(seconds * 1000 > 2 * peerLimitsDefault.silenceMs)
 })
 
+// Whole members: seed 2803341 at 2e3ffdf.
 test('a stream that takes all it is given and answers no ping is given up', { timeout: 6 * timeout }, async () => {
   const clock = new SimulatedClock()
   const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault })

@@ -246,6 +246,7 @@ for (const timedOut of [false, true]) {
   })
 }
 
+// Whole members: seed 2702344 at a9144d2.
 test('a renewal also takes back a checkpoint that is proposed while it waits', async () => {
   const { clock, lessor, grant, apply, open } = setUp({ checkpoints: true })
   lessor.onLeader(true)

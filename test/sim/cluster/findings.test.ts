@@ -1,6 +1,6 @@
 /**
  * What the simulation has found. A seed names another run after any change to a member, so each finding is kept as the faults that
- * lead to it, repeated often enough that the timing does not matter.
+ * lead to it and a mutant that puts the bug back. The test looks for a seed that fails with the mutant, and that seed has to pass.
  */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
@@ -11,19 +11,19 @@ import { Simulator } from './runner/simulator.ts'
 
 interface Finding {
   readonly name: string
+  readonly mutant: string
   readonly profile?: Partial<Profile>
   /** They strike in turns. */
   readonly faults: readonly FaultName[]
   readonly everyMs: number
   readonly forMs: number
   readonly times: number
-  /** For faults that can strike only once in a run. */
-  readonly runs?: number
 }
 
 const findings: readonly Finding[] = [
   {
     name: 'a leader that is behind does not say that a living lease is gone',
+    mutant: 'time-to-live-from-old-state',
     faults: ['slowDisk', 'moveLeader'],
     everyMs: 1_500,
     forMs: 2_500,
@@ -31,37 +31,50 @@ const findings: readonly Finding[] = [
   },
   {
     name: 'a leader that was replaced promises a lease no more time than its successor gives',
+    mutant: 'replaced-leader-renews',
     faults: ['deafenWhileHandingOver'],
     everyMs: 2_700,
     forMs: 2_200,
     times: 30,
   },
   {
+    name: 'the last voter has its removal of the other one on disk before that one ends',
+    mutant: 'removal-applied-before-sync',
+    profile: { members: 2, syncMs: 40, workloads: [], config: { strictReconfigCheck: false } },
+    faults: ['crashAfterRemoval'],
+    everyMs: 4_000,
+    forMs: 3_000,
+    times: 1,
+  },
+  {
+    // Seed 1022 at 52b1b85.
     name: 'the last voter goes on if it crashes as the other one is removed',
+    mutant: 'removed-member-leaves-at-once',
     profile: { members: 2, thinkMs: 10_000, config: { strictReconfigCheck: false } },
     faults: ['crashAfterRemoval'],
     everyMs: 4_000,
     forMs: 3_000,
     times: 1,
-    runs: 10,
   },
   {
+    // Seed 2100639 at 86b8bc6.
     name: 'a member that reached a later term unheard comes back',
+    mutant: 'later-term-told-once',
     profile: { thinkMs: 10_000, config: { preVote: true } },
     faults: ['muteSuccessor'],
     everyMs: 3_000,
     forMs: 2_000,
     times: 1,
-    runs: 5,
   },
   {
+    // Seed 2100394 at 86b8bc6.
     name: 'a member that lost power while it received a state soon gets another',
+    mutant: 'dead-transfer-is-waited-for',
     profile: { thinkMs: 10_000, config: { snapshotCount: 5, snapshotCatchupEntries: 1 } },
     faults: ['crashInTransfer'],
     everyMs: 29_000,
     forMs: 4_000,
     times: 1,
-    runs: 10,
   },
 ]
 
@@ -79,13 +92,15 @@ const plain: Profile = {
   config: {},
 }
 
-const simulator = await Simulator.open()
+const seedsMax = 500
+
+const simulator = await Simulator.open(findings.map(({ mutant }) => mutant))
 after(() => simulator[Symbol.dispose]())
 
-for (const { name, profile, faults, everyMs, forMs, times, runs = 1 } of findings) {
-  test(name, async () => {
+for (const { name, mutant, profile, faults, everyMs, forMs, times } of findings) {
+  test(name, async (t) => {
     const names = Array.from({ length: times / faults.length }, () => faults).flat()
-    for (let seed = 1; seed <= runs; seed++) {
+    for (let seed = 1; seed <= seedsMax; seed++) {
       const planned = names.map((fault, i) => ({
         number: i + 1,
         name: fault,
@@ -93,8 +108,13 @@ for (const { name, profile, faults, everyMs, forMs, times, runs = 1 } of finding
         forMs,
         seed: seed + i,
       }))
-      const outcome = await simulator.run({ seed, plan: { profile: { ...plain, ...profile }, faults: planned } })
+      const plan = { profile: { ...plain, ...profile }, faults: planned }
+      if ((await simulator.run({ seed, plan, mutant })).violation === undefined) continue
+      t.diagnostic(`seed ${seed} fails with ${mutant}`)
+      const outcome = await simulator.run({ seed, plan })
       assert.equal(outcome.violation, undefined, storyOf(outcome))
+      return
     }
+    assert.fail(`these faults no longer bring out ${mutant}`)
   })
 }

@@ -142,6 +142,10 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'later-term-told-once': [
     patch('server/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),
   ],
+  'dead-transfer-is-waited-for': [
+    patch('peer/snapshot-receive.ts', '= options.isInTheWay()', '= !BROKEN && options.isInTheWay()'),
+    patch('peer/snapshot-send.ts', 'if (reachedMs === undefined', 'if (BROKEN || reachedMs === undefined'),
+  ],
   'revert-keeps-new-keys': [
     patch(
       'api/explorer/edits.ts',
