@@ -5,6 +5,7 @@ import { SimulatedDisk } from '../../../test/sim/io/disk.ts'
 import { emptyConfState } from '../../raft/conf-state.ts'
 import { draft } from '../../raft/message.ts'
 import { appliedKey, Counts, encodeApplied } from '../../storage/applied.ts'
+import type { Engine } from '../../storage/engine.ts'
 import { revisionKey } from '../../storage/keyspace.ts'
 import { openEngine } from '../../storage/open.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
@@ -12,10 +13,8 @@ import { sendState } from './snapshot-transfer.ts'
 
 const workMs = 5
 
-/** Milliseconds that a state takes whose every piece takes `pieceMs`, and the pieces. */
-async function sendingTime(appliedIndex: () => number, pieceMs = workMs): Promise<{ tookMs: number; pieces: number }> {
-  const clock = new SimulatedClock()
-  await using engine = await openEngine({
+async function engineAtNine(): Promise<Engine> {
+  const engine = await openEngine({
     kind: 'memory',
     directory: '/state',
     files: new SimulatedDisk(1).start(),
@@ -25,6 +24,13 @@ async function sendingTime(appliedIndex: () => number, pieceMs = workMs): Promis
   counts.add('revisions', rows.length)
   const applied = { index: 9, term: 1, confState: encodeConfState(emptyConfState), rows: counts.frozen() }
   await engine.write([...rows, { key: appliedKey, value: encodeApplied(applied) }])
+  return engine
+}
+
+/** Milliseconds that a state takes whose every piece takes `pieceMs`, and the pieces. */
+async function sendingTime(appliedIndex: () => number, pieceMs = workMs): Promise<{ tookMs: number; pieces: number }> {
+  const clock = new SimulatedClock()
+  await using engine = await engineAtNine()
   let pieces = 0
   let sent = false
   const source = { engine, clock, appliedIndex, drain: async () => undefined, pinLog: () => () => undefined }
@@ -60,7 +66,7 @@ test('a state is sent at full speed while nobody writes, and at a quarter of it 
 test('a single write, such as that of the receiver when it starts, costs one pause', async () => {
   let asked = 0
   const pieceMs = 100
-  const { tookMs, pieces } = await sendingTime(() => (++asked > 2 ? 10 : 9), pieceMs)
+  const { tookMs, pieces } = await sendingTime(() => (++asked > 3 ? 10 : 9), pieceMs)
   assert.equal(Math.floor(tookMs / pieceMs), pieces + 3)
 })
 
@@ -69,4 +75,26 @@ test('a receiver that stood still for long is not left without a piece for longe
   const stillMs = 20_000
   const { tookMs, pieces } = await sendingTime(() => index++, stillMs)
   assert.ok(tookMs < pieces * (stillMs + 1_500), `${tookMs} ms for ${pieces} pieces`)
+})
+
+test('the log is kept from where the core will go on, although a newer state is sent', async () => {
+  await using engine = await engineAtNine()
+  const steps: string[] = []
+  const source = {
+    engine,
+    clock: new SimulatedClock(),
+    appliedIndex: () => 9,
+    drain: async () => void steps.push('drain'),
+    pinLog: (index: number) => {
+      steps.push(`pin ${index}`)
+      return (arrived: boolean) => void steps.push(`arrived ${arrived}`)
+    },
+  }
+  const snapshot = { index: 4, term: 1, confState: emptyConfState, data: Buffer.alloc(0) }
+  await sendState(
+    source,
+    { ...draft('MsgSnap', 2n), snapshot },
+    async (sent) => void steps.push(`send ${sent.snapshot?.index}`),
+  )
+  assert.deepEqual(steps, ['pin 4', 'drain', 'send 9', 'arrived true'])
 })

@@ -2,8 +2,8 @@
  * Brings a member up to date that is behind the log (Raft paper 7).
  *
  * The core asks for it with a `MsgSnap`. What is sent is the engine's state of now, not of when the core asked: newer is
- * as good, and nothing has to be kept for it. The log is pinned from the state's index on while it travels, and for a while
- * after (`catch-up.ts`), so that the receiver can go on with entries.
+ * as good, and nothing has to be kept for it. The log is pinned while it travels, and for a while after (`catch-up.ts`), so that the
+ * receiver can go on with entries: from the index that the core asked for, since that is where its next append begins.
  */
 import { assert } from '../../base/assert.ts'
 import type { Clock } from '../../io/clock.ts'
@@ -14,7 +14,7 @@ import { decodeConfState } from '../state/conf-state-record.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import { WorkPauses } from '../work-pauses.ts'
 import { buildNext } from './incoming-state.ts'
-import { openStateStream, readStateStream, StateDamaged } from './state-stream.ts'
+import { openStateStream, readStateStream, StateDamaged, type StateStream } from './state-stream.ts'
 
 export interface SnapshotSource {
   readonly engine: Engine
@@ -32,19 +32,20 @@ export type SendSnapshot = (message: TracedMessage, pieces: AsyncIterable<Buffer
 
 /** Sends the state of now to the member that `message` is for. */
 export async function sendState(source: SnapshotSource, message: TracedMessage, send: SendSnapshot): Promise<void> {
-  await source.drain()
-  const state = await openStateStream(source.engine)
-  const { index, term, confState } = state.applied
-  const over = source.pinLog(index)
+  const over = source.pinLog(message.snapshot?.index ?? source.appliedIndex())
   let arrived = false
+  let state: StateStream | undefined
   try {
+    await source.drain()
+    state = await openStateStream(source.engine)
+    const { index, term, confState } = state.applied
     assert(index <= source.appliedIndex(), 'a state that is sent has only what was applied', index)
     const snapshot = { index, term, confState: decodeConfState(confState), data: Buffer.alloc(0) }
     await send({ ...message, snapshot }, besideWrites(source, state.pieces))
     arrived = true
   } finally {
     over(arrived)
-    await state.close()
+    await state?.close()
   }
 }
 
