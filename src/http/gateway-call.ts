@@ -17,6 +17,7 @@ import { Code } from '../base/errors.ts'
 import { parseTimeout } from '../base/grpc-timeout.ts'
 import type { GatewayWire } from './gateway-wire.ts'
 import type { JsonText } from './json-text.ts'
+import { UnreadMessages } from './unread-messages.ts'
 
 export interface GatewayCallOptions {
   readonly timers: Timers
@@ -152,12 +153,9 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
 }
 
 export class GatewayStream extends GatewayCall implements BidiStream<unknown, unknown> {
+  readonly unread = new UnreadMessages(this.wire)
   readonly #endListeners: (() => void)[] = []
   #listener: RequestListener<unknown> | undefined
-  /** A wire pauses between chunks, and a chunk may hold many messages. */
-  readonly #unread: (() => void)[] = []
-  #paused = false
-  #reading = false
 
   get ended(): boolean {
     return this.over
@@ -195,19 +193,6 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
     this.#listener = listener
   }
 
-  /** Runs a step of reading after those before it, and not while the stream is paused. It must not throw. */
-  inTurn(step: () => void): void {
-    this.#unread.push(step)
-    this.#readOn()
-  }
-
-  #readOn(): void {
-    if (this.#reading) return
-    this.#reading = true
-    while (this.#unread.length > 0 && !this.#paused && !this.over) this.#unread.shift()?.()
-    this.#reading = false
-  }
-
   /** A message of the client, from the one who reads the body. */
   deliver(message: unknown): void {
     if (!this.over) this.#listener?.onMessage(message)
@@ -218,14 +203,11 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
   }
 
   pause(): void {
-    this.#paused = true
-    this.wire.pause()
+    this.unread.pause()
   }
 
   resume(): void {
-    this.#paused = false
-    this.#readOn()
-    if (!this.#paused) this.wire.resume()
+    this.unread.resume()
   }
 
   protected override onDeadline(): void {

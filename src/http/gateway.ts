@@ -203,20 +203,23 @@ function readStream(
 ): void {
   const splitter = new JsonSplitter(options.maxMessageBytes * jsonExpansion)
   const fail = (error: unknown): void => stream.end(error)
-  const inTurn = (step: () => void): void => stream.inTurn(() => attempt(fail, step))
+  function* deliver(texts: readonly string[]): Generator<void> {
+    for (const text of texts) {
+      if (stream.ended) return
+      yield attempt(fail, () => stream.deliver(parse(text)))
+    }
+  }
+  function* halfClose(): Generator<void> {
+    yield attempt(fail, () => {
+      splitter.end()
+      stream.deliverHalfClose()
+    })
+  }
   wire.read(
     (chunk) => {
-      attempt(fail, () => {
-        if (stream.ended) return
-        for (const text of splitter.push(chunk)) inTurn(() => stream.deliver(parse(text)))
-      })
+      if (!stream.ended) attempt(fail, () => stream.unread.add(deliver(splitter.push(chunk))))
     },
-    () => {
-      inTurn(() => {
-        splitter.end()
-        stream.deliverHalfClose()
-      })
-    },
+    () => stream.unread.add(halfClose()),
   )
 }
 
