@@ -20,11 +20,10 @@ async function serve(t: TestContext, listener: RequestListener): Promise<string>
 
 test('a member joins past a web server, a cluster that refuses it and a silent peer', async (t) => {
   await using cluster = await TestCluster.start(lone)
-  let asked = 0
   const urls = [
     await serve(t, (_, response) => response.end()),
-    await serve(t, (_, response) => {
-      if (asked++ === 0) response.end(MemberListResponse.encode({ header: { clusterId: 7n } }))
+    await serve(t, ({ url }, response) => {
+      if (url?.includes('memberList')) response.end(MemberListResponse.encode({ header: { clusterId: 7n } }))
       else response.writeHead(503).end()
     }),
     await serve(t, (request) => request.resume()),

@@ -103,12 +103,14 @@ test('--force-new-cluster: one member goes on alone when the others are lost, an
   await cluster.agree()
 })
 
-test('--force-new-cluster: a removed member that is all that is left serves again', async () => {
+test('--force-new-cluster: a removed member serves again, but only when it is all that is left', async () => {
   await using cluster = await TestCluster.start({ members: 2, args: ['--strict-reconfig-check=false'] })
   const removed = await cluster.leader()
   await removed.client.put('k', 'v')
   await removed.client.call(methods.memberRemove, { id: removed.id })
   await removed.ended()
+  removed.spawn(['--force-new-cluster'])
+  assert.equal((await removed.ended()).code, 4)
   for (const member of cluster.running) await member.kill()
   await removed.start(['--force-new-cluster'])
   await removed.stop()

@@ -11,7 +11,9 @@
  */
 import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
+import type { Membership } from '../../cluster/membership.ts'
 import type { Files } from '../../io/files.ts'
+import { PeerClient } from '../../peer/peer-client.ts'
 import { decodeConfChange } from '../../raft/conf-change-codec.ts'
 import { toConfChangeV2 } from '../../raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../raft/entry.ts'
@@ -23,7 +25,9 @@ import { encodeConfState } from '../state/conf-state-record.ts'
 import { StateMachine } from '../state/state-machine.ts'
 import { stateFolders } from '../transfer/incoming-state.ts'
 import { decodeIdentity, loadStorage } from './bootstrap.ts'
-import { refuseOlder } from './start-refused.ts'
+import { firstAnswer } from './first-answer.ts'
+import { type JoinOptions, listMembers } from './join.ts'
+import { refuseOlder, StartRefused } from './start-refused.ts'
 import { skipRevisions } from './take-over-backup.ts'
 
 /** `skipRevisions`: so that nobody mistakes new revisions for lost ones. */
@@ -40,12 +44,12 @@ export async function goingAlone(files: Files, member: string): Promise<Alone | 
   return undefined
 }
 
+interface AloneOptions extends Omit<OpenMemberOptions, 'peers'>, Pick<JoinOptions, 'tls'> {
+  readonly config: OpenMemberOptions['config'] & Pick<JoinOptions['config'], 'advertisePeerUrls'>
+}
+
 /** Over state and log of this member, both closed; they are closed afterwards. */
-export async function goOnAlone(
-  options: Omit<OpenMemberOptions, 'peers'>,
-  how: Alone,
-  peerUrls: readonly string[],
-): Promise<void> {
+export async function goOnAlone(options: AloneOptions, how: Alone): Promise<void> {
   const { files, logger, onFatal, directory } = options
   const engine = await openStateEngine(options, stateFolders(directory.member).current)
   const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
@@ -76,9 +80,13 @@ export async function goOnAlone(
   })
   await loadStorage(engine, log) // the same checks as any start
   checkVersion()
+  const committed = log.entries.filter(({ index }) => index <= log.hardState.commit)
+  if (machine.membership.isRemoved(memberId) || committed.some((entry) => removes(memberId, entry))) {
+    await refuseBesideCluster(options, machine.membership)
+  }
   const mark = join(directory.member, markNames[how])
   await files.makeDirectory(mark)
-  await forceNewCluster({ machine, log, memberId, peerUrls, logger })
+  await forceNewCluster({ machine, log, memberId, peerUrls: options.config.advertisePeerUrls, logger })
   const { revision } = machine.store
   await machine.close()
   if (how === 'skipRevisions') {
@@ -88,6 +96,29 @@ export async function goOnAlone(
   await log.wal.close()
   await files.remove(mark)
   await files.syncDirectory(directory.member)
+}
+
+/**
+ * A removed member ends, and its supervisor may start it again with a flag that was left from an earlier recovery.
+ * @throws StartRefused when the cluster that removed it is still there
+ */
+async function refuseBesideCluster({ clock, tls, logger }: AloneOptions, membership: Membership): Promise<void> {
+  const client = new PeerClient({ clock, tls })
+  const alive = await firstAnswer(
+    membership.members().flatMap(({ peerUrls }) => peerUrls),
+    {
+      clock,
+      ask: async (url) => {
+        const { clusterId } = await listMembers(client, url, false)
+        if (clusterId !== membership.clusterId) throw new Error(`it belongs to cluster ${hexId(clusterId)}`)
+      },
+      onFailure: (url, error) => logger.info('a former peer is gone', { 'peer-url': url, error }),
+    },
+  )
+  client.close()
+  if (alive === undefined) return
+  const advice = 'remove its data and add it as a new member; --force-new-cluster needs all others stopped'
+  throw new StartRefused('removed', `this member was removed, and its cluster still runs at ${alive.url}: ${advice}`)
 }
 
 /**

@@ -89,7 +89,7 @@ export interface Found extends MemberIdentity {
 
 type Listed = Pick<Found, 'clusterId' | 'members'>
 
-async function listMembers(client: PeerClient, url: string, linearizable: boolean): Promise<Listed> {
+export async function listMembers(client: PeerClient, url: string, linearizable: boolean): Promise<Listed> {
   const body = MemberListRequest.encode({ linearizable })
   const answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
   const clusterId = answer.header?.clusterId ?? 0n
@@ -192,9 +192,10 @@ async function memberFinder(
 /** Asks to be added as a learner, again and again: the cluster may have no leader, or take no member yet. */
 async function askToJoin(client: PeerClient, options: JoinOptions): Promise<Found> {
   const { clock, logger } = options
+  const urls = new Set(options.config.join)
   for (let tries = 1; ; tries++) {
     try {
-      return await tryToJoin(client, options)
+      return await tryToJoin(client, urls, options)
     } catch (error) {
       if (error instanceof StartRefused || tries === joinTries) throw error
       logger.warn('not a member of the cluster yet: trying again', { error })
@@ -204,10 +205,10 @@ async function askToJoin(client: PeerClient, options: JoinOptions): Promise<Foun
 }
 
 /** A try that was cut short after it was added finds itself in the list. */
-async function tryToJoin(client: PeerClient, options: JoinOptions): Promise<Found> {
-  const { advertisePeerUrls, join } = options.config
+async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOptions): Promise<Found> {
+  const { advertisePeerUrls } = options.config
   const sorted = [...advertisePeerUrls].sort().join()
-  const { clusterId, members, url } = await listFromAny(client, join, { ...options, linearizable: true })
+  const { clusterId, members, url } = await listFromAny(client, [...urls], { ...options, linearizable: true })
   await refuseIncompatible(client, { clusterId, members }, options)
   const self = members.find(({ peerUrls }) => [...peerUrls].sort().join() === sorted)
   refuseForgotten(self)
@@ -216,6 +217,9 @@ async function tryToJoin(client: PeerClient, options: JoinOptions): Promise<Foun
     // Only the peer that gave the list: it passes this on to its leader, and another URL may be that of another cluster.
     return { clusterId, ...(await addLearner(client, url, advertisePeerUrls)) }
   } catch (cause) {
+    // The next try asks the others first.
+    urls.delete(url)
+    urls.add(url)
     throw new Error(`join the cluster at ${url}`, { cause })
   }
 }

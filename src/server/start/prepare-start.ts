@@ -78,7 +78,7 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     (await goingAlone(files, directory.member)) ??
     askedToGoAlone(options.config) ??
     (etcd !== undefined && (await isWithoutVoter(files, directory)) ? 'keepRevisions' : undefined)
-  if (alone !== undefined) await goOnAlone(options, alone, options.config.advertisePeerUrls)
+  if (alone !== undefined) await goOnAlone(options, alone)
   return { founded: false }
 }
 
