@@ -205,3 +205,10 @@ test('a stop during the install of a state leaves no engine open', async () => {
   assert.equal(machine.appliedIndex, 81)
   await assert.rejects(async () => machine.engine.get(Buffer.from('a')), /closed/)
 })
+
+// Whole members: seed 3802043 at 1145223.
+test('the log is cut after a burst that no write follows', async () => {
+  await using group = await Group.start()
+  await group.append('follower', entriesOf(5, 10_500), 10_500)
+  await eventually('a cut', () => group.follower.member.logFirstIndex > 2 || undefined)
+})

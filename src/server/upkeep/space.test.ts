@@ -24,7 +24,8 @@ function setUp(options: Partial<SpaceOptions> = {}) {
     logger: silentLogger,
     logicalBytes: () => state.bytes,
     isLeader: () => state.leads,
-    isPresent: (id) => id <= 3n,
+    isMember: (id) => id <= 3n,
+    isAway: (id) => id === 3n,
     propose: (request, finish) => proposed.push({ request, finish }),
     ...options,
   })
@@ -140,4 +141,14 @@ test('the alarm of one large request goes by itself where the store is compacted
     space.tick()
     assert.equal(proposed.length, disarms)
   }
+})
+
+test('the leader takes back the alarm of a member that went down after the last compaction', () => {
+  const { state, alarms, space, commit } = setUp()
+  state.leads = true
+  space.onCompacted()
+  alarms.activate(3n, AlarmType.NOSPACE)
+  for (state.nowMs of [60_000, 65_000]) space.tick()
+  commit()
+  assert.deepEqual(alarms.list(), [])
 })

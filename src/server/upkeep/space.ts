@@ -31,8 +31,9 @@ export interface SpaceOptions {
   /** Bytes of all rows now. */
   readonly logicalBytes: () => number
   readonly isLeader: () => boolean
-  /** Whether it is a member, and connected. */
-  readonly isPresent: (id: bigint) => boolean
+  readonly isMember: (id: bigint) => boolean
+  /** Whether it was removed, or is a member and not connected. */
+  readonly isAway: (id: bigint) => boolean
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
 }
 
@@ -91,6 +92,7 @@ export class Space {
   /** To be called now and then. */
   tick(): void {
     if (this.#awaited) this.#lookForOwnAlarm()
+    if (this.#roomMadeMs === undefined && this.#hasCompacted) this.#lookForOrphans()
     if (this.#roomMadeMs === undefined || this.#disarming) return
     const { nowMs, autoDisarm, quotaBytes, logicalBytes, alarms } = this.#options
     const hasRoom = quotaBytes <= 0 || logicalBytes() <= disarmShare * quotaBytes
@@ -111,9 +113,16 @@ export class Space {
     if (this.#hasCompacted) this.#roomMadeMs = nowMs()
   }
 
+  /** A member may have gone before it could take its alarm back. */
+  #lookForOrphans(): void {
+    const { alarms, isLeader, isAway, nowMs } = this.#options
+    if (isLeader() && alarms.list(AlarmType.NOSPACE).some(({ memberId }) => isAway(memberId)))
+      this.#roomMadeMs = nowMs()
+  }
+
   #isOurs(memberId: bigint): boolean {
-    const { isLeader, isPresent } = this.#options
-    return memberId === this.#options.memberId || (isLeader() && !isPresent(memberId))
+    const { isLeader, isMember, isAway } = this.#options
+    return memberId === this.#options.memberId || (isLeader() && (!isMember(memberId) || isAway(memberId)))
   }
 
   #disarm(memberId: bigint): void {

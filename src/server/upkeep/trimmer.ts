@@ -48,7 +48,7 @@ export class Trimmer {
     return this.#options.storage.firstIndex()
   }
 
-  /** Called after each applied batch. */
+  /** Called after each applied batch, and now and then. */
   onApplied(): void {
     const { machine, snapshotCount } = this.#options
     if (this.#running !== undefined || this.#failed) return

@@ -55,6 +55,8 @@ export class Upkeep {
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
     this.measure()
     this.space.tick()
+    // For what was applied during a cut, or in later slices of a batch: no further write may come.
+    this.#parts.trimmer.onApplied()
   }
 
   /** Reads the engine's sizes now, ahead of the next tick. */
@@ -83,6 +85,7 @@ export class Upkeep {
 
 function createSpace(parts: MemberParts, isLeader: () => boolean): Space {
   const { config, clock, machine, consensus } = parts
+  const isMember = (id: bigint): boolean => machine.membership.member(id) !== undefined
   return new Space({
     nowMs: () => clock.monotonicMs(),
     memberId: parts.memberId,
@@ -92,7 +95,8 @@ function createSpace(parts: MemberParts, isLeader: () => boolean): Space {
     logger: parts.logger,
     logicalBytes: () => machine.logicalBytes,
     isLeader,
-    isPresent: (id) => machine.membership.member(id) !== undefined && parts.peers.reach.isConnected(id),
+    isMember,
+    isAway: (id) => (isMember(id) ? !parts.peers.reach.isConnected(id) : machine.membership.isRemoved(id)),
     propose: (request, finish) => consensus.propose(request, finish),
   })
 }
