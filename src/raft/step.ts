@@ -83,6 +83,12 @@ function onEarlierTerm(core: Core, message: Message): void {
       // Without an answer, a candidate of a lower term but a longer log might ask for ever.
       core.send(newMessage({ type: 'MsgPreVoteResp', to: from, term: core.term, reject: true }))
       return
+    case 'MsgVote':
+      // Our own requests tell our term only to the voters we know. One that we do not know yet may be the only one that can win.
+      if (core.role === 'candidate' && !core.tracker.voters().includes(from)) {
+        core.send(newMessage({ type: 'MsgVoteResp', to: from, term: core.term, reject: true }))
+      }
+      return
     case 'MsgPreVoteResp':
       // A voter's refusal comes in its own term, which a pre-vote does not raise.
       learnCommit(core, message)
