@@ -212,3 +212,15 @@ test('the log is cut after a burst that no write follows', async () => {
   await group.append('follower', entriesOf(5, 10_500), 10_500)
   await eventually('a cut', () => group.follower.member.logFirstIndex > 2 || undefined)
 })
+
+// Whole members: seed 3901419 at 7d8564e.
+test('a founder that has not started keeps no call of a peer waiting', async () => {
+  await using directory = await temporaryDirectory()
+  const initialCluster = (await freePorts(2)).map((port, i) => ({
+    name: `m${i}`,
+    peerUrls: [`http://127.0.0.1:${port}`],
+  }))
+  const host = await openHost({ config: { name: 'm0', dataDir: directory.path, initialCluster } })
+  const refused = assert.rejects(host.member.confirmLeader(), /no leader/)
+  await Promise.all([refused, host.stop()])
+})

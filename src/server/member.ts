@@ -326,6 +326,8 @@ export class Member implements MemberPort {
 
   /** Resolves when a quorum has said who leads, and all that was committed then is applied here. @throws RequestError */
   confirmLeader(): Promise<void> {
+    // Nothing times out before the start, and calls of peers would pile up until founders could not ask each other.
+    if (this.#timers.length === 0) return Promise.reject(new RequestError('NoLeader'))
     return new Promise((resolve, reject) => {
       this.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
     })
