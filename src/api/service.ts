@@ -9,6 +9,7 @@ import { BrokenInvariant } from '../base/assert.ts'
 import { Code, RequestError } from '../base/errors.ts'
 import { traceIds } from '../base/trace-ids.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../generated/runtime/service.ts'
+import { isStoreClosed } from '../mvcc/store-closed.ts'
 import type { Call } from '../server/member-port.ts'
 
 /** How a call ended badly: what goes to the client as status code and status text. `RequestError` is one. */
@@ -187,6 +188,7 @@ export function failureOf(error: unknown, log: Log, span?: Call['span']): Failur
   if (error instanceof RequestError) return error
   if (error instanceof BrokenInvariant) throw error
   if (isFailure(error)) return error
+  if (isStoreClosed(error)) return new RequestError('Stopped')
   log.error('a request failed in a way nobody planned for', { error: describe(error), ...traceIds(span) })
   return { code: Code.Unknown, message: error instanceof Error ? error.message : 'unknown error' }
 }

@@ -4,6 +4,7 @@ import { BrokenInvariant } from '../base/assert.ts'
 import { Code, RequestError } from '../base/errors.ts'
 import { MemberListRequest } from '../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../generated/grpc/health/v1/health.ts'
+import { closedBefore } from '../mvcc/store-closed.ts'
 import {
   deafObserver,
   FakeCall,
@@ -102,4 +103,10 @@ test('what a client is told of an error', () => {
   assert.deepEqual(failureOf(systemError, log), { code: Code.Unknown, message: 'no such file' })
   assert.equal(logged.length, 1)
   assert.throws(() => failureOf(new BrokenInvariant('never'), log), BrokenInvariant)
+})
+
+// Whole members: seed 3803666 at 1145223.
+test('work that a closing store cuts short ends with an error that clients retry', () => {
+  const { code, message } = failureOf(closedBefore('a compaction was finished'), silentLog)
+  assert.deepEqual([code, message], [Code.Unavailable, 'etcdserver: server stopped'])
 })

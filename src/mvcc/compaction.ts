@@ -10,6 +10,7 @@
 import { type CompactPlace, compactStart, type DroppedRows } from './key-index.ts'
 import { finishedMark } from './row-log.ts'
 import type { StoreState } from './state.ts'
+import { closedBefore } from './store-closed.ts'
 
 /** Keys looked at, and rows dropped and written together, before a slice ends: less than a millisecond. */
 const sliceKeys = 1024
@@ -93,7 +94,7 @@ export class Compactor {
     while (next !== undefined) {
       await yieldToLoop()
       await pins.untilFree(revision)
-      if (signal.aborted) throw new Error('the store was closed before a compaction was finished')
+      if (signal.aborted) throw closedBefore('a compaction was finished')
       const bytesBefore = index.rowBytes
       const sliceMs = nowMs()
       const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }

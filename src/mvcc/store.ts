@@ -36,6 +36,7 @@ import { type FoundCopy, restore } from './restore.ts'
 import { RowLog, scheduledMark } from './row-log.ts'
 import { type LeaseBook, LoadedRows, StoreState, type StoreStats, type Work } from './state.ts'
 import { type StepSizes, type Steps, Turns } from './steps.ts'
+import { closedBefore } from './store-closed.ts'
 import { TxnRun } from './txn.ts'
 import { type ChangeListener, Writer } from './writer.ts'
 
@@ -334,7 +335,7 @@ export class Store {
     if (counts.of('revisions') > hashedCompactionRows) return
     if (log.flushedRevision < revision) await flush()
     const untilClosed = async (): Promise<void> => {
-      if (this.#closing.signal.aborted) throw new Error('the store was closed before a compaction was hashed')
+      if (this.#closing.signal.aborted) throw closedBefore('a compaction was hashed')
       await yieldToLoop()
     }
     const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true)

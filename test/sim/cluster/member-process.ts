@@ -46,7 +46,7 @@ export class MemberProcess extends Process {
   }
 
   /** Clients get such an error as `Unknown`, which they do not retry. */
-  onUnplanned(error: Error, method: string): void {
+  onUnplanned(error: unknown, method: string): void {
     const { drive, name } = this.#machine
     if (!drive.hasFailed)
       this.#world.story.failWith('a call fails only with a known error', error, `${method} at ${name}: `)

@@ -7,9 +7,7 @@ import {
   type RequestListener,
   type UnaryCall,
 } from '../../../../src/api/service.ts'
-import { RequestError } from '../../../../src/base/errors.ts'
 import type { MethodDefinition } from '../../../../src/generated/runtime/service.ts'
-import { silentLogger } from '../../../../src/telemetry/log.ts'
 import { checkAdmission } from '../checks/queues.ts'
 import { isBug, type MemberProcess } from '../member-process.ts'
 import { Inbox } from '../platform/scheduler.ts'
@@ -125,9 +123,13 @@ export class Exchange implements UnaryCall<unknown>, BidiStream<unknown, unknown
 
   end(error?: unknown): void {
     if (isBug(error)) throw error
-    if (!this.ended && error instanceof Error && !(error instanceof RequestError))
-      this.#server.onUnplanned(error, this.#caller.method.name)
-    this.#finish(error === undefined ? undefined : failureOf(error, silentLogger).message)
+    if (this.ended) return
+    const log = {
+      info: () => undefined,
+      warn: () => undefined,
+      error: () => this.#server.onUnplanned(error, this.#caller.method.name),
+    }
+    this.#finish(error === undefined ? undefined : failureOf(error, log).message)
   }
 
   onDrain(listener: () => void): void {
