@@ -442,3 +442,13 @@ test('7: a follower that lacks what is compacted gets the snapshot, then the res
   )
   assert.deepEqual([follower.status.commit, follower.status.lastIndex], [4, 4])
 })
+
+// Whole members: seed 3901314 at 7d8564e.
+test('a candidate tells its later term to a rival that it does not know as a voter', () => {
+  const member = inRole('candidate', { voters: [1n, 2n], learners: [3n], hardState: { term: 6 } })
+  const answers = [2n, 3n, 4n].flatMap((from) => member.receive({ type: 'MsgVote', from, term: 5 }))
+  assert.deepEqual(
+    answers.map(({ type, to, term, reject }) => [type, to, term, reject]),
+    [3n, 4n].map((to) => ['MsgVoteResp', to, 7, true]),
+  )
+})
