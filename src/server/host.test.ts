@@ -209,7 +209,8 @@ test('a stop during the install of a state leaves no engine open', async () => {
 // Whole members: seed 3802043 at 1145223.
 test('the log is cut after a burst that no write follows', async () => {
   await using group = await Group.start()
-  await group.append('follower', entriesOf(5, 10_500), 10_500)
+  // The last mark may be 10,000 entries back, and 5,000 are kept before it.
+  await group.append('follower', entriesOf(5, 15_500), 15_500)
   await eventually('a cut', () => group.follower.member.logFirstIndex > 2 || undefined)
 })
 
