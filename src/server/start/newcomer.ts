@@ -5,7 +5,8 @@
  * vote again where it has voted, and agree that what it has acknowledged was never there; together with one member that is
  * behind, it makes a majority of three that has lost writes. So a member that begins asks the others before it takes part. They
  * know its client URLs if it ever served: those are published through the log. A majority has heard of that, so as many must
- * answer as make one together with it; the members of a cluster that is just being founded answer each other.
+ * answer as make one together with it; the members of a cluster that is just being founded answer each other. Where too
+ * many founders have been replaced since, one linearizable answer does as well.
  *
  * Once they have, the log remembers it: by a vote for itself in the term in which a cluster begins, and nobody is elected.
  */
@@ -60,30 +61,26 @@ export interface NewcomerOptions extends MemberIdentity {
  * @throws StartRefused when it is not
  */
 export async function askWhetherNew(options: NewcomerOptions): Promise<void> {
-  const { clusterId, memberId, clock, tls, logger, voters, stopping } = options
+  const { memberId, clock, tls, logger, voters, stopping } = options
   const needed = majoritySize(voters.length) - 1
   const silent = new Set(voters.filter(({ id }) => id !== memberId))
   const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
+  /** Those that have answered, and know that the cluster has been at work. */
+  const established: MemberInfo[] = []
   const ask = async (other: MemberInfo): Promise<void> => {
-    const [url = ''] = other.peerUrls
-    let answer: MemberListResponse
-    try {
-      const body = MemberListRequest.encode({ linearizable: false })
-      answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
-    } catch (error) {
-      logger.debug('a peer does not say whether this member is new', { 'peer-url': url, error })
-      return
-    }
-    // Of another cluster that was at this address before, say.
-    if (answer.header?.clusterId !== clusterId) return
-    refuseForgotten(answer.members.find(({ id }) => id === memberId))
+    const members = await membersAt(client, other, { ...options, linearizable: false })
+    if (members === undefined) return
     silent.delete(other)
+    if (members.some(({ clientUrls }) => clientUrls.length > 0)) established.push(other)
   }
   try {
     for (let round = 1; !stopping(); round++) {
       await Promise.all([...silent].map(ask))
       const answered = voters.length - 1 - silent.size
       if (answered >= needed) return
+      for (const other of established) {
+        if ((await membersAt(client, other, { ...options, linearizable: true })) !== undefined) return
+      }
       if (round === roundsUntilTold) {
         const about = { 'local-member-id': hexId(memberId), answered, needed }
         logger.info('this member is new, or has lost its data: it waits for others to say which', about)
@@ -93,4 +90,25 @@ export async function askWhetherNew(options: NewcomerOptions): Promise<void> {
   } finally {
     client.close()
   }
+}
+
+/** @returns undefined when `other` does not say. @throws StartRefused when it says that this member is not new */
+async function membersAt(
+  client: PeerClient,
+  other: MemberInfo,
+  { clusterId, memberId, logger, linearizable }: NewcomerOptions & { readonly linearizable: boolean },
+): Promise<readonly MemberInfo[] | undefined> {
+  const [url = ''] = other.peerUrls
+  let answer: MemberListResponse
+  try {
+    const body = MemberListRequest.encode({ linearizable })
+    answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
+  } catch (error) {
+    logger.debug('a peer does not say whether this member is new', { 'peer-url': url, error })
+    return undefined
+  }
+  // Of another cluster that was at this address before, say.
+  if (answer.header?.clusterId !== clusterId) return undefined
+  refuseForgotten(answer.members.find(({ id }) => id === memberId))
+  return answer.members
 }
