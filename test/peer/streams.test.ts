@@ -79,7 +79,7 @@ test('a message that takes longer than any silence may last arrives, as long as 
   const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault })
   // Not TCP: on loopback its buffers may grow until they take all of the message, and then the sender sees nothing move.
   await using folder = await temporaryDirectory()
-  const two = await TestMember.start({ id: 2n, listen: `unix://${folder.path}/peer` })
+  const two = await TestMember.start({ id: 2n, clock, limits: peerLimitsDefault, listen: `unix://${folder.path}/peer` })
   one.transport.setPeer(2n, [two.url])
   two.transport.setPeer(1n, [one.url])
   clock.advance(1)
