@@ -52,6 +52,7 @@ export interface Settings {
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly maxSizePerMessage: number
+  readonly maxProbeBytes: number
   readonly maxUncommittedEntriesSize: number
   readonly checkQuorum: boolean
   readonly preVote: boolean
@@ -207,6 +208,7 @@ function checkedSettings(config: RaftConfig): Settings {
     electionTicks: config.electionTicks,
     heartbeatTicks: config.heartbeatTicks,
     maxSizePerMessage: sizeMax,
+    maxProbeBytes: config.maxProbeBytes ?? 4096,
     maxUncommittedEntriesSize: config.maxUncommittedEntriesSize || Number.POSITIVE_INFINITY,
     checkQuorum,
     preVote: config.preVote ?? true,

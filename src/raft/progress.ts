@@ -184,7 +184,7 @@ export class Progress {
     if (this.#state.at !== 'snapshot') this.#state.paused = false
   }
 
-  /** No append before the member is heard of again: after a snapshot that arrived, or failed, it may need time. */
+  /** No append before the member is heard of again: it owes an answer to a probe, or may need time after a snapshot. */
   pause(): void {
     if (this.#state.at !== 'snapshot') this.#state.paused = true
   }

@@ -92,6 +92,8 @@ export interface RaftConfig {
   readonly voteRequestsBeforeWrite?: boolean
   /** Bytes of entries in one `MsgApp`; 0 means one entry a message, no value no bound. */
   readonly maxSizePerMessage?: number
+  /** A probe that would carry more bytes of entries is sent empty, at the cost of a round trip; no value means 4 KiB. */
+  readonly maxProbeBytes?: number
   /** Bytes of committed entries handed out and not yet acknowledged; no value means `maxSizePerMessage`. */
   readonly maxCommittedSizePerReady?: number
   /** Bytes of data a leader keeps uncommitted before it drops proposals; no value or 0 means no bound. */

@@ -3,7 +3,7 @@
  */
 import { assert } from '../base/assert.ts'
 import type { Core, Leading } from './core.ts'
-import { type Index, type MemberId, noEntries, totalDataBytes } from './entry.ts'
+import { type Index, type MemberId, noEntries, totalDataBytes, totalEntryBytes } from './entry.ts'
 import { draft, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 
@@ -42,6 +42,11 @@ function trySendAppend(core: Core, to: MemberId, progress: Progress, evenEmpty: 
   append.index = previous
   append.logTerm = previousTerm
   append.entries = core.fast.starts.complete(entries)
+  // Each heartbeat's answer repeats a probe. Copies of a large one would fill a slow link faster than it carries them.
+  if (progress.state.at === 'probe' && totalEntryBytes(append.entries) > core.settings.maxProbeBytes) {
+    append.entries = noEntries
+    progress.pause()
+  }
   append.commit = log.committed
   core.send(append)
   progress.sentEntries(append.entries.length, totalDataBytes(append.entries))

@@ -172,6 +172,7 @@ function drawRaftSettings(random: Random): RaftSettings {
     disableProposalForwarding: random.chance(0.1),
     maxInflightMessages,
     maxInflightBytes: maxSizePerMessage === undefined ? 0 : random.pick([0, 0, 600]),
+    maxProbeBytes: 100,
     maxCommittedSizePerReady: random.pick([50, 1000]),
     ...(maxSizePerMessage !== undefined && { maxSizePerMessage }),
     ...(maxUncommittedEntriesSize !== undefined && { maxUncommittedEntriesSize }),
