@@ -1,22 +1,13 @@
 /** `--join` where its URLs, or the member itself, are not what they should be. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
-import { createServer, type RequestListener } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { MemberListResponse } from '../../src/generated/etcdserverpb/cluster.ts'
+import { serve } from '../peer/serve.ts'
 import { methods } from './client.ts'
 import { TestCluster } from './cluster.ts'
 
 const lone = { members: 1, args: ['--strict-reconfig-check=false'] }
-
-async function serve(t: TestContext, listener: RequestListener): Promise<string> {
-  const server = createServer(listener).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.after(() => server.close().closeAllConnections())
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-}
 
 test('a member joins past a web server, a cluster that refuses it and a silent peer', async (t) => {
   await using cluster = await TestCluster.start(lone)

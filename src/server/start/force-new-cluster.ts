@@ -26,7 +26,8 @@ import { StateMachine } from '../state/state-machine.ts'
 import { stateFolders } from '../transfer/incoming-state.ts'
 import { decodeIdentity, loadStorage } from './bootstrap.ts'
 import { firstAnswer } from './first-answer.ts'
-import { type JoinOptions, listMembers } from './join.ts'
+import type { JoinOptions } from './join.ts'
+import { listMembers } from './list-members.ts'
 import { refuseOlder, StartRefused } from './start-refused.ts'
 import { skipRevisions } from './take-over-backup.ts'
 
@@ -108,10 +109,7 @@ async function refuseBesideCluster({ clock, tls, logger }: AloneOptions, members
     membership.members().flatMap(({ peerUrls }) => peerUrls),
     {
       clock,
-      ask: async (url) => {
-        const { clusterId } = await listMembers(client, url, false)
-        if (clusterId !== membership.clusterId) throw new Error(`it belongs to cluster ${hexId(clusterId)}`)
-      },
+      ask: (url) => listMembers(client, url, { linearizable: false, clusterId: membership.clusterId }),
       onFailure: (url, error) => logger.info('a former peer is gone', { 'peer-url': url, error }),
     },
   )

@@ -8,12 +8,7 @@ import { hexId } from '../../base/bytes.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { Membership, type NewMember } from '../../cluster/membership.ts'
 import { mayServe, parseVersion } from '../../cluster/versions.ts'
-import {
-  MemberAddRequest,
-  MemberAddResponse,
-  MemberListRequest,
-  MemberListResponse,
-} from '../../generated/etcdserverpb/cluster.ts'
+import { MemberAddRequest, MemberAddResponse } from '../../generated/etcdserverpb/cluster.ts'
 import type { Clock } from '../../io/clock.ts'
 import type { Entropy } from '../../io/entropy.ts'
 import { resolvedUrls } from '../../io/resolved-urls.ts'
@@ -27,6 +22,7 @@ import type { Logger } from '../../telemetry/log.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
 import type { FirstWrite, InitialMember, MemberIdentity } from './bootstrap.ts'
 import { firstAnswer } from './first-answer.ts'
+import { askTimeoutMs, type Listed, listMembers } from './list-members.ts'
 import { refuseForgotten } from './newcomer.ts'
 import { StartRefused } from './start-refused.ts'
 
@@ -47,8 +43,6 @@ export interface JoinOptions {
   readonly logger: Logger
 }
 
-/** etcd's limit for each peer that is asked. */
-const askTimeoutMs = 10_000
 const versionTimeoutMs = 2_000
 /** A cluster refuses new members in its first seconds; a member that asks waits that long. */
 const joinTries = 30
@@ -87,16 +81,6 @@ export interface Found extends MemberIdentity {
   readonly members: readonly NewMember[]
 }
 
-type Listed = Pick<Found, 'clusterId' | 'members'>
-
-export async function listMembers(client: PeerClient, url: string, linearizable: boolean): Promise<Listed> {
-  const body = MemberListRequest.encode({ linearizable })
-  const answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
-  const clusterId = answer.header?.clusterId ?? 0n
-  if (clusterId === 0n) throw new Error(`the answer of ${url} names no cluster: is that the peer URL of a member?`)
-  return { clusterId, members: answer.members }
-}
-
 /** `linearizable`: one that is cut off does not answer; but where a new voter is what makes the quorum, nobody would. */
 async function listFromAny(
   client: PeerClient,
@@ -105,7 +89,7 @@ async function listFromAny(
 ): Promise<Listed & { readonly url: string }> {
   const first = await firstAnswer(urls, {
     clock,
-    ask: (url) => listMembers(client, url, linearizable),
+    ask: (url) => listMembers(client, url, { linearizable }),
     onFailure: (url, error) => logger.warn('failed to get cluster response', { 'peer-url': url, error }),
   })
   if (first !== undefined) return { ...first.answer, url: first.url }

@@ -1,28 +1,23 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
+import { serve } from '../../../test/peer/serve.ts'
 import { Member, MemberListRequest, MemberListResponse } from '../../generated/etcdserverpb/cluster.ts'
 import { realClock } from '../../io/clock.ts'
 import { silentLogger } from '../../telemetry/log.ts'
 import { askWhetherNew } from './newcomer.ts'
 
-async function serve(t: TestContext, answer: (request: MemberListRequest) => Buffer | undefined): Promise<string> {
-  const server = createServer(async (request, response) => {
+function serveLists(t: TestContext, answer: (request: MemberListRequest) => Buffer | undefined): Promise<string> {
+  return serve(t, async (request, response) => {
     const body = answer(MemberListRequest.decode(await buffer(request)))
     response.writeHead(body === undefined ? 503 : 200).end(body)
-  }).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.after(() => server.close().closeAllConnections())
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  })
 }
 
 /** Founder 1 of 4 asks, and only founder 2 is left. @returns whether it may begin within ten rounds */
 async function mayBegin(t: TestContext, quorumSays: 'new' | 'served' | 'nothing'): Promise<boolean> {
-  const gone = await serve(t, () => undefined)
-  const left = await serve(t, ({ linearizable }) => {
+  const gone = await serveLists(t, () => undefined)
+  const left = await serveLists(t, ({ linearizable }) => {
     if (linearizable && quorumSays === 'nothing') return undefined
     const self = { id: 1n, clientUrls: linearizable && quorumSays === 'served' ? ['http://m1'] : [] }
     return MemberListResponse.encode({

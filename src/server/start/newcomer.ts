@@ -11,7 +11,6 @@
  * Once they have, the log remembers it: by a vote for itself in the term in which a cluster begins, and nobody is elected.
  */
 import { hexId } from '../../base/bytes.ts'
-import { MemberListRequest, MemberListResponse } from '../../generated/etcdserverpb/cluster.ts'
 import type { Clock } from '../../io/clock.ts'
 import { PeerClient } from '../../peer/peer-client.ts'
 import type { PeerTls } from '../../peer/peer-tls.ts'
@@ -21,6 +20,7 @@ import type { Logger } from '../../telemetry/log.ts'
 import type { Log } from '../loop/log.ts'
 import type { MemberInfo } from '../member-port.ts'
 import { bootstrapIndex, bootstrapTerm, type MemberIdentity } from './bootstrap.ts'
+import { type Listed, listMembers } from './list-members.ts'
 import { StartRefused } from './start-refused.ts'
 
 const askTimeoutMs = 2_000
@@ -99,16 +99,13 @@ async function membersAt(
   { clusterId, memberId, logger, linearizable }: NewcomerOptions & { readonly linearizable: boolean },
 ): Promise<readonly MemberInfo[] | undefined> {
   const [url = ''] = other.peerUrls
-  let answer: MemberListResponse
+  let answer: Listed
   try {
-    const body = MemberListRequest.encode({ linearizable })
-    answer = MemberListResponse.decode(await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs }))
+    answer = await listMembers(client, url, { linearizable, clusterId, timeoutMs: askTimeoutMs })
   } catch (error) {
     logger.debug('a peer does not say whether this member is new', { 'peer-url': url, error })
     return undefined
   }
-  // Of another cluster that was at this address before, say.
-  if (answer.header?.clusterId !== clusterId) return undefined
   refuseForgotten(answer.members.find(({ id }) => id === memberId))
   return answer.members
 }
