@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { crc32c } from '../base/crc32c.ts'
-import { FrameError, FrameKind, FrameReader, frameHeaderBytes, pingFrame, pongFrame, sealFrame } from './frame.ts'
+import { FrameError, FrameKind, FrameReader, frameHeaderBytes, numberFrame, sealFrame } from './frame.ts'
 
 function frameOf(body: Uint8Array, kind: FrameKind = FrameKind.message): Buffer {
   const frame = Buffer.concat([Buffer.alloc(frameHeaderBytes), body])
@@ -81,11 +81,6 @@ test('the largest frame is taken, one byte more is refused before anything is al
   assert.throws(() => readAll([frameOf(Buffer.alloc(1000)).subarray(0, 8)]), /a frame of 1001 bytes is larger/)
 })
 
-test('a ping comes back unchanged as a pong', () => {
-  const stamp = 12345.678
-  const [ping] = readAll([pingFrame(stamp)])
-  const [pong] = readAll([pongFrame(pingFrame(stamp), frameHeaderBytes)])
-  assert.equal(ping?.kind, FrameKind.ping)
-  assert.deepEqual(pong, { kind: FrameKind.pong, body: ping?.body })
-  assert.equal(Buffer.from(pong?.body ?? '', 'hex').readDoubleLE(), stamp)
+test('a number travels as a little-endian double', () => {
+  assert.deepEqual(readAll([numberFrame(FrameKind.ping, 1.5)]), [{ kind: 2, body: '000000000000f83f' }])
 })

@@ -10,14 +10,17 @@
 import { assert } from '../base/assert.ts'
 import { crc32c } from '../base/crc32c.ts'
 
-/** `message`: a Raft message. `ping`: eight bytes that come back at once, unchanged, as `pong`. */
-export const FrameKind = { message: 1, ping: 2, pong: 3 } as const
+/**
+ * `message`: a Raft message. `ping`: a number that comes back at once, unchanged, as `pong`. `progress`: how many bytes of the
+ * stream the receiver has read, since a ping may wait behind data for long. Numbers are f64le.
+ */
+export const FrameKind = { message: 1, ping: 2, pong: 3, progress: 4 } as const
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind]
 
 /** Bytes in front of the body: an encoder of bodies leaves them free. */
 export const frameHeaderBytes = 9
 const checkedFrom = 8
-export const pingBytes = 8
+export const numberBytes = 8
 
 /** Bytes that are no frame: the connection they came on is of no use any more. */
 export class FrameError extends Error {
@@ -49,19 +52,11 @@ function writeHead(frame: Buffer, kind: FrameKind): void {
   frame.writeUInt32LE(frame.length - checkedFrom, 0)
 }
 
-/** A `ping` that carries `stamp`, any number. */
-export function pingFrame(stamp: number): Buffer {
-  const frame = Buffer.allocUnsafe(frameHeaderBytes + pingBytes)
-  frame.writeDoubleLE(stamp, frameHeaderBytes)
-  sealFrame(frame, FrameKind.ping)
-  return frame
-}
-
-/** The answer to a ping whose body is `buffer` from `start` on. */
-export function pongFrame(buffer: Buffer, start: number): Buffer {
-  const frame = Buffer.allocUnsafe(frameHeaderBytes + pingBytes)
-  buffer.copy(frame, frameHeaderBytes, start, start + pingBytes)
-  sealFrame(frame, FrameKind.pong)
+/** A `ping`, `pong` or `progress`. */
+export function numberFrame(kind: FrameKind, value: number): Buffer {
+  const frame = Buffer.allocUnsafe(frameHeaderBytes + numberBytes)
+  frame.writeDoubleLE(value, frameHeaderBytes)
+  sealFrame(frame, kind)
   return frame
 }
 

@@ -1,11 +1,12 @@
-/** One of the two streams on which a peer's messages come. Pings are answered on it, nothing else goes back. */
+/** One of the two streams on which a peer's messages come. Only answers to pings and reports of progress go back. */
 import type { Duplex } from 'node:stream'
 import { DecodeError } from '../generated/runtime/codec.ts'
-import { FrameError, FrameKind, FrameReader, pingBytes, pongFrame } from './frame.ts'
+import { FrameError, FrameKind, FrameReader, numberBytes, numberFrame } from './frame.ts'
 import type { PeerStats } from './peer-stats.ts'
 
 export interface IncomingStreamOptions<M> {
   readonly socket: Duplex
+  readonly reportsProgress: boolean
   readonly nowMs: () => number
   readonly frameBytesMax: number
   readonly stats: PeerStats
@@ -21,6 +22,9 @@ export class IncomingStream<M> {
   readonly #reader: FrameReader
   #messages: M[] = []
   #heardMs: number
+  #readBytes = 0
+  /** `#readBytes` when the sender was last given a sign of life. */
+  #confirmedBytes = 0
   #closed = false
 
   constructor(options: IncomingStreamOptions<M>) {
@@ -51,6 +55,8 @@ export class IncomingStream<M> {
     if (nowMs - this.#heardMs > silenceMs) {
       this.#options.stats.receiveFailures++
       this.close(`nothing heard for ${silenceMs} ms`)
+    } else if (this.#options.reportsProgress && this.#readBytes > this.#confirmedBytes) {
+      this.#confirm(FrameKind.progress, this.#readBytes)
     }
   }
 
@@ -65,6 +71,7 @@ export class IncomingStream<M> {
     if (this.#closed) return
     const { stats, nowMs } = this.#options
     stats.receivedBytes += chunk.length
+    this.#readBytes += chunk.length
     this.#heardMs = nowMs()
     try {
       this.#reader.take(chunk)
@@ -80,10 +87,16 @@ export class IncomingStream<M> {
   }
 
   #onFrame(kind: number, buffer: Buffer, start: number, end: number): void {
-    const { decode, socket } = this.#options
+    const { decode } = this.#options
     if (kind === FrameKind.message) this.#messages.push(decode(buffer, start, end))
-    else if (kind === FrameKind.ping && end - start === pingBytes) socket.write(pongFrame(buffer, start))
+    else if (kind === FrameKind.ping && end - start === numberBytes)
+      this.#confirm(FrameKind.pong, buffer.readDoubleLE(start))
     else throw new FrameError(`no frame has the kind ${kind} and ${end - start} bytes`)
+  }
+
+  #confirm(kind: FrameKind, value: number): void {
+    this.#confirmedBytes = this.#readBytes
+    this.#options.socket.write(numberFrame(kind, value))
   }
 
   #deliver(): void {

@@ -14,7 +14,7 @@ import type { PeerLimits } from './peer-limits.ts'
 import { headerLines, refuseUpgrade } from './peer-server.ts'
 import type { PeerCounts } from './peer-stats.ts'
 import type { Proofs } from './proof.ts'
-import { clusterHeader, streamPath, streamProtocol } from './wire-names.ts'
+import { clusterHeader, progressHeader, streamPath, streamProtocol } from './wire-names.ts'
 
 export interface IncomingStreamsOptions<M> {
   readonly clusterId: bigint
@@ -28,6 +28,11 @@ export interface IncomingStreamsOptions<M> {
   readonly onMessages: (from: bigint, messages: readonly M[]) => void
   /** A member has just opened a stream to us. */
   readonly onGreeted: (greeting: Greeting) => void
+}
+
+interface Requested {
+  readonly kind: StreamKind
+  readonly reportsProgress: boolean
 }
 
 export class IncomingStreams<M> {
@@ -50,7 +55,8 @@ export class IncomingStreams<M> {
       return
     }
     const refusal = this.#refusal(greeting, request)
-    if (refusal === undefined) this.#accept(greeting, kind, socket, head)
+    const reportsProgress = request.headers[progressHeader] !== undefined
+    if (refusal === undefined) this.#accept(greeting, { kind, reportsProgress }, socket, head)
     else refuseUpgrade(socket, refusal, this.#options.proofs.answerHeaders)
   }
 
@@ -71,7 +77,7 @@ export class IncomingStreams<M> {
     return greeting.to === 0n ? memberMismatch : this.#options.gate.memberRefusal(greeting, request)
   }
 
-  #accept(greeting: Greeting, kind: StreamKind, socket: Duplex, head: Buffer): void {
+  #accept(greeting: Greeting, { kind, reportsProgress }: Requested, socket: Duplex, head: Buffer): void {
     const { clusterId, proofs, log, clock, codec, limits, counts, onMessages, onGreeted } = this.#options
     const { memberId: from } = greeting
     const name = streamName(from, kind)
@@ -85,6 +91,7 @@ export class IncomingStreams<M> {
     log.info('established TCP streaming connection with remote peer', about)
     const stream = new IncomingStream<M>({
       socket,
+      reportsProgress,
       nowMs: () => clock.monotonicMs(),
       frameBytesMax: limits.frameBytesMax,
       stats: counts.of(from),

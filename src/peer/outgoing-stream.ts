@@ -12,7 +12,7 @@ import type { Duplex } from 'node:stream'
 import type { Clock, Timer } from '../io/clock.ts'
 import { errorCode } from '../io/files.ts'
 import type { BackOff } from './back-off.ts'
-import { FrameError, FrameKind, FrameReader, pingBytes, pingFrame, sealFrame, sealInSteps } from './frame.ts'
+import { FrameError, FrameKind, FrameReader, numberBytes, numberFrame, sealFrame, sealInSteps } from './frame.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import type { PeerStats } from './peer-stats.ts'
 import type { LargeFrame, SendQueue } from './send-queue.ts'
@@ -28,11 +28,13 @@ interface Open {
   /** What the socket does not have of a large frame yet. */
   rest: Buffer
   heardMs: number
-  pingOutstanding: boolean
+  writtenBytes: number
   /**
-   * For how long that ping has been unanswered while nothing waited to be written, so that no slow link explains it. A receiver
-   * that has read a damaged length takes all that follows for one long frame: bytes keep moving, and nothing arrives.
+   * Where in the stream the unanswered ping ends; undefined: there is none. A receiver that has read a damaged length takes all
+   * that follows for one long frame, the ping too: bytes keep moving, and nothing arrives.
    */
+  pingEnd: number | undefined
+  /** For how long that ping has been unanswered with nothing waiting to be written and no progress reported. */
   unexplainedMs: number
 }
 
@@ -125,15 +127,14 @@ export class OutgoingStream {
       return
     }
     if (late) state.heardMs = nowMs
-    else if (state.pingOutstanding && state.socket.writableLength === 0) state.unexplainedMs += limits.probeMs
+    else if (state.pingEnd !== undefined && state.socket.writableLength === 0) state.unexplainedMs += limits.probeMs
     if (nowMs - state.heardMs > limits.silenceMs) {
       this.#lose(state, `nothing heard for ${limits.silenceMs} ms`)
     } else if (state.unexplainedMs > 2 * limits.silenceMs) {
       this.#lose(state, `no answer to a ping for ${state.unexplainedMs} ms`)
-    } else if (!state.pingOutstanding && state.rest.length === 0) {
+    } else if (state.pingEnd === undefined && state.rest.length === 0) {
       // One at a time: a stalled stream gathers no pings.
-      state.pingOutstanding = true
-      state.socket.write(pingFrame(nowMs))
+      ping(state, nowMs)
     }
   }
 
@@ -232,7 +233,8 @@ export class OutgoingStream {
       makesLarge: false,
       rest: nothing,
       heardMs: clock.monotonicMs(),
-      pingOutstanding: false,
+      writtenBytes: 0,
+      pingEnd: undefined,
       unexplainedMs: 0,
     }
     this.#state = open
@@ -260,8 +262,7 @@ export class OutgoingStream {
     })
     socket.on('data', onData)
     if (head.length > 0) onData(head)
-    open.pingOutstanding = true
-    socket.write(pingFrame(open.heardMs))
+    ping(open, open.heardMs)
     this.#dropStale(open.heardMs)
     onOpen()
     this.#flush()
@@ -269,14 +270,19 @@ export class OutgoingStream {
 
   #onFrame(open: Open, kind: number, buffer: Buffer, start: number, end: number): void {
     const { clock, backOff, onRoundTrip } = this.#options
-    if (kind !== FrameKind.pong || end - start !== pingBytes) throw new FrameError(`an answer of kind ${kind}`)
-    const nowMs = clock.monotonicMs()
-    open.heardMs = nowMs
-    open.pingOutstanding = false
+    const isKnown = kind === FrameKind.pong || kind === FrameKind.progress
+    if (!isKnown || end - start !== numberBytes) throw new FrameError(`an answer of kind ${kind}`)
+    const value = buffer.readDoubleLE(start)
+    open.heardMs = clock.monotonicMs()
     open.unexplainedMs = 0
+    if (kind === FrameKind.progress) {
+      if (open.pingEnd !== undefined && value >= open.pingEnd) throw new FrameError('the peer has read past a ping')
+      return
+    }
+    open.pingEnd = undefined
     // Only now: a peer that accepts and hangs up at once is not to be called again at once.
     backOff.reset()
-    onRoundTrip(Math.max(0, nowMs - buffer.readDoubleLE(start)) / 1000)
+    onRoundTrip(Math.max(0, open.heardMs - value) / 1000)
   }
 
   #lose(open: Open, reason: string): void {
@@ -300,7 +306,7 @@ export class OutgoingStream {
       const room = limits.socketBytes - socket.writableLength
       if (state.rest.length > 0) {
         // The socket says of each piece that it has left, and so that the peer still takes them.
-        this.#write(socket, [state.rest.subarray(0, room)])
+        this.#write(state, [state.rest.subarray(0, room)])
         state.rest = state.rest.subarray(room)
         if (state.rest.length === 0) queue.leavingBytes = 0
         continue
@@ -315,15 +321,16 @@ export class OutgoingStream {
         sealFrame(frame, FrameKind.message)
         frames.push(frame)
       }
-      this.#write(socket, frames)
+      this.#write(state, frames)
     }
   }
 
-  #write(socket: Duplex, pieces: readonly Buffer[]): void {
+  #write(open: Open, pieces: readonly Buffer[]): void {
     let bytes = 0
     for (const piece of pieces) bytes += piece.length
     this.#options.stats.sentBytes += bytes
-    writeTogether(socket, pieces, bytes)
+    open.writtenBytes += bytes
+    writeTogether(open.socket, pieces, bytes)
   }
 
   /** In steps, with other work between them. */
@@ -353,6 +360,13 @@ export class OutgoingStream {
     stats.droppedMessages += count
     onLost()
   }
+}
+
+function ping(open: Open, nowMs: number): void {
+  const frame = numberFrame(FrameKind.ping, nowMs)
+  open.writtenBytes += frame.length
+  open.pingEnd = open.writtenBytes
+  open.socket.write(frame)
 }
 
 /** One system call for all. */

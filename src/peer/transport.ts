@@ -29,7 +29,7 @@ import { isPeerUrl, parsePeerUrl } from './peer-url.ts'
 import { Proofs } from './proof.ts'
 import { PeerRequests } from './requests.ts'
 import { type OutgoingSnapshot, sendSnapshot } from './snapshot-send.ts'
-import { clusterHeader, snapshotPath, streamPath, streamProtocol } from './wire-names.ts'
+import { clusterHeader, progressHeader, snapshotPath, streamPath, streamProtocol } from './wire-names.ts'
 
 export interface PeerTransportOptions<M> {
   /** `peerUrls`: where this member says that it is reached, now. */
@@ -279,7 +279,7 @@ export class PeerTransport<M> {
     const { self, tls } = this.#options
     const path = `${streamPath}?kind=${kind}&${greetingQuery(self, to, self.peerUrls())}`
     const proof = this.#proofs.requestHeaders(url, path)
-    const headers = { connection: 'Upgrade', upgrade: streamProtocol, ...proof }
+    const headers = { connection: 'Upgrade', upgrade: streamProtocol, [progressHeader]: '1', ...proof }
     return dial(parsePeerUrl(url), { method: 'GET', path, headers, tls })
   }
 

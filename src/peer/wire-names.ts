@@ -12,6 +12,9 @@ export const reasonHeader = 'keelson-reason'
 /** What is in the `Upgrade` header; a change of the frames that old members cannot read changes the number. */
 export const streamProtocol = 'keelson-peer/1'
 
+/** In a request for a stream: the sender can read `progress` frames. The first release cannot. */
+export const progressHeader = 'keelson-progress'
+
 /** In answers of a member that wants proofs (`proof.ts`), and in the requests that bring one. */
 export const challengeHeader = 'keelson-challenge'
 export const proofHeader = 'keelson-proof'

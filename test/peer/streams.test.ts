@@ -76,14 +76,14 @@ test('a large message is made when it leaves, and not at all when there is no ro
 
 test('a message that takes longer than any silence may last arrives, as long as it moves', { timeout }, async () => {
   const clock = new SimulatedClock()
-  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault })
+  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault, advertise: [] })
   // Not TCP: on loopback its buffers may grow until they take all of the message, and then the sender sees nothing move.
   await using folder = await temporaryDirectory()
-  const two = await TestMember.start({ id: 2n, clock, limits: peerLimitsDefault, listen: `unix://${folder.path}/peer` })
+  // Its clock stands still, so it reports no progress, as the first release.
+  const two = await TestMember.start({ id: 2n, clock: new SimulatedClock(), listen: `unix://${folder.path}/peer` })
   one.transport.setPeer(2n, [two.url])
-  two.transport.setPeer(1n, [one.url])
   clock.advance(1)
-  await Promise.all([one.connected(two), two.connected(one)])
+  await one.connected(two)
   const text = 'keelson '.repeat(4 << 20)
   one.transport.send(2n, text, false)
   // A second for each 2 MiB, so sixteen in all.
@@ -99,8 +99,8 @@ test('a message that takes longer than any silence may last arrives, as long as 
 // Whole members: seed 2803341 at 2e3ffdf.
 test('a stream that takes all it is given and answers no ping is given up', { timeout: 6 * timeout }, async () => {
   const clock = new SimulatedClock()
-  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault })
-  const two = await TestMember.start({ id: 2n, limits: { silenceMs: 6 * timeout } })
+  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault, advertise: [] })
+  const two = await TestMember.start({ id: 2n, clock: new SimulatedClock() })
   const proxy = closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }))
   one.transport.setPeer(2n, [`http://127.0.0.1:${proxy.port}`])
   clock.advance(1)

@@ -1,0 +1,103 @@
+/** A link with deep buffers that delivers slowly: the sender's socket shows no progress, so the receiver has to report it. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import { test } from 'node:test'
+import { peerLimitsDefault } from '../../src/peer/peer-limits.ts'
+import { progressHeader } from '../../src/peer/wire-names.ts'
+import { temporaryDirectory } from '../e2e/keelson-process.ts'
+import { SimulatedClock } from '../sim/io/clock.ts'
+import { closedAfterTest, TestMember } from './transport-harness.ts'
+
+const timeout = 60_000
+const bytesPerSecond = 10_000
+const twentySeconds = 'x'.repeat(20 * bytesPerSecond)
+
+/** Keeps the frames of the log stream until they are delivered; everything else passes at once. */
+class SlowLink {
+  held = Buffer.alloc(0)
+  #target: Socket | undefined
+
+  async listen(path: string, targetPath: string, rewriteHead: (head: string) => string): Promise<void> {
+    const server = createServer((client) => {
+      const target = connect(targetPath)
+      target.pipe(client)
+      for (const event of ['error', 'close']) {
+        client.on(event, () => target.destroy())
+        target.on(event, () => client.destroy())
+      }
+      client.once('data', (head) => {
+        target.write(rewriteHead(head.toString()))
+        if (head.includes('kind=log')) this.#hold(client, target)
+        else client.pipe(target)
+      })
+    }).listen(path)
+    closedAfterTest({ close: async () => void server.close() })
+    await once(server, 'listening')
+  }
+
+  deliver(bytes: number): void {
+    this.#target?.write(this.held.subarray(0, bytes))
+    this.held = this.held.subarray(bytes)
+  }
+
+  #hold(client: Socket, target: Socket): void {
+    this.#target = target
+    client.on('data', (chunk) => {
+      this.held = Buffer.concat([this.held, chunk])
+    })
+  }
+}
+
+/** Two members on one clock, and a message of the first that lies in the link. */
+async function startSending(rewriteHead = (head: string): string => head) {
+  // Not TCP, whose timers run on the real clock.
+  await using folder = await temporaryDirectory()
+  const clock = new SimulatedClock()
+  const one = await TestMember.start({ id: 1n, clock, limits: peerLimitsDefault, advertise: [] })
+  const two = await TestMember.start({ id: 2n, clock, limits: peerLimitsDefault, listen: `unix://${folder.path}/peer` })
+  const link = new SlowLink()
+  await link.listen(`${folder.path}/link`, `${folder.path}/peer`, rewriteHead)
+  one.transport.setPeer(2n, [`unix://${folder.path}/link`])
+  clock.advance(1)
+  await one.until(() => one.roundTrips.length > 0 && link.held.length > 0)
+  link.deliver(link.held.length)
+  one.transport.send(2n, twentySeconds, false)
+  await one.until(() => link.held.length > twentySeconds.length)
+
+  /** Until the stream is lost, 30 s at most. A second lasts for a round trip of the control stream, so the sockets keep up. */
+  const run = async (bytes = bytesPerSecond): Promise<void> => {
+    for (let seconds = 1; seconds <= 30 && one.unreachable.length === 0; seconds++) {
+      link.deliver(bytes)
+      clock.advance(1000)
+      await one.until(() => one.roundTrips.length > seconds)
+    }
+  }
+  return { one, two, link, run }
+}
+
+test('a message that takes four times the allowed silence arrives, and the stream stays', { timeout }, async () => {
+  const { one, two, run } = await startSending()
+  await run()
+  assert.deepEqual(one.unreachable, [], one.lines.at(-1))
+  assert.ok(two.received[0]?.text === twentySeconds)
+})
+
+test('a link that delivers nothing is given up', { timeout }, async () => {
+  const { one, two, run } = await startSending()
+  await run(0)
+  assert.ok(one.hasLogged('nothing heard') || two.hasLogged('nothing heard'))
+})
+
+test('progress into a frame with a damaged length does not keep the stream open', { timeout }, async () => {
+  const { one, link, run } = await startSending()
+  link.held.writeUInt32LE(32 << 20)
+  await run()
+  assert.ok(one.hasLogged('the peer has read past a ping'), one.lines.at(-1))
+})
+
+test('a sender that does not ask for progress, as the first release, gets none', { timeout }, async () => {
+  const { one, run } = await startSending((head) => head.replace(`${progressHeader}: 1\r\n`, ''))
+  await run()
+  assert.ok(one.hasLogged('nothing heard'), one.lines.at(-1))
+})
