@@ -108,9 +108,12 @@ test('OpenMetrics includes the latest exemplar of each bucket and the same serie
     ['etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', ids('c'), '100'],
   ])
   assert.ok(!text.includes('trace_id'))
-  assert.ok(open.includes('le="1.0"') && !text.includes('le="1.0"'))
+  for (const page of [open, text]) {
+    for (const bound of ['1', '0.0001', '5e-05', '524288', '1.048576e+06'])
+      assert.ok(page.includes(`le="${bound}"`), bound)
+  }
   // Counters keep their names, with or without a `_total` suffix.
-  const series = (page: string) => [...samples(page.replaceAll(/ # .*$/gm, '').replaceAll('.0"}', '"}')).keys()]
+  const series = (page: string) => [...samples(page.replaceAll(/ # .*$/gm, '')).keys()]
   assert.deepEqual(series(open), series(text))
   assert.deepEqual(series(text), series(before))
 })

@@ -161,7 +161,7 @@ class ExportedMetric {
       values.push({ metricName: this.name, labels, value: this.read?.() ?? cell.value })
       return
     }
-    const bounds = [...cell.bounds, '+Inf']
+    const bounds = [...cell.bounds.map(formatBound), '+Inf']
     let total = 0
     cell.counts.forEach((count, i) => {
       total += count
@@ -175,6 +175,12 @@ class ExportedMetric {
     values.push({ metricName: `${this.name}_sum`, labels, value: cell.sum })
     values.push({ metricName: `${this.name}_count`, labels, value: total })
   }
+}
+
+/** Formats a bucket bound as Go does, such as `0.5`, `5e-05` or `1.048576e+06`, because rules match the label's text. */
+function formatBound(bound: number): string {
+  if (bound === 0 || (bound >= 1e-4 && bound < 1e6)) return String(bound)
+  return bound.toExponential().replace(/(?<=e[+-])\d$/, '0$&')
 }
 
 /** Converts an exemplar to the registry's format. */

@@ -1,6 +1,7 @@
 /**
  * Renders metrics as OpenMetrics 1.0, the format that carries exemplars and that Prometheus prefers. Names and values
- * match the text format.
+ * match the text format. So do bucket bounds, although the standard prefers `le="1.0"`: Prometheus 2 stores the label as
+ * written, and rules made for etcd select `le="1"`.
  *
  * prom-client does the rendering but mutates the metrics it is given. The text format uses the same metrics, so
  * prom-client gets copies.
@@ -51,7 +52,6 @@ function typeOf({ name, type }: Metric): string {
 
 function toOpenMetricsFamily(family: Family): Family {
   const { name, type, values } = family
-  if (type === 'histogram') return { ...family, values: values.map(withDecimalBound) }
   if (type !== 'counter') return family
   // The registry appends the suffix to the sample names.
   return {
@@ -59,10 +59,4 @@ function toOpenMetricsFamily(family: Family): Family {
     name: name.slice(0, -counterSuffix.length),
     values: values.map(({ labels, value }) => ({ labels, value })),
   }
-}
-
-/** OpenMetrics writes bounds with a decimal point: `le="1.0"`. */
-function withDecimalBound(sample: Sample): Sample {
-  const { le } = sample.labels
-  return Number.isInteger(le) ? { ...sample, labels: { ...sample.labels, le: `${le}.0` } } : sample
 }
