@@ -7,7 +7,7 @@
 import type { ServerOptions } from 'node:http'
 
 /** Limit on the request line plus all headers, the same as Go's. */
-const maxHttpHeaderBytes = 1024 * 1024
+export const maxHttpHeaderBytes = 1024 * 1024
 
 export const httpServerOptions: ServerOptions = {
   maxHeaderSize: maxHttpHeaderBytes,

@@ -4,9 +4,9 @@
  * write every key.
  */
 import type { IncomingMessage } from 'node:http'
-import { isIP } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { stripBrackets } from '../../base/address.ts'
-import { isEncrypted } from '../../platform/io/underlying-connection.ts'
+import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlying-connection.ts'
 
 export interface OriginRules {
   /** True if keys can currently be read and written without authentication. */
@@ -20,15 +20,17 @@ export interface OriginRules {
  * page.
  */
 export function isUntrustedOrigin({ open, ownHosts }: OriginRules, request: IncomingMessage): boolean {
-  const { origin, host, cookie } = request.headers
-  if (origin === undefined) return false
+  const { origin, host, cookie, 'sec-fetch-site': site } = request.headers
+  // Browsers send no `Origin` for embedded content and navigations, whose outcome the page can still observe.
+  if (origin === undefined && site !== 'cross-site' && site !== 'same-site') return false
   // Browsers attach cookies automatically, so a token in a cookie does not vouch for the page.
   if (!open() && cookie === undefined) return false
+  if (origin === undefined || !/^https?:/i.test(origin)) return true
   if (!URL.canParse(origin) || !URL.canParse(`http://${host}`)) return true
   const page = new URL(origin)
   // Compare the hosts as the browser does, ignoring the scheme's default port.
-  const asked = new URL(`${page.protocol}//${host}`)
-  return page.host !== asked.host || !(isEncrypted(request.socket) || isTrustedHost(asked.hostname, ownHosts))
+  const target = new URL(`${page.protocol}//${host}`)
+  return page.host !== target.host || !(isEncrypted(request.socket) || isTrustedHost(target.hostname, ownHosts))
 }
 
 /**
@@ -38,7 +40,7 @@ export function isUntrustedOrigin({ open, ownHosts }: OriginRules, request: Inco
 export function isPossibleRebinding({ open, ownHosts }: OriginRules, request: IncomingMessage): boolean {
   const { host } = request.headers
   if (host === undefined || !open() || isEncrypted(request.socket)) return false
-  if (!isLoopback(request.socket.localAddress ?? '')) return false
+  if (!isLoopback((getUnderlyingConnection(request.socket) as Socket).localAddress ?? '')) return false
   return !URL.canParse(`http://${host}`) || !isTrustedHost(new URL(`http://${host}`).hostname, ownHosts)
 }
 

@@ -20,13 +20,17 @@ import type { GatewayTransport } from './gateway-transport.ts'
 import type { JsonText } from './json-text.ts'
 import { UnreadMessages } from './unread-messages.ts'
 
+/** Runs before each message of a stream is sent. A failure closes the stream instead. */
+export type Recheck = () => Failure | undefined
+
 export interface GatewayCallOptions {
+  readonly recheck: Recheck | undefined
   readonly timers: Timers
   readonly log: Log
   /** Serializes a response. Stream messages are wrapped in a `result` object. */
   readonly toText: (response: unknown, shape: 'alone' | 'result') => JsonText
   /** Serializes a chunked unary response. */
-  readonly toPartedText: (answer: ChunkedResponse<unknown>) => JsonText
+  readonly toPartedText: (chunked: ChunkedResponse<unknown>) => JsonText
   /** Called with the status code when the call completes. */
   readonly onEnd: (code: Code, span: CallContext['span']) => void
 }
@@ -119,21 +123,29 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
     else this.#cancelListeners.push(listener)
   }
 
+  get isBehind(): boolean {
+    return this.wire.backlog?.isBehind ?? false
+  }
+
+  whenTaken(next: () => void): void {
+    this.wire.backlog?.whenTaken(next)
+  }
+
   reply(response: unknown): void {
     if (this.over) return
     const body = this.options.toText(response, 'alone')
     this.finish(Code.OK)
-    this.wire.answer(200, body)
+    this.wire.respond(200, body)
   }
 
-  replyInParts(answer: ChunkedResponse<unknown>): void {
+  replyInParts(chunked: ChunkedResponse<unknown>): void {
     if (this.over) {
-      answer.close()
+      chunked.close()
       return
     }
     this.finish(Code.OK)
-    this.wire.onGone(() => answer.close())
-    this.wire.answer(200, this.options.toPartedText(answer))
+    this.wire.onGone(() => chunked.close())
+    this.wire.respond(200, this.options.toPartedText(chunked))
   }
 
   fail(error: unknown): void {
@@ -164,6 +176,11 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
 
   write(response: unknown): boolean {
     if (this.over) return true
+    const denial = this.options.recheck?.()
+    if (denial !== undefined) {
+      this.end(denial)
+      return true
+    }
     return this.wire.write(this.options.toText(response, 'result'))
   }
 
@@ -228,7 +245,7 @@ const deadlineExceeded: Failure = { code: Code.DeadlineExceeded, message: 'conte
 
 /** Sends `{"code":…,"message":…}` with the HTTP status for the code. */
 export function sendFailure(wire: GatewayTransport, { code, message }: Failure): void {
-  wire.answer(httpStatus(code), JSON.stringify({ code, message }))
+  wire.respond(httpStatus(code), JSON.stringify({ code, message }))
 }
 
 export function httpStatus(code: Code): number {

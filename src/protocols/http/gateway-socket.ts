@@ -7,6 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import type { Duplex } from 'node:stream'
 import type { WebSocket, WebSocketServer } from 'ws'
+import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { Log } from '../api/service.ts'
 import { type GatewayTransport, responseAbortedMessage } from './gateway-transport.ts'
 import type { JsonText } from './json-text.ts'
@@ -65,7 +66,7 @@ class WebSocketTransport implements GatewayTransport {
   #isFull = false
 
   constructor(request: IncomingMessage, socket: WebSocket, log: Log) {
-    this.connection = request.socket
+    this.connection = getUnderlyingConnection(request.socket)
     this.#request = request
     this.#socket = socket
     this.#texts = new TextQueue({
@@ -108,7 +109,7 @@ class WebSocketTransport implements GatewayTransport {
     this.#socket.resume()
   }
 
-  answer(_status: number, json: JsonText): void {
+  respond(_status: number, json: JsonText): void {
     this.#finish(json)
   }
 

@@ -1,5 +1,6 @@
 /** The transport of a gateway call: an HTTP request and response, or a WebSocket. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { findBacklog, type ResponseBacklog } from '../../platform/io/response-backlog.ts'
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { Log } from '../api/service.ts'
 import type { JsonText } from './json-text.ts'
@@ -10,6 +11,8 @@ export interface GatewayTransport {
   readonly oneByOne: boolean
   /** The client's connection. */
   readonly connection: object
+  /** Set if the connection carries other requests at the same time. */
+  readonly backlog?: ResponseBacklog | undefined
   /** Returns a request header by its lower-case name. */
   header(name: string): string | undefined
   /** Starts delivering the request body. */
@@ -19,7 +22,7 @@ export interface GatewayTransport {
   pause(): void
   resume(): void
   /** Sends a complete response of one object. */
-  answer(status: number, json: JsonText): void
+  respond(status: number, json: JsonText): void
   /** Writes one line of a streamed response. Returns false under backpressure. */
   write(line: JsonText): boolean
   /** The listener is called each time the transport drains. */
@@ -35,18 +38,22 @@ export const responseAbortedMessage = 'a large response was aborted'
 export class HttpTransport implements GatewayTransport {
   readonly oneByOne = false
   readonly connection: object
+  readonly backlog: ResponseBacklog | undefined
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   readonly #texts: TextQueue
-  /** The terminator appended to each message. */
-  #textEnd = ''
+  /** True if the response is a stream of lines. */
+  #isStream = false
+  /** The pieces of a long line that is not complete yet. */
+  #linePieces: Buffer[] = []
 
   constructor(request: IncomingMessage, response: ServerResponse, log: Log) {
     this.connection = getUnderlyingConnection(request.socket)
+    this.backlog = findBacklog(request.socket)
     this.#request = request
     this.#response = response
     this.#texts = new TextQueue({
-      write: (piece, last) => response.write(last ? piece + this.#textEnd : piece),
+      write: (piece, last) => (this.#isStream ? this.#writeLinePiece(piece, last) : response.write(piece)),
       breakOff: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         response.destroy()
@@ -78,7 +85,7 @@ export class HttpTransport implements GatewayTransport {
     this.#request.resume()
   }
 
-  answer(status: number, json: JsonText): void {
+  respond(status: number, json: JsonText): void {
     setHead(this.#response, status)
     if (typeof json === 'string') {
       this.#response.setHeader('content-length', Buffer.byteLength(json))
@@ -108,9 +115,17 @@ export class HttpTransport implements GatewayTransport {
     this.#response.once('close', listener)
   }
 
+  /** Sends each line as one HTTP chunk, as etcd does, because clients such as etcd3gw parse a stream chunk by chunk. */
+  #writeLinePiece(piece: string, last: boolean): boolean {
+    const text = last ? `${piece}\n` : piece
+    if (last && this.#linePieces.length === 0) return this.#response.write(text)
+    this.#linePieces.push(Buffer.from(text))
+    return !last || this.#response.write(Buffer.concat(this.#linePieces.splice(0)))
+  }
+
   #start(status: number): void {
     if (this.#response.headersSent) return
-    this.#textEnd = '\n'
+    this.#isStream = true
     setHead(this.#response, status)
     // Let the client know that the stream is open before the first event.
     this.#response.flushHeaders()

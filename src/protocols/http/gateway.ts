@@ -10,7 +10,7 @@ import { parseTimeout } from '../../base/grpc-timeout.ts'
 import { allAtOnce, JsonError, whenReached } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
 import type { HostedMethod, HostedService, Log, Observer, Timers } from '../api/service.ts'
-import { type GatewayCallOptions, GatewayStream, GatewayUnaryCall, sendFailure } from './gateway-call.ts'
+import { type GatewayCallOptions, GatewayStream, GatewayUnaryCall, type Recheck, sendFailure } from './gateway-call.ts'
 import { WebSocketUpgrader } from './gateway-socket.ts'
 import { type GatewayTransport, HttpTransport } from './gateway-transport.ts'
 import { JsonSplitter, JsonStreamError, JsonTooLongError } from './json-splitter.ts'
@@ -29,7 +29,7 @@ export interface Gateway {
   /** True if the gateway handles this path (`/v3/…`). */
   takes(path: string): boolean
   /** Serves the request, or returns false if the path is not the gateway's. */
-  serve(path: string, request: IncomingMessage, response: ServerResponse): boolean
+  serve(path: string, request: IncomingMessage, response: ServerResponse, recheck?: Recheck): boolean
   /** Serves a WebSocket upgrade on a path that the gateway handles. */
   upgrade(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void
 }
@@ -48,18 +48,18 @@ export function createGateway(options: GatewayOptions): Gateway {
     for (const method of service.methods) for (const path of method.definition.rest) methods.set(path, method)
   }
   const sockets = new WebSocketUpgrader(options.maxMessageBytes * jsonExpansion, options.log)
-  const begin = (path: string, httpMethod: string | undefined, wire: GatewayTransport): void => {
+  const begin = (path: string, httpMethod: string | undefined, wire: GatewayTransport, recheck?: Recheck): void => {
     const method = methods.get(path)
     if (method === undefined) sendFailure(wire, { code: Code.NotFound, message: 'Not Found' })
     else if (httpMethod !== 'POST') sendFailure(wire, { code: Code.Unimplemented, message: 'Method Not Allowed' })
-    else serve(method, options, wire)
+    else serve(method, options, wire, recheck)
   }
   return {
     takes: (path) => normalizeApiPath(path).startsWith('/v3/'),
-    serve(path, request, response) {
+    serve(path, request, response, recheck) {
       const current = normalizeApiPath(path)
       if (!current.startsWith('/v3/')) return false
-      begin(current, request.method, new HttpTransport(request, response, options.log))
+      begin(current, request.method, new HttpTransport(request, response, options.log), recheck)
       return true
     },
     upgrade(path, request, socket, head) {
@@ -73,7 +73,12 @@ function normalizeApiPath(path: string): string {
   return path.startsWith('/v3beta/') ? path.replace('/v3beta/', '/v3/') : path
 }
 
-function serve(method: HostedMethod, options: GatewayOptions, wire: GatewayTransport): void {
+function serve(
+  method: HostedMethod,
+  options: GatewayOptions,
+  wire: GatewayTransport,
+  recheck: Recheck | undefined,
+): void {
   const { definition } = method
   const { observer, timers, log } = options
   const timeout = wire.header('grpc-timeout')
@@ -86,17 +91,19 @@ function serve(method: HostedMethod, options: GatewayOptions, wire: GatewayTrans
   const callOptions: GatewayCallOptions = {
     timers,
     log,
+    recheck,
     toText: (message, shape) => {
       const bytes = definition.response.size(message)
       observer.onMessage(definition.path, 'sent', bytes)
+      if (shape === 'alone') wire.backlog?.reserve(bytes)
       const isLong = bytes > largeResponseBytes
       const json = definition.response.toJson(message, isLong ? whenReached : allAtOnce)
       const shaped = shape === 'result' ? { result: json } : json
       return isLong ? jsonPieces(shaped) : JSON.stringify(shaped)
     },
-    toPartedText: (answer) => {
-      observer.onMessage(definition.path, 'sent', answer.bytes)
-      return chunkedJson(answer, (part) => definition.response.toJson(part, whenReached))
+    toPartedText: (chunked) => {
+      observer.onMessage(definition.path, 'sent', chunked.bytes)
+      return chunkedJson(chunked, (part) => definition.response.toJson(part, whenReached))
     },
     onEnd: (code, span) => observer.onHandled(definition.path, code, (timers.nowMs() - startMs) / 1000, span),
   }

@@ -1,4 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { CallContext } from '../api/service.ts'
 
 /** Presents an HTTP request to the services as the context of a call. */
@@ -7,6 +9,7 @@ export class PlainContext implements CallContext {
   /** As in the JSON gateway, a client certificate does not identify the user: it may belong to a proxy. */
   readonly commonName = undefined
   readonly peer: string | undefined
+  readonly connection: object
   span: CallContext['span'] = undefined
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
@@ -16,7 +19,8 @@ export class PlainContext implements CallContext {
     this.#request = request
     this.#response = response
     this.#token = token
-    const { remoteAddress, remotePort } = request.socket
+    this.connection = getUnderlyingConnection(request.socket)
+    const { remoteAddress, remotePort } = this.connection as Socket
     this.peer = remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort}`
   }
 

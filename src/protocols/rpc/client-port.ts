@@ -12,11 +12,13 @@ import {
   type Server as HttpServer,
   type IncomingMessage,
   type RequestListener,
+  type ServerResponse,
 } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createServer as createTlsServer, type PeerCertificate, type TLSSocket, type TlsOptions } from 'node:tls'
 import { formatHostPort } from '../../base/address.ts'
+import { assert } from '../../base/assert.ts'
 import { type ConnectionLimit, connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { handshakeRecord, rejectedFields } from '../../platform/io/handshake-failure.ts'
@@ -25,7 +27,7 @@ import { listen } from '../../platform/io/listen.ts'
 import { guardTlsServer } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import type { Log } from '../api/service.ts'
-import { serializePipelined } from './pipelining.ts'
+import { Http1Connection } from './http1-connection.ts'
 
 /** Accepts HTTP/2 connections. */
 export interface ConnectionHost {
@@ -108,19 +110,21 @@ export class ClientPort {
         headersTimeout: this.#firstBytesMs,
         connectionsCheckingInterval: Math.min(this.#firstBytesMs, checkIntervalMs),
       },
-      serializePipelined((request, response) => {
+      (request, response) => {
         if (this.#draining) response.setHeader('connection', 'close')
-        response.once('finish', () => {
-          if (this.#draining) request.socket.end()
-        })
+        this.#continueAfter(response)
         closeOnError(options.log, request.socket, () => options.http(request, response))
-      }),
+      },
     )
-    this.#http.on('clientError', respondToClientError)
+    this.#http.on('checkExpectation', (_request, response) => {
+      this.#continueAfter(response)
+      response.writeHead(417).end()
+    })
+    this.#http.on('clientError', (error, socket) => respondToClientError(error, asConnection(socket)))
     this.#http.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       closeOnError(options.log, socket, () => {
-        if (this.#draining || options.upgrade?.(request, socket, head) !== true)
-          this.#withoutUpgrade(request, socket, head)
+        if (!this.#draining && options.upgrade?.(request, socket, head) === true) asConnection(socket).startTunnel()
+        else this.#withoutUpgrade(request, socket, head)
       })
     })
     // Node starts checking for slow and idle connections on `listening`. This server never listens, because connections
@@ -280,7 +284,16 @@ export class ClientPort {
   }
 
   #toHttp(socket: Socket): void {
-    this.#http.emit('connection', socket)
+    this.#http.emit('connection', new Http1Connection(socket, this.#firstBytesMs))
+  }
+
+  /** Lets the connection's next request start once this response is sent. */
+  #continueAfter(response: ServerResponse): void {
+    const connection = asConnection(response.req.socket)
+    response.once('finish', () => {
+      if (this.#draining) connection.end()
+      else connection.onResponseSent()
+    })
   }
 
   /**
@@ -298,14 +311,14 @@ export class ClientPort {
   }
 }
 
-/** Responds to a malformed or timed-out request, if the socket is still writable. */
-function respondToClientError(error: NodeJS.ErrnoException, socket: Duplex): void {
-  if (!socket.writable || notHttp.has(error.code ?? '')) {
-    socket.destroy()
-    return
-  }
-  const status = clientErrorStatus[error.code ?? ''] ?? '400 Bad Request'
-  socket.end(`HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${status}`)
+function asConnection(socket: Duplex): Http1Connection {
+  assert(socket instanceof Http1Connection, 'the HTTP/1 server gets only wrapped sockets')
+  return socket
+}
+
+function respondToClientError({ code = '' }: NodeJS.ErrnoException, connection: Http1Connection): void {
+  if (notHttp.has(code)) connection.destroy()
+  else connection.reject(clientErrorStatus[code] ?? '400 Bad Request')
 }
 
 /**

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect } from 'node:http2'
+import type { RequestListener } from 'node:http'
+import { type ClientHttp2Session, connect } from 'node:http2'
 import { Duplex, duplexPair } from 'node:stream'
-import test from 'node:test'
+import test, { type TestContext } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { startNativeHost } from '../../../test/support/rpc/native-server.ts'
 import { frame, messageFrame, settingsFrame } from '../../../test/support/rpc/raw-connection.ts'
+import { findBacklog } from '../../platform/io/response-backlog.ts'
 import { Flag, FrameType, preface } from './http2/frames.ts'
 import { HpackEncoder } from './http2/hpack-encoder.ts'
 
@@ -78,4 +80,65 @@ test('an early response ends only after the request body is complete', async (t)
   stream.end('b')
   await once(stream, 'close')
   assert.deepEqual([events, stream.rstCode], [['sent', 'answered'], 0])
+})
+
+function openSession(t: TestContext, listener: RequestListener): ClientHttp2Session {
+  const host = startNativeHost([])
+  host.serveOthers(listener)
+  const [ours, theirs] = duplexPair()
+  host.accept(Object.assign(theirs, { encrypted: true }))
+  const session = connect('http://localhost', { createConnection: () => ours, maxSessionMemory: 1_000 })
+  t.after(() => {
+    session.destroy()
+    host.destroy()
+  })
+  return session
+}
+
+/** Resolves with the count once it has stayed the same for many event loop iterations. All I/O here is in process. */
+async function settle(count: () => number): Promise<number> {
+  for (let last = -1; ; ) {
+    for (let i = 0; i < 300; i++) await turn()
+    if (last === count()) return last
+    last = count()
+  }
+}
+
+const mebibyte = 1024 * 1024
+const large = Buffer.alloc(4 * mebibyte)
+const holders: Readonly<Record<string, RequestListener>> = {
+  'are unread': (_request, response) => response.end(large),
+  'are reserved by their handlers': (request) => findBacklog(request.socket)?.reserve(large.length),
+}
+for (const [name, listener] of Object.entries(holders)) {
+  test(`requests wait while 64 MiB of responses ${name}`, async (t) => {
+    let started = 0
+    const session = openSession(t, (request, response) => {
+      started++
+      listener(request, response)
+    })
+    const streams = Array.from({ length: 30 }, () => session.request({ ':path': '/x' }).on('error', () => undefined))
+    const before = await settle(() => started)
+    assert.ok(before >= 16 && before <= 19, `${before} requests started`)
+    for (const stream of streams.slice(0, before)) stream.close(8)
+    assert.equal(await settle(() => started), streams.length)
+  })
+}
+
+test('incomplete request bodies share the upload budget, and all complete in the end', async (t) => {
+  let receivedBytes = 0
+  const session = openSession(t, (request, response) => {
+    request.on('data', (chunk: Buffer) => {
+      receivedBytes += chunk.length
+    })
+    request.on('end', () => response.end())
+  })
+  const streams = Array.from({ length: 24 }, () =>
+    session.request({ ':method': 'PUT', 'content-length': large.length }),
+  )
+  for (const stream of streams) stream.write(large.subarray(1))
+  const held = await settle(() => receivedBytes)
+  assert.ok(held > 60 * mebibyte && held < 70 * mebibyte, `${held} bytes were received`)
+  await Promise.all(streams.map((stream) => once(stream.end('x').resume(), 'close')))
+  assert.equal(receivedBytes, streams.length * large.length)
 })

@@ -4,13 +4,19 @@
  * These are rare (health, metrics, the JSON gateway over TLS), so they take a slow path: each is replayed as HTTP/1
  * over an in-process stream pair to a server that does not listen on any port. That takes up to a millisecond, and a
  * client may send thousands at once. So one request starts per event loop iteration, round-robin across connections.
+ *
+ * Every route passes through here, so this is where a connection's memory budgets apply to HTTP: no request starts while
+ * the client has too many unread responses, and request bodies share the upload budget of gRPC.
  */
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
+import { type ResponseBacklog, setBacklog } from '../../platform/io/response-backlog.ts'
 import { setUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { Log } from '../api/service.ts'
+import { BridgedBody } from './bridged-body.ts'
+import type { GrpcSession } from './grpc/session.ts'
 import { asHttp1, type Http1Head } from './http1-head.ts'
 import type { Connection } from './http2/connection.ts'
 import { ErrorCode } from './http2/frames.ts'
@@ -23,6 +29,8 @@ export class Http1Bridge {
   readonly #log: Log
   /** Requests that have not started, by connection. */
   readonly #waiting = new Map<Duplex, Set<BridgedStream>>()
+  /** Connections that wait for their client to read responses. They are not in `#waiting`. */
+  readonly #blocked = new WeakMap<Duplex, Set<BridgedStream>>()
   #scheduled = false
 
   constructor(listener: RequestListener, log: Log) {
@@ -31,28 +39,31 @@ export class Http1Bridge {
   }
 
   /** @param socket the connection's underlying socket */
-  open(connection: Connection, id: number, head: RequestHead, socket: Duplex): Stream {
+  open(connection: Connection, id: number, head: RequestHead, socket: Duplex, session: GrpcSession): Stream {
     const http1 = asHttp1(head)
     if ('wrong' in http1) return new BadRequest(connection, id, head, http1.wrong)
     const stream: BridgedStream = new BridgedStream(connection, id, head, http1, {
-      connect: () => this.#connect(socket),
+      session,
+      connect: () => this.#connect(socket, stream),
       onGone: () => this.#remove(socket, stream),
     })
-    const others = this.#waiting.get(socket)
+    const others = this.#blocked.get(socket) ?? this.#waiting.get(socket)
     if (others === undefined) this.#waiting.set(socket, new Set([stream]))
     else others.add(stream)
     this.#schedule()
     return stream
   }
 
-  #connect(socket: Duplex): Duplex {
+  #connect(socket: Duplex, backlog: ResponseBacklog): Duplex {
     const [ours, theirs] = duplexPair()
     setUnderlyingConnection(theirs, socket)
+    setBacklog(theirs, backlog)
     this.#server.emit('connection', theirs)
     return ours
   }
 
   #remove(socket: Duplex, stream: BridgedStream): void {
+    this.#blocked.get(socket)?.delete(stream)
     const others = this.#waiting.get(socket)
     if (others?.delete(stream) === true && others.size === 0) this.#waiting.delete(socket)
   }
@@ -66,15 +77,27 @@ export class Http1Bridge {
       if (entry === undefined) return
       const [socket, streams] = entry
       const [next] = streams
-      // Move this connection to the back of the queue.
       this.#waiting.delete(socket)
-      this.#waiting.set(socket, streams)
-      if (next !== undefined) {
-        this.#remove(socket, next)
-        closeOnError(this.#log, socket, () => next.begin())
-      }
-      this.#schedule()
+      if (next?.isBehind === true) {
+        this.#blocked.set(socket, streams)
+        next.whenTaken(() => {
+          this.#blocked.delete(socket)
+          this.#beginFirst(socket, streams)
+        })
+        this.#schedule()
+      } else this.#beginFirst(socket, streams)
     })
+  }
+
+  /** Starts a connection's oldest request, and moves the connection to the back of the queue. */
+  #beginFirst(socket: Duplex, streams: Set<BridgedStream>): void {
+    const [first] = streams
+    if (first !== undefined) {
+      this.#waiting.set(socket, streams)
+      this.#remove(socket, first)
+      closeOnError(this.#log, socket, () => first.begin())
+    }
+    this.#schedule()
   }
 }
 
@@ -82,20 +105,23 @@ export class Http1Bridge {
 const connectionFields: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
 
 interface BridgePorts {
+  readonly session: GrpcSession
   /** Opens a connection to the in-process server. */
   readonly connect: () => Duplex
   /** Called when the stream is reset. */
   readonly onGone: () => void
 }
 
-class BridgedStream extends Stream {
-  override boundsOwnQueue = true
+class BridgedStream extends Stream implements ResponseBacklog {
+  readonly #body: BridgedBody
   readonly #http1: Http1Head
   readonly #ports: BridgePorts
   /** Undefined until the request starts. */
   #request: ReturnType<typeof request> | undefined
   #response: IncomingMessage | undefined
   #responseEnded = false
+  /** Bytes that the handler holds for the response. */
+  #reservedBytes = 0
   /** Body data received before the request started. Bounded by the stream window. */
   #early: Buffer[] = []
 
@@ -103,6 +129,27 @@ class BridgedStream extends Stream {
     super(connection, id, head)
     this.#http1 = http1
     this.#ports = ports
+    this.#body = new BridgedBody(this, ports.session)
+  }
+
+  get isBehind(): boolean {
+    return this.connection.backlog.isBehind
+  }
+
+  whenTaken(next: () => void): void {
+    this.connection.backlog.whenTaken(next)
+  }
+
+  reserve(bytes: number): void {
+    if (this.localClosed || this.#responseEnded) return
+    this.#reservedBytes += bytes
+    this.connection.backlog.reserve(bytes)
+  }
+
+  #unreserve(bytes = this.#reservedBytes): void {
+    const released = Math.min(bytes, this.#reservedBytes)
+    this.#reservedBytes -= released
+    this.connection.backlog.reserve(-released)
   }
 
   begin(): void {
@@ -122,7 +169,9 @@ class BridgedStream extends Stream {
       sent.setHeader('transfer-encoding', 'chunked')
     sent.flushHeaders()
     for (const bytes of early) this.#write(sent, bytes)
-    if (this.remoteClosed) sent.end()
+    if (!this.remoteClosed) return
+    sent.end()
+    this.#body.close()
   }
 
   override onOpen(): void {
@@ -131,6 +180,10 @@ class BridgedStream extends Stream {
 
   override onData(buffer: Buffer, from: number, to: number, end: boolean): void {
     const bytes = Buffer.from(buffer.subarray(from, to))
+    if (!this.#body.onReceived(bytes.length)) {
+      this.#fail(ErrorCode.EnhanceYourCalm)
+      return
+    }
     if (this.#request === undefined) {
       if (bytes.length > 0) this.#early.push(bytes)
       return
@@ -138,15 +191,18 @@ class BridgedStream extends Stream {
     if (bytes.length > 0) this.#write(this.#request, bytes)
     if (!end) return
     this.#request.end()
+    this.#body.close()
     this.#endBody()
   }
 
   /** Credits the window only after the handler has accepted the bytes, so that a slow handler applies backpressure. */
   #write(to: ReturnType<typeof request>, bytes: Buffer): void {
-    to.write(bytes, () => this.connection.credit(this, bytes.length))
+    to.write(bytes, () => this.#body.onAccepted(bytes.length))
   }
 
   override onReset(): void {
+    this.#body.close()
+    this.#unreserve()
     this.#ports.onGone()
     this.#request?.destroy()
   }
@@ -168,10 +224,14 @@ class BridgedStream extends Stream {
     response.on('data', (chunk: Buffer) => {
       if (this.localClosed) return
       sender.body(this, chunk)
+      this.#unreserve(chunk.length)
+      this.#body.release()
       if (this.waiting !== undefined) response.pause()
     })
     response.on('end', () => {
       this.#responseEnded = true
+      this.#unreserve()
+      this.#body.close()
       this.#endBody()
     })
     response.on('error', () => this.#fail())
@@ -186,9 +246,9 @@ class BridgedStream extends Stream {
     if (this.#responseEnded && !this.localClosed && !isWaitedFor) this.connection.sender.endBody(this)
   }
 
-  /** Resets the stream because the response was aborted or never came. */
-  #fail(): void {
-    if (!this.localClosed) this.connection.failStream(this, ErrorCode.InternalError)
+  /** Resets the stream, by default because the response was aborted or never came. */
+  #fail(code: ErrorCode = ErrorCode.InternalError): void {
+    if (!this.localClosed) this.connection.failStream(this, code)
   }
 }
 

@@ -150,7 +150,7 @@ export class NativeHost {
     head.meaning ??= this.#routes.read(head, others !== undefined)
     const meaning = head.meaning as RoutingResult
     if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)
-    if (meaning.kind === 'other' && others !== undefined) return others.open(connection, id, head, socket)
+    if (meaning.kind === 'other' && others !== undefined) return others.open(connection, id, head, socket, session)
     return new RejectedStream(connection, id, head, meaning as RoutingResult & { readonly kind: 'refused' })
   }
 

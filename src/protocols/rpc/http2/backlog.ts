@@ -19,6 +19,8 @@ export class Backlog {
   readonly #ports: BacklogPorts
   #heldBack: (() => void)[] = []
   #scheduled = false
+  /** Bytes of responses that exist but are not queued yet. */
+  #reservedBytes = 0
 
   constructor(limits: ConnectionLimits, ports: BacklogPorts) {
     this.#limits = limits
@@ -33,6 +35,13 @@ export class Backlog {
   /** Calls `next` once the client has caught up. Waiters run in FIFO order. */
   whenTaken(next: () => void): void {
     this.#heldBack.push(next)
+  }
+
+  /** Counts bytes of a response that is not queued yet, or releases them if negative. */
+  reserve(bytes: number): void {
+    this.#reservedBytes += bytes
+    this.#ports.allWaiting.bytes += bytes
+    if (bytes < 0) this.onTaken()
   }
 
   /** Called when queued data has been sent. */
@@ -54,7 +63,7 @@ export class Backlog {
 
   #hasCapacity(): boolean {
     const { waitingBytesMax, waitingBytesMin, allWaitingBytesMax } = this.#limits
-    const waitingBytes = this.#ports.waitingBytes()
+    const waitingBytes = this.#ports.waitingBytes() + this.#reservedBytes
     if (waitingBytes <= waitingBytesMin) return true
     return waitingBytes <= waitingBytesMax && this.#ports.allWaiting.bytes <= allWaitingBytesMax
   }
