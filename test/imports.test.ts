@@ -53,7 +53,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [api]: [member, 'state/mvcc'],
   [rpc]: [api, io, tls],
   [http]: [api, io],
-  'protocols/stores': [api, http, config, telemetry],
+  'protocols/stores': [api, http, member, config, io, telemetry],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
   'server/regions': [member, raft, wal, 'state/cluster', api, config, io, telemetry],
   'server/tls-policy': [config, peer, rpc, io, tls, telemetry],

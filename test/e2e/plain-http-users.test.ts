@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
+import { startCluster } from '../support/cluster.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
@@ -21,19 +22,19 @@ test('a login survives token invalidation, also for watches, but not a new passw
   await using server = await KeelsonProcess.start({ dataDir: data.path, args })
   await enableTestAuth(server.endpoint)
   await using root = new Client({ endpoints: [server.endpoint], credentials: rootLogin })
-  const ask = async (path: string, headers = basic(annLogin)): Promise<number> => {
-    const answer = await fetch(`http://${server.endpoint}${path}`, { headers })
-    await answer.body?.cancel()
-    return answer.status
+  const getStatus = async (path: string, headers = basic(annLogin)): Promise<number> => {
+    const response = await fetch(`http://${server.endpoint}${path}`, { headers })
+    await response.body?.cancel()
+    return response.status
   }
-  assert.equal(await ask('/ann/x'), 404)
+  assert.equal(await getStatus('/ann/x'), 404)
   // A password change invalidates tokens, even if the password stays the same.
   await root.auth.changePassword('ann', annLogin.password)
-  assert.equal(await ask('/ann/x?watch'), 200)
+  assert.equal(await getStatus('/ann/x?watch'), 200)
   await root.auth.changePassword('ann', 'another')
-  assert.equal(await ask('/ann/x?watch'), 401)
-  assert.equal(await ask('/ann/x?level=local'), 401)
-  assert.equal(await ask('/ann/x', basic({ user: 'ann', password: 'another' })), 404)
+  assert.equal(await getStatus('/ann/x?watch'), 401)
+  assert.equal(await getStatus('/ann/x?level=local'), 401)
+  assert.equal(await getStatus('/ann/x', basic({ user: 'ann', password: 'another' })), 404)
 })
 
 test('a request that waits for a login started by a disconnected client still gets a response', async () => {
@@ -56,4 +57,16 @@ test('a request that waits for a login started by a disconnected client still ge
   leaver.destroy()
   assert.equal((await waiting).status, 404)
   for (const guess of guesses) assert.equal((await guess).status, 401)
+})
+
+test('GET /status works without a quorum, and still checks the password', async () => {
+  await using cluster = await startCluster({ members: 2, args: ['--http-api=vault', '--bcrypt-cost=4'] })
+  const { endpoint } = cluster.member(0)
+  await enableTestAuth(endpoint)
+  await cluster.member(1).kill()
+  const getStatus = (headers = {}) => fetch(`http://${endpoint}/status`, { headers })
+  const { nodes } = (await (await getStatus(basic(annLogin))).json()) as { nodes: unknown[] }
+  assert.equal(nodes.length, 2)
+  assert.equal((await getStatus(basic({ ...annLogin, password: 'wrong' }))).status, 401)
+  assert.equal((await getStatus()).status, 401)
 })

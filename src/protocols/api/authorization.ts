@@ -6,7 +6,7 @@
 import { RequestError } from '../../base/errors.ts'
 import type { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { AlarmAction } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Call, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
+import type { Call, Identity, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
 import type { Handlers } from './service.ts'
 
 /** Runs `then` if the caller is authorized. This is synchronous unless the member must catch up first. */
@@ -17,16 +17,44 @@ export function whenAuthorized(
   end: (error: unknown) => void,
   then: () => void,
 ): void {
-  const refused = backend.auth.authorize(call, need)
-  if (refused === undefined) then()
-  else if (refused instanceof RequestError) end(refused)
+  const verdict = backend.auth.authorize(call, need)
+  if (verdict === undefined) then()
+  else if (verdict instanceof RequestError) end(verdict)
   else {
-    refused
+    verdict
       .then((late) => {
         if (late === undefined) then()
         else end(late)
       })
       .catch(end)
+  }
+}
+
+/** Only a key permission check detects a JWT that was issued before the last change to users and roles. */
+export const probeKeyRead: RequiredPermission = { read: '\0', rangeEnd: '' }
+
+/** Like authorizing for `admin`, but also rejects an outdated JWT, which etcd's admin RPCs accept. */
+export async function authorizeCurrentAdmin(
+  backend: Pick<MemberPort, 'auth'>,
+  call: Call,
+): Promise<RequestError | undefined> {
+  return (await backend.auth.authorize(call, probeKeyRead)) ?? backend.auth.authorize(call, 'admin')
+}
+
+/**
+ * Returns an error if a session or stream that was opened as `identity` must close. A member that is installing a
+ * snapshot has no users to check against, and no keys to reveal, so the check passes until the install is complete.
+ */
+export function recheckIdentity(
+  backend: Pick<MemberPort, 'auth'>,
+  identity: Identity | undefined,
+  needs: readonly RequiredPermission[] = [],
+): RequestError | undefined {
+  try {
+    return backend.auth.recheck(identity, needs)
+  } catch (error) {
+    if (error instanceof RequestError && error.reason === 'Stopped') return undefined
+    throw error
   }
 }
 

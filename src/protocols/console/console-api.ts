@@ -10,6 +10,7 @@ import { Router } from '../../base/router.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import type { RequiredPermission } from '../../server/member/member-port.ts'
+import { probeKeyRead, recheckIdentity } from '../api/authorization.ts'
 import type { RevisionTimes } from '../api/explorer/revision-times.ts'
 import { snapshotMessages } from '../api/maintenance.ts'
 import { failure } from '../api/service.ts'
@@ -39,8 +40,6 @@ const noPageToken = failure(
   `keelson: ${pageTokenHeader} must carry the pageToken of ${routes.session}`,
 )
 const loginReasons: ReadonlySet<Reason | undefined> = new Set(['UserEmpty', 'InvalidAuthToken', 'AuthOldRevision'])
-/** Only a key permission check detects a JWT issued before the last change to users and roles. */
-const probeKeyRead: RequiredPermission = { read: '\0', rangeEnd: '' }
 
 export class ConsoleApi {
   readonly #options: ApiOptions
@@ -61,7 +60,11 @@ export class ConsoleApi {
     const { host, clock, gateway, readOnly } = options
     this.#options = options
     this.#calls = calls
-    this.#sessions = new Sessions(hexId(host.memberId), () => clock.monotonicMs())
+    this.#sessions = new Sessions(
+      hexId(host.memberId),
+      () => clock.monotonicMs(),
+      ({ identity }) => recheckIdentity(host, identity) !== undefined,
+    )
     this.#gateway = createGateway(readOnly ? { ...gateway, services: readOnlyServices(gateway.services) } : gateway)
     this.#feed = new ClusterFeed(options, calls)
   }
@@ -78,11 +81,20 @@ export class ConsoleApi {
     if (route === routes.session) return this.#sendSession(response, session)
     if (route === routes.login) return this.#changeSession(response, session, await this.#logIn(response))
     if (route === routes.logout) return this.#changeSession(response, session, undefined)
-    session?.open.add(response)
-    response.once('close', () => session?.open.delete(response))
+    if (session !== undefined) this.#closeWithSession(response, session)
     const serve = this.#router.find(route)
     if (serve === undefined) throw failure(Code.NotFound, 'Not Found')
     return serve(response, route, session)
+  }
+
+  /** Closes the response when the session expires or is revoked, even if the response is an idle stream. */
+  #closeWithSession(response: ServerResponse, session: UserSession): void {
+    session.open.add(response)
+    const timer = this.#options.clock.every(updateMs, () => void this.#sessions.of(response.req))
+    response.once('close', () => {
+      timer.cancel()
+      session.open.delete(response)
+    })
   }
 
   async #checkPermission(
@@ -102,7 +114,9 @@ export class ConsoleApi {
   async #logIn(response: ServerResponse): Promise<UserSession> {
     const { name, password } = await readStrings(response.req, 'name', 'password')
     const call = new PlainContext(response.req, response, undefined)
-    return this.#sessions.begin(name, await this.#options.host.auth.authenticate(name, password, call))
+    const { host } = this.#options
+    const token = await host.auth.authenticate(name, password, call)
+    return this.#sessions.begin(name, token, host.auth.findIdentity(name))
   }
 
   #changeSession(response: ServerResponse, from: UserSession | undefined, to: UserSession | undefined): Promise<void> {
@@ -135,7 +149,11 @@ export class ConsoleApi {
     const need = path.startsWith('/v3/auth/') ? 'anybody' : probeKeyRead
     if (loginReasons.has(await this.#checkPermission(response, session, need))) throw logInFirst
     if (session !== undefined) response.req.headers.authorization = session.token
-    if (!response.closed) this.#gateway.serve(path, response.req, response)
+    const { host } = this.#options
+    // A stream closes as soon as its user loses read access to any key. The page then opens it again, if still allowed.
+    const readable = (session && host.auth.findIdentity(session.user)?.readable) ?? []
+    const recheck = () => recheckIdentity(host, session?.identity, readable)
+    if (!response.closed) this.#gateway.serve(path, response.req, response, recheck)
   }
 
   async #streamCluster(response: ServerResponse): Promise<void> {

@@ -6,12 +6,14 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isEncrypted } from '../../platform/io/underlying-connection.ts'
+import type { Identity } from '../../server/member/member-port.ts'
 import { pageTokenHeader } from './messages.ts'
 
 export interface UserSession {
   readonly id: string
   readonly user: string
   readonly token: string
+  readonly identity: Identity | undefined
   readonly endsMs: number
   /** Streams and calls in progress. They are closed when the session ends. */
   readonly open: Set<ServerResponse>
@@ -26,28 +28,34 @@ export class Sessions {
   readonly #byId = new Map<string, UserSession>()
   readonly #cookieName: string
   readonly #nowMs: () => number
+  readonly #isRevoked: (session: UserSession) => boolean
 
-  /** @param memberId included in the cookie name, because browsers share cookies across the ports of a host */
-  constructor(memberId: string, nowMs: () => number) {
+  /**
+   * @param memberId included in the cookie name, because browsers share cookies across the ports of a host
+   * @param isRevoked true if the session's user has been deleted or has a new password
+   */
+  constructor(memberId: string, nowMs: () => number, isRevoked: (session: UserSession) => boolean) {
+    this.#isRevoked = isRevoked
     this.#cookieName = `keelson-console-${memberId}`
     this.#nowMs = nowMs
   }
 
+  /** Returns the request's session. An expired or revoked session is closed instead. */
   of(request: IncomingMessage): UserSession | undefined {
     const start = `${this.#cookieName}=`
     const cookie = request.headers.cookie?.split(';').find((each) => each.trim().startsWith(start))
     const session = this.#byId.get(cookie?.trim().slice(start.length) ?? '')
-    if (session === undefined || this.#nowMs() < session.endsMs) return session
+    if (session === undefined || (this.#nowMs() < session.endsMs && !this.#isRevoked(session))) return session
     this.end(session)
     return undefined
   }
 
-  begin(user: string, token: string): UserSession {
+  begin(user: string, token: string, identity: Identity | undefined): UserSession {
     for (const session of this.#byId.values()) if (session.endsMs <= this.#nowMs()) this.end(session)
     const own = [...this.#byId.values()].filter((session) => session.user === user)
     if (own.length >= perUserMax) this.end(own[0])
     const id = randomBytes(32).toString('base64url')
-    const session: UserSession = { id, user, token, endsMs: this.#nowMs() + lifetimeMs, open: new Set() }
+    const session: UserSession = { id, user, token, identity, endsMs: this.#nowMs() + lifetimeMs, open: new Set() }
     this.#byId.set(id, session)
     return session
   }

@@ -28,7 +28,7 @@ export function applyAccessRules(rules: AccessRules, request: IncomingMessage, r
   }
   const isNamed = rules.cors.has('*') || rules.cors.has(request.headers.origin ?? '')
   if (!isNamed && sensitivePaths.test(request.url ?? '') && isUntrustedOrigin(rules.pages, request)) {
-    sendText(response, 403, crossOriginText(request.headers.origin ?? '', ', and authentication is off'))
+    sendText(response, 403, crossOriginText(request.headers.origin, ', and authentication is off'))
     return true
   }
   const allowsAnyOrigin = rules.cors.size === 0 || rules.cors.has('*')
@@ -45,22 +45,34 @@ export function applyAccessRules(rules: AccessRules, request: IncomingMessage, r
 }
 
 /**
+ * Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses. Elsewhere, these headers make a browser treat
+ * every embedded response alike, so that load and error events do not reveal whether a key exists.
+ */
+const isolationHeaders = {
+  'content-security-policy': "frame-ancestors 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  vary: 'origin, sec-fetch-site',
+}
+
+const keyRequestHeaders = 'accept, authorization, cache-control, content-type, if-match, if-none-match, last-event-id'
+
+/**
  * Access control for the plain HTTP key API, where a simple GET reads keys. Cross-origin pages need `--cors` even with
  * authentication on, because browsers automatically attach cached credentials.
  */
 export function applyKeyAccessRules(rules: AccessRules, request: IncomingMessage, response: ServerResponse): boolean {
   const { host = '', origin } = request.headers
   if (rejectUnknownHost(rules, request, response)) return true
-  response.setHeader('cross-origin-resource-policy', 'same-origin')
+  for (const [name, value] of Object.entries(isolationHeaders)) response.setHeader(name, value)
   if (origin !== undefined && (rules.cors.has('*') || rules.cors.has(origin))) {
     response.setHeader('access-control-allow-origin', origin)
     response.setHeader('access-control-allow-methods', 'GET, HEAD, PUT, POST, DELETE, OPTIONS')
-    response.setHeader('access-control-allow-headers', 'accept, authorization, content-type, if-match, if-none-match')
+    response.setHeader('access-control-allow-headers', keyRequestHeaders)
     response.setHeader('access-control-expose-headers', 'etag')
     response.setHeader('cross-origin-resource-policy', 'cross-origin')
-    response.setHeader('vary', 'origin')
-  } else if (isUntrustedOrigin({ ...rules.pages, open: () => true }, request)) {
-    sendText(response, 403, crossOriginText(origin ?? ''))
+  } else if (!rules.cors.has('*') && isUntrustedOrigin({ ...rules.pages, open: () => true }, request)) {
+    sendText(response, 403, crossOriginText(origin))
     return true
   } else if (!rules.hostWhitelist.has(parseHostName(host)) && isPossibleRebinding(rules.pages, request)) {
     sendText(response, 403, rebindingText(host))
@@ -108,7 +120,10 @@ export function parseHostName(host: string): string {
 }
 
 /** @param why an extra clause for the sentence that explains the rejection */
-function crossOriginText(origin: string, why = ''): string {
+function crossOriginText(origin: string | undefined, why = ''): string {
+  if (origin === undefined) {
+    return `The request was rejected because a page from another origin embedded or linked to this address${why}.\nEnter the address in the browser instead.\n`
+  }
   return [
     `The request was rejected because a page from ${JSON.stringify(origin)} requested keys${why}.`,
     'To allow it, name that origin in --cors; --cors=* allows every page.',

@@ -297,3 +297,11 @@ for (const { host, status } of hostRows) {
     if (status === 421) assert.match(answer.body.toString(), /--host-whitelist/)
   })
 }
+
+test('as in etcd, escaped letters in a path are decoded and repeated slashes are redirected', async (t) => {
+  const ask = await serving(t)
+  assert.equal((await ask('/%76ersion')).status, 200)
+  const { status, headers } = await ask('//health?serializable=true')
+  assert.deepEqual([status, headers['location']], [307, '/health?serializable=true'])
+  assert.equal((await ask('//\\example.com')).status, 404)
+})

@@ -1,6 +1,7 @@
 /** A member's HTTP endpoints: health, metrics and versions, plus the JSON gateway on the client port. */
 import { type IncomingMessage, type RequestListener, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import { posix } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -77,13 +78,13 @@ type Route = (request: IncomingMessage, response: ServerResponse) => unknown
 
 export function createHttpHandler(options: HttpHandlerOptions): RequestListener {
   const routes = createRoutes(options)
-  const isAnswered = createAccessCheck(options)
+  const respondsEarly = createAccessCheck(options)
   const routeOf = (path: string): Route | undefined => routes.find(path) ?? probeRoute(options.health, path)
   const servePlain = plainListener(options)
 
   return (request, response) => {
     toOriginForm(request)
-    const path = pathOf(request)
+    let path = pathOf(request)
     if (options.console !== undefined && (path === '/ui' || path.startsWith('/ui/'))) {
       runRoute(options.log, () => options.console?.(path, request, response), request, response)
       return
@@ -92,14 +93,18 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
       servePlain(request, response)
       return
     }
-    if (options.mount === 'client' && isAnswered(request, response)) return
+    decodeUnreserved(request)
+    path = pathOf(request)
+    if (options.mount === 'client' && respondsEarly(request, response)) return
     if (options.mount === 'client' && options.gateway?.serve(path, request, response) === true) return
     const route = routeOf(path)
     if (route === undefined) {
-      sendNotFound(response)
+      redirectOrNotFound(request, response)
       return
     }
-    if (request.method !== 'GET' && path !== metricsPath) {
+    // As in etcd, `/metrics` accepts every method, unless the client could mistake the response for a successful write.
+    const ignoresMethod = path === metricsPath && (request.method === 'HEAD' || options.plain === undefined)
+    if (request.method !== 'GET' && !ignoresMethod) {
       sendMethodNotAllowed(response, 'GET')
       return
     }
@@ -136,7 +141,7 @@ function isReserved(path: string): boolean {
 export function createUpgradeHandler(
   options: HttpHandlerOptions,
 ): (request: IncomingMessage, socket: Duplex, head: Buffer) => boolean {
-  const isAnswered = createAccessCheck(options)
+  const respondsEarly = createAccessCheck(options)
   return (request, socket, head) => {
     const path = pathOf(request)
     const { gateway } = options
@@ -145,7 +150,7 @@ export function createUpgradeHandler(
     response.shouldKeepAlive = false
     response.assignSocket(socket as Socket)
     response.once('finish', () => socket.end())
-    if (isAnswered(request, response)) return true
+    if (respondsEarly(request, response)) return true
     response.detachSocket(socket as Socket)
     gateway.upgrade(path, request, socket, head)
     return true
@@ -243,6 +248,26 @@ function debugJson(vars: Readonly<Record<string, unknown>>): string {
 function toOriginForm(request: IncomingMessage): void {
   const [, rest] = /^https?:\/\/[^/?]*(.*)$/is.exec(request.url ?? '') ?? []
   if (rest !== undefined) request.url = rest.startsWith('/') ? rest : `/${rest}`
+}
+
+/** Decodes the escapes in a path that stand for unreserved characters, such as `%68` (RFC 3986, 6.2.2.2). */
+function decodeUnreserved(request: IncomingMessage): void {
+  const path = pathOf(request)
+  if (!path.includes('%')) return
+  const decoded = path.replace(/%([0-7][\da-f])/gi, (sequence, digits: string) => {
+    const character = String.fromCharCode(Number.parseInt(digits, 16))
+    return /[\w.~-]/.test(character) ? character : sequence
+  })
+  request.url = decoded + request.url?.slice(path.length)
+}
+
+/** Redirects a path such as `//health` to its clean form, as Go's router does. */
+function redirectOrNotFound(request: IncomingMessage, response: ServerResponse): void {
+  const path = pathOf(request)
+  const clean = posix.normalize(path)
+  // Browsers read a backslash as a slash, so `/\host` would redirect to another site.
+  if (clean === path || !/^\/[\w./-]*$/.test(clean)) sendNotFound(response)
+  else response.writeHead(307, { location: clean + request.url?.slice(path.length), 'content-length': 0 }).end()
 }
 
 function pathOf(request: IncomingMessage): string {

@@ -3,6 +3,7 @@
 import type { RequestListener } from 'node:http'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
+import { authorizeCurrentAdmin } from '../../protocols/api/authorization.ts'
 import { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import { createProbe } from '../../protocols/api/probe.ts'
 import type { Timers } from '../../protocols/api/service.ts'
@@ -47,7 +48,7 @@ export interface Handlers {
 }
 
 /** The services, timers and observer that every transport shares. */
-type TransportPorts = Omit<ServicePorts, 'log'>
+type TransportPorts = Omit<ServicePorts, 'log' | 'member'>
 
 export async function openHandlers(context: ProcessContext, host: Host): Promise<Handlers> {
   const { config, logger, metrics, tracer, regions } = context
@@ -72,7 +73,7 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     console: webConsole.route('client'),
     mount: 'client',
   }
-  const plain = await openPlainApi(config, { ...hosted, log: logger.child('http/plain') })
+  const plain = await openPlainApi(config, { ...hosted, member: host, log: logger.child('http/plain') })
   const withPlain = plain === undefined ? routes : { ...routes, plain }
   const plainAlone = config.listenHttpUrls.length > 0
   return {
@@ -161,5 +162,5 @@ async function isAdmin(host: Host, token: string | undefined): Promise<boolean> 
     commonName: undefined,
     metadata: (name: string) => (name === 'authorization' ? token : undefined),
   }
-  return (await host.auth.authorize(call, 'admin')) === undefined
+  return (await authorizeCurrentAdmin(host, call)) === undefined
 }

@@ -66,6 +66,16 @@ export interface Alarm {
  */
 export type RequiredPermission = 'admin' | 'anybody' | { readonly read: string; readonly rangeEnd: string }
 
+/** A user as of the moment when their credentials were accepted. Unlike a token, an identity does not expire. */
+export interface Identity {
+  readonly username: string
+  /** Salted, so it differs after every password change, and for a new user with the same name. */
+  readonly passwordHash: Buffer
+  /** Read access to each key range that the user could read. */
+  readonly readable: readonly RequiredPermission[]
+  readonly isAdmin: boolean
+}
+
 /** Authentication for the services. Methods named after an RPC read local state, so the caller must linearize first. */
 export interface AuthPort {
   readonly enabled: boolean
@@ -73,6 +83,18 @@ export interface AuthPort {
    * Returns an error if the call is denied. Returns a promise if this member must first catch up to validate the token.
    */
   authorize(call: Call, need: RequiredPermission): RequestError | undefined | Promise<RequestError | undefined>
+  /**
+   * Returns the caller's identity, or undefined if the call is anonymous or authentication is disabled. Call `authorize`
+   * first.
+   * @throws RequestError if the token is invalid or its user does not exist
+   */
+  identify(call: Call): Identity | undefined
+  /** Returns the current identity of a user without checking credentials, or undefined if there is no such user. */
+  findIdentity(username: string): Identity | undefined
+  /** Returns an error if the user has since been deleted or got a new password, or now lacks one of the permissions. */
+  recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined
+  /** Checks a password against local state, so it needs no quorum. Rejects if the password is wrong. */
+  verifyPassword(user: string, password: string, call: Call): Promise<void>
   /** Checks the password and returns a token. */
   authenticate(user: string, password: string, call: Call): Promise<string>
   /** Returns the hash in base64, as commands carry it. */

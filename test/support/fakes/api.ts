@@ -81,6 +81,10 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     auth: {
       enabled: false,
       authorize: () => undefined,
+      identify: () => undefined,
+      findIdentity: () => undefined,
+      recheck: () => undefined,
+      verifyPassword: async () => undefined,
       authenticate: async () => {
         throw new RequestError('AuthNotEnabled')
       },

@@ -1,35 +1,27 @@
 /** The Explorer service's handlers, which limit concurrent calls. The implementation is loaded on first use. */
 import { throwToProcess } from '../../../base/assert.ts'
-import { Code } from '../../../base/errors.ts'
 import type { ExplorerService } from '../../../generated/keelson/explorer.ts'
-import { limits } from '../../../server/member/limits.ts'
 import type { Call } from '../../../server/member/member-port.ts'
-import { failure, type Handlers, type UnaryHandler } from '../service.ts'
+import type { Handlers, UnaryHandler } from '../service.ts'
+import { CallSlots, type ExplorerCallCounts } from './call-slots.ts'
 import type { Explorer, ExplorerPorts } from './explorer.ts'
 
-/** The number of calls in progress, keyed by the name of their limit. */
-export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
-
 export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCounts): Handlers<typeof ExplorerService> {
+  const slots = new CallSlots(running)
   const run = async <T>(
-    kind: keyof typeof running,
+    kind: keyof ExplorerCallCounts,
     call: Call,
     work: (explorer: Explorer) => Promise<T>,
   ): Promise<T> => {
-    const refused = await ports.backend.auth.authorize(call, 'anybody')
-    if (refused !== undefined) throw refused
-    if (running[kind] >= limits[kind].bound) {
-      throw failure(
-        Code.ResourceExhausted,
-        `keelson: ${running[kind]} key ${kind} are already running on this member: try again`,
-      )
-    }
-    running[kind]++
+    const denial = await ports.backend.auth.authorize(call, 'anybody')
+    if (denial !== undefined) throw denial
+    const identity = ports.backend.auth.identify(call)
+    const release = slots.acquire(kind, identity?.isAdmin === false ? identity.username : undefined)
     try {
       const loaded = await import('./explorer.ts')
       return await work(new loaded.Explorer(ports, call))
     } finally {
-      running[kind]--
+      release()
     }
   }
   const unary =

@@ -29,8 +29,8 @@ function hasBeenIn(dataDir: string): Promise<unknown> {
 test('an interrupted join resumes even if the next start has no join address', async (t) => {
   const { dataDir, clientUrl } = await situation(t)
   assert.deepEqual(await findCluster({ ...newcomer, dataDir, clientUrl: undefined }), {})
-  for (const told of [clientUrl, undefined]) {
-    const found = await findCluster({ ...newcomer, dataDir, clientUrl: told })
+  for (const given of [clientUrl, undefined]) {
+    const found = await findCluster({ ...newcomer, dataDir, clientUrl: given })
     assert.deepEqual(found, { join: 'http://localhost:12000' })
   }
 })
@@ -53,4 +53,10 @@ test('a member that has already joined starts even if the cluster does not respo
   close()
   await hasBeenIn(dataDir)
   assert.deepEqual(await findCluster({ ...newcomer, dataDir, clientUrl }), {})
+})
+
+test("another member's peer address is rejected", async (t) => {
+  const { dataDir, clientUrl } = await situation(t)
+  const joining = { ...newcomer, peerUrl: 'http://localhost:12000', dataDir, clientUrl }
+  await assert.rejects(findCluster(joining), /is the address of member "node0"/)
 })

@@ -82,7 +82,14 @@ function checkCanJoin(
   { members, url, isIn }: { members: readonly ListedMember[]; url: string; isIn: boolean },
 ): void {
   const namesake = members.find((member) => member.name === name)
-  if (members.some(({ peerURLs }) => peerURLs?.includes(peerUrl)) || (isIn && namesake !== undefined)) return
+  const owner = members.find(({ peerURLs }) => peerURLs?.includes(peerUrl))
+  if (!isIn && owner?.name && owner.name !== name) {
+    throw new StoreUsageError(
+      `${peerUrl} is the address of member ${JSON.stringify(owner.name)} in the cluster at ${url}: ` +
+        'choose another address, or remove that member first (keelsonctl member remove)',
+    )
+  }
+  if (owner !== undefined || (isIn && namesake !== undefined)) return
   if (isIn) {
     throw new StoreUsageError(
       `${dataDir} holds a member that does not belong to the cluster at ${url}: ` +
@@ -115,12 +122,12 @@ async function saveJoinAddress(dataDir: string, url: string): Promise<void> {
 }
 
 async function fetchMembers(clientUrl: string): Promise<readonly ListedMember[]> {
-  const answer = await fetch(`${clientUrl}/v3/cluster/member/list`, {
+  const response = await fetch(`${clientUrl}/v3/cluster/member/list`, {
     method: 'POST',
     body: '{}',
     signal: AbortSignal.timeout(responseTimeoutMs),
   })
-  const { members = [], message } = (await answer.json()) as { members?: ListedMember[]; message?: string }
+  const { members = [], message } = (await response.json()) as { members?: ListedMember[]; message?: string }
   if (members.some(({ name }) => name)) return members
-  throw new Error(message ?? `the response (HTTP ${answer.status}) lists no members`)
+  throw new Error(message ?? `the response (HTTP ${response.status}) lists no members`)
 }

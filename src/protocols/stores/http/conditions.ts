@@ -1,65 +1,89 @@
 /**
- * Conditional requests with `If-Match` and `If-None-Match`. A key's ETag is its mod revision, which lets clients
- * compare and swap.
+ * Conditional requests with `If-Match` and `If-None-Match` (RFC 9110, 13.1). A key's ETag is its mod revision, which
+ * lets clients compare and swap.
  */
 import type { IncomingHttpHeaders } from 'node:http'
-import { type CompareInit, CompareResult, CompareTarget } from '../../../generated/etcdserverpb/kv.ts'
+import { HttpError, quoteValue } from './http-error.ts'
+import { keyText } from './key-path.ts'
 
-/** Alternatives that are tried separately. The write happens if all comparisons of any one of them hold. */
-export type Alternatives = readonly (readonly CompareInit[])[]
+/** The mod revision of a key that does not exist. No ETag matches it. */
+export const absent = 0
 
-/** Only this many ETags per header are considered. */
-const tagsMax = 16
+/** The revisions that a header lists, or `*` for every revision of an existing key. */
+type Tags = readonly number[] | '*'
+
+export interface Conditions {
+  readonly match: Tags | undefined
+  readonly noneMatch: Tags | undefined
+}
+
+/** The mod revisions between `above` and `below`, both exclusive. */
+export interface RevisionInterval {
+  readonly above: number
+  readonly below: number
+}
 
 export function formatEtag(revision: number): string {
   return `"${revision}"`
 }
 
-/**
- * Returns the conditions for writing `key`: undefined for an unconditional write, or an empty list if the conditions
- * can never hold.
- */
-export function parseConditions(headers: IncomingHttpHeaders, key: string): Alternatives | undefined {
-  const match = headers['if-match']
-  const noneMatch = headers['if-none-match']
-  if (match === undefined && noneMatch === undefined) return undefined
-  const none = noneMatch === undefined ? [] : isAny(noneMatch) ? [absent(key)] : unlike(key, parseEtags(noneMatch))
-  if (match === undefined) return [none]
-  if (isAny(match)) return [[present(key), ...none]]
-  return parseEtags(match).map((revision) => [atRevision(key, revision, CompareResult.EQUAL), ...none])
+/** Returns undefined for an unconditional request. */
+export function parseConditions(headers: IncomingHttpHeaders): Conditions | undefined {
+  const match = parseTags(headers['if-match'], 'strong')
+  const noneMatch = parseTags(headers['if-none-match'], 'weak')
+  return match === undefined && noneMatch === undefined ? undefined : { match, noneMatch }
 }
 
-/** True if `If-None-Match` shows that the client already has this revision. */
-export function isNotModified(headers: IncomingHttpHeaders, revision: number): boolean {
-  const noneMatch = headers['if-none-match']
-  return noneMatch !== undefined && (isAny(noneMatch) || parseEtags(noneMatch).includes(revision))
+/** Returns the first condition that is false for a key at this mod revision. */
+export function findFalseCondition({ match, noneMatch }: Conditions, revision: number): keyof Conditions | undefined {
+  if (match !== undefined && !includes(match, revision)) return 'match'
+  return noneMatch !== undefined && includes(noneMatch, revision) ? 'noneMatch' : undefined
 }
 
-function isAny(header: string): boolean {
-  return header.trim() === '*'
+/** Guesses the key's mod revision, so that a write whose conditions hold usually takes one transaction. */
+export function guessRevision({ match, noneMatch }: Conditions): number {
+  if (match !== undefined && match !== '*') return match[0] ?? absent
+  return noneMatch === '*' ? absent : Number.MAX_SAFE_INTEGER - 1
 }
 
-/** Only the number matters, because proxies weaken ETags when they compress and users forget the quotes. */
-function parseEtags(header: string): readonly number[] {
-  return header
-    .split(',')
-    .slice(0, tagsMax)
-    .map((tag) => /^(?:W\/)?"?(\d{1,15})"?$/.exec(tag.trim())?.[1])
-    .flatMap((digits) => (digits === undefined ? [] : [Number(digits)]))
+/** Returns an interval around `revision` in which the conditions hold. It is empty if they are false at `revision`. */
+export function findSatisfyingInterval(conditions: Conditions, revision: number): RevisionInterval {
+  if (findFalseCondition(conditions, revision) !== undefined) return { above: absent, below: absent }
+  const { match, noneMatch = [] } = conditions
+  if ((match !== undefined && match !== '*') || noneMatch === '*') return { above: revision - 1, below: revision + 1 }
+  let above = match === '*' ? absent : absent - 1
+  let below = Number.MAX_SAFE_INTEGER
+  for (const excluded of noneMatch) {
+    if (excluded < revision) above = Math.max(above, excluded)
+    else below = Math.min(below, excluded)
+  }
+  return { above, below }
 }
 
-function unlike(key: string, revisions: readonly number[]): readonly CompareInit[] {
-  return revisions.map((revision) => atRevision(key, revision, CompareResult.NOT_EQUAL))
+/** The 412 response for a key at this mod revision. */
+export function preconditionFailed(key: string, revision: number): HttpError {
+  const name = quoteValue(keyText(key))
+  if (revision === absent) return new HttpError(412, `${name} does not exist`)
+  return new HttpError(412, `${name} was last modified at revision ${revision}`, { etag: formatEtag(revision) })
 }
 
-function atRevision(key: string, value: number, result: CompareResult): CompareInit {
-  return { key, result, target: CompareTarget.MOD, targetUnion: { case: 'modRevision', value } }
+/** @throws HttpError if a request that does not write exactly one key has a condition */
+export function rejectConditions(headers: IncomingHttpHeaders): void {
+  if (parseConditions(headers) === undefined) return
+  throw new HttpError(400, 'If-Match and If-None-Match apply to one key: write exactly one key, or remove the header')
 }
 
-function absent(key: string): CompareInit {
-  return { key, result: CompareResult.EQUAL, target: CompareTarget.VERSION, targetUnion: { case: 'version', value: 0 } }
+function includes(tags: Tags, revision: number): boolean {
+  return revision !== absent && (tags === '*' || tags.includes(revision))
 }
 
-function present(key: string): CompareInit {
-  return { ...absent(key), result: CompareResult.GREATER }
+/** Omits the tags that can never match. Missing quotes are tolerated, because shells strip them. */
+function parseTags(header: string | undefined, comparison: 'strong' | 'weak'): Tags | undefined {
+  if (header === undefined) return undefined
+  if (header.trim() === '*') return '*'
+  // A quoted tag may contain commas.
+  return (header.match(/(?:W\/)?"[^"]*"|[^\s,]+/g) ?? []).flatMap((tag) => {
+    const [, weak, digits] = /^(W\/)?"?([1-9]\d{0,14})"?$/.exec(tag) ?? []
+    return digits === undefined || (weak !== undefined && comparison === 'strong') ? [] : [Number(digits)]
+  })
 }

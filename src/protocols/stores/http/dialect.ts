@@ -11,14 +11,14 @@ export interface DialectOptions {
 }
 
 export interface DialectRequest extends DialectOptions {
-  readonly asking: RequestContext
+  readonly context: RequestContext
   /** The raw path, without the query string. */
   readonly path: string
   readonly query: URLSearchParams
 }
 
 /** Handles a request. A thrown `HttpError` becomes the response. */
-export type Route = (asked: DialectRequest) => Promise<void>
+export type Route = (input: DialectRequest) => Promise<void>
 
 /** Handlers by HTTP method. `GET` also handles `HEAD`. */
 export type Routes = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Route>>>
@@ -26,6 +26,6 @@ export type Routes = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', 
 export type Dialect = Router<Routes>
 
 export function sendEmpty(response: ServerResponse, status: number, headers: Record<string, string> = {}): void {
-  response.writeHead(status, status === 204 ? headers : { ...headers, 'content-length': '0' })
+  response.writeHead(status, status === 204 || status === 304 ? headers : { ...headers, 'content-length': '0' })
   response.end()
 }

@@ -15,6 +15,8 @@ import {
   WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
+import type { Identity } from '../../../server/member/member-port.ts'
+import { recheckIdentity } from '../../api/authorization.ts'
 import type { BidiStream, RequestListener, Timer } from '../../api/service.ts'
 import { toFailure } from '../../api/service.ts'
 import { PlainContext } from '../../http/plain-context.ts'
@@ -41,8 +43,8 @@ export interface Watched {
  * Resolves when the client disconnects or the watch ends.
  * @throws HttpError if the watch cannot be created
  */
-export async function sendEvents(asking: RequestContext, watched: Watched): Promise<void> {
-  const { request, response, options } = asking
+export async function sendEvents(context: RequestContext, watched: Watched): Promise<void> {
+  const { request, response, options } = context
   const last = request.headers['last-event-id']
   if (last !== undefined && !/^\d{1,15}$/.test(String(last))) {
     throw new HttpError(400, `Last-Event-ID must be a numeric event ID, not ${quoteValue(String(last))}`)
@@ -54,12 +56,12 @@ export async function sendEvents(asking: RequestContext, watched: Watched): Prom
     rangeEnd: isPrefix ? prefixEnd(key) : '',
     startRevision: last === undefined ? 0 : Number(last) + 1,
   }
-  if (last !== undefined) await rejectFutureRevision(asking, key, Number(last))
-  await asking.withToken(
+  if (last !== undefined) await rejectFutureRevision(context, key, Number(last))
+  await context.withToken(
     (token) =>
       new Promise<void>((resolve, reject) => {
         if (response.closed) resolve()
-        else method.handle(new EventStream(asking, token, { ...watched, create, onEnd: resolve, onRefused: reject }))
+        else method.handle(new EventStream(context, token, { ...watched, create, onEnd: resolve, onRejected: reject }))
       }),
   )
 }
@@ -69,10 +71,10 @@ export async function sendEvents(asking: RequestContext, watched: Watched): Prom
  * and would then miss all changes up to that revision. This member might merely be behind, so a linearizable read
  * confirms before the request is rejected.
  */
-async function rejectFutureRevision(asking: RequestContext, key: string, last: number): Promise<void> {
+async function rejectFutureRevision(context: RequestContext, key: string, last: number): Promise<void> {
   let now = 0
   for (const serializable of [true, false]) {
-    const { header } = await asking.invoke(KvService.methods.range, { key: key || '\0', keysOnly: true, serializable })
+    const { header } = await context.invoke(KvService.methods.range, { key: key || '\0', keysOnly: true, serializable })
     now = header?.revision ?? 0
     if (last <= now) return
   }
@@ -90,26 +92,28 @@ interface EventStreamOptions extends Watched {
   readonly create: Creation
   readonly onEnd: () => void
   /** Called if the stream fails before the response has started, so the caller must send the error. */
-  readonly onRefused: (problem: HttpError) => void
+  readonly onRejected: (problem: HttpError) => void
 }
 
 class EventStream extends PlainContext implements BidiStream<WatchRequest, WatchResponseInit> {
-  readonly #asking: RequestContext
+  readonly #context: RequestContext
   readonly #options: EventStreamOptions
   readonly #texts: TextQueue
   readonly #endListeners: (() => void)[] = []
   readonly #startMs: number
   /** The revision at which the watch was created. */
   #revision = 0
+  /** The user who created the watch. Undefined if authentication was disabled. */
+  #identity: Identity | undefined
   #ended = false
   #heartbeatTimer: Timer | undefined
 
-  constructor(asking: RequestContext, token: string | undefined, options: EventStreamOptions) {
-    super(asking.request, asking.response, token)
-    this.#asking = asking
+  constructor(context: RequestContext, token: string | undefined, options: EventStreamOptions) {
+    super(context.request, context.response, token)
+    this.#context = context
     this.#options = options
-    const { response } = asking
-    const { observer, timers } = asking.options
+    const { response } = context
+    const { observer, timers } = context.options
     this.#texts = createResponseQueue(response)
     this.#startMs = timers.nowMs()
     observer.onStarted(definition.path)
@@ -122,18 +126,20 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
 
   write(message: WatchResponseInit): boolean {
     if (this.#ended) return true
-    this.#asking.options.observer.onMessage(definition.path, 'sent', WatchResponse.size(message))
+    this.#context.options.observer.onMessage(definition.path, 'sent', WatchResponse.size(message))
     if (message.canceled === true) {
       this.end(toCancelError(message))
       return true
     }
     if (message.created === true) {
       this.#revision = message.header?.revision ?? 0
+      this.#identity = this.#context.options.member.auth.identify(this)
       // An invalid watch is cancelled right after this message, so delay the headers to allow an error response
       // instead.
       setImmediate(() => this.#begin())
       return true
     }
+    if (this.#closeIfRevoked()) return true
     this.#begin()
     const { events = [] } = message
     const bytes = events.reduce((sum, { kv }) => sum + (kv?.value?.length ?? 0), 0)
@@ -145,14 +151,14 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
   }
 
   end(error?: unknown): void {
-    const { response, options } = this.#asking
+    const { response, options } = this.#context
     if (this.#ended) return
     const failure =
       error === undefined || error instanceof HttpError ? undefined : toFailure(error, options.log, this.span)
     const problem = failure === undefined ? error : new RpcError(failure)
     if (problem instanceof HttpError) {
       if (response.headersSent) this.#texts.write(`event: error\ndata: ${httpErrorJson(problem.message)}\n\n`)
-      else this.#options.onRefused(problem)
+      else this.#options.onRejected(problem)
     }
     this.#finish(failure?.code ?? (problem instanceof RpcError ? problem.code : Code.OK))
     if (response.headersSent) this.#texts.finish(() => response.end())
@@ -166,7 +172,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
 
   listen(listener: RequestListener<WatchRequest>): void {
     const request = WatchRequest.create({ requestUnion: { case: 'createRequest', value: this.#options.create } })
-    this.#asking.options.observer.onMessage(definition.path, 'received', WatchRequest.size(request))
+    this.#context.options.observer.onMessage(definition.path, 'received', WatchRequest.size(request))
     listener.onMessage(request)
   }
 
@@ -179,7 +185,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
   }
 
   #begin(): void {
-    const { request, response } = this.#asking
+    const { request, response } = this.#context
     if (this.#ended || response.headersSent) return
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
@@ -197,10 +203,19 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     this.#scheduleHeartbeat()
   }
 
+  /** Closes the stream and returns true if its user was deleted, has a new password or may not read the keys any more. */
+  #closeIfRevoked(): boolean {
+    const { key, rangeEnd } = this.#options.create
+    const denial = recheckIdentity(this.#context.options.member, this.#identity, [{ read: key || '\0', rangeEnd }])
+    if (denial !== undefined) this.end(denial)
+    return denial !== undefined
+  }
+
   #scheduleHeartbeat(): void {
-    this.#heartbeatTimer = this.#asking.options.timers.after(heartbeatMs, () => {
+    this.#heartbeatTimer = this.#context.options.timers.after(heartbeatMs, () => {
+      if (this.#closeIfRevoked()) return
       // A client with unread data needs no heartbeat.
-      if (!this.#asking.response.writableNeedDrain) this.#texts.write(':\n\n')
+      if (!this.#context.response.writableNeedDrain) this.#texts.write(':\n\n')
       this.#scheduleHeartbeat()
     })
   }
@@ -224,7 +239,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     if (this.#ended) return
     this.#ended = true
     this.#heartbeatTimer?.cancel()
-    const { observer, timers } = this.#asking.options
+    const { observer, timers } = this.#context.options
     observer.onHandled(definition.path, code, (timers.nowMs() - this.#startMs) / 1000, this.span)
     for (const listener of this.#endListeners.splice(0)) listener()
     this.#options.onEnd()

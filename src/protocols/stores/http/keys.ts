@@ -2,13 +2,25 @@
  * Key operations for the plain HTTP APIs: read one key, write several atomically, or delete one, subject to the
  * request's conditional headers.
  */
-import type { IncomingHttpHeaders } from 'node:http'
 import { defined } from '../../../base/assert.ts'
-import { KvService, type RequestOpInit, type TxnResponseInit } from '../../../generated/etcdserverpb/kv.ts'
+import {
+  type CompareInit,
+  CompareResult,
+  CompareTarget,
+  KvService,
+  type RequestOpInit,
+} from '../../../generated/etcdserverpb/kv.ts'
 import type { KeyValueInit } from '../../../generated/mvccpb/kv.ts'
-import { type Alternatives, formatEtag, parseConditions } from './conditions.ts'
-import { HttpError, quoteValue } from './http-error.ts'
-import { keyText } from './key-path.ts'
+import {
+  absent,
+  type Conditions,
+  findFalseCondition,
+  findSatisfyingInterval,
+  guessRevision,
+  parseConditions,
+  preconditionFailed,
+} from './conditions.ts'
+import { HttpError } from './http-error.ts'
 import type { RequestContext } from './request-context.ts'
 
 export interface Pair {
@@ -22,37 +34,38 @@ export type ReadConsistency = 'local' | 'linearizable'
 const { range, put, txn, deleteRange } = KvService.methods
 
 export async function readKey(
-  asking: RequestContext,
+  context: RequestContext,
   key: string,
   level: ReadConsistency,
 ): Promise<KeyValueInit | undefined> {
   rejectEmptyKey(key)
-  const { kvs } = await asking.invoke(range, { key, serializable: level === 'local' })
+  const { kvs } = await context.invoke(range, { key, serializable: level === 'local' })
   return kvs?.[0]
 }
 
-/** Writes all pairs atomically and returns the revision of the write. */
-export async function writePairs(asking: RequestContext, pairs: readonly Pair[]): Promise<number> {
+/** Writes all pairs atomically and returns the revision of the write. Conditions apply only to a single pair. */
+export async function writePairs(context: RequestContext, pairs: readonly Pair[]): Promise<number> {
   for (const { key } of pairs) rejectEmptyKey(key)
   const [first, ...others] = pairs
   const only = first !== undefined && others.length === 0 ? first : undefined
-  const conditions = singleKeyConditions(asking.request.headers, only?.key)
+  const conditions = parseConditions(context.request.headers)
   if (conditions !== undefined && only !== undefined) {
-    return writeConditionally(asking, only.key, conditions, { case: 'requestPut', value: only })
+    return writeConditionally(context, only.key, conditions, { case: 'requestPut', value: only })
   }
   const writes = pairs.map((value): RequestOpInit => ({ request: { case: 'requestPut', value } }))
-  const { header } = only === undefined ? await asking.invoke(txn, { success: writes }) : await asking.invoke(put, only)
+  const { header } =
+    only === undefined ? await context.invoke(txn, { success: writes }) : await context.invoke(put, only)
   return header?.revision ?? 0
 }
 
 /** @returns the revision after the delete */
-export async function deleteKey(asking: RequestContext, key: string): Promise<number> {
+export async function deleteKey(context: RequestContext, key: string): Promise<number> {
   rejectEmptyKey(key)
-  const conditions = parseConditions(asking.request.headers, key)
+  const conditions = parseConditions(context.request.headers)
   if (conditions !== undefined) {
-    return writeConditionally(asking, key, conditions, { case: 'requestDeleteRange', value: { key } })
+    return writeConditionally(context, key, conditions, { case: 'requestDeleteRange', value: { key } })
   }
-  const { header } = await asking.invoke(deleteRange, { key })
+  const { header } = await context.invoke(deleteRange, { key })
   return header?.revision ?? 0
 }
 
@@ -60,37 +73,32 @@ function rejectEmptyKey(key: string): void {
   if (key === '') throw new HttpError(400, 'the key is empty')
 }
 
-function singleKeyConditions(headers: IncomingHttpHeaders, key: string | undefined): Alternatives | undefined {
-  const conditions = parseConditions(headers, key ?? '')
-  if (conditions !== undefined && key === undefined) {
-    throw new HttpError(400, 'If-Match and If-None-Match apply to one key: send exactly one pair with them')
-  }
-  return conditions
-}
-
-/** @throws `HttpError` 412 with the key's current ETag */
+/**
+ * A transaction can only compare the mod revision with an interval. If the key is outside the guessed interval but
+ * satisfies the conditions, the write is retried with the interval around the key's actual revision.
+ * @throws `HttpError` 412 with the key's current ETag
+ */
 async function writeConditionally(
-  asking: RequestContext,
+  context: RequestContext,
   key: string,
-  alternatives: Alternatives,
+  conditions: Conditions,
   change: NonNullable<RequestOpInit['request']>,
 ): Promise<number> {
-  let answer: TxnResponseInit | undefined
-  // A malformed ETag matches nothing, but the transaction still runs so that the client gets the current ETag.
-  for (const compare of alternatives.length > 0 ? alternatives : [[alwaysFalseCompare(key)]]) {
-    const now: RequestOpInit = { request: { case: 'requestRange', value: { key, keysOnly: true } } }
-    answer = await asking.invoke(txn, { compare, success: [{ request: change }], failure: [now] })
-    if (answer.succeeded === true) return answer.header?.revision ?? 0
+  const readCurrent: RequestOpInit = { request: { case: 'requestRange', value: { key, keysOnly: true } } }
+  for (let revision = guessRevision(conditions); ; ) {
+    const { above, below } = findSatisfyingInterval(conditions, revision)
+    const compare = [
+      compareRevision(key, CompareResult.GREATER, above),
+      compareRevision(key, CompareResult.LESS, below),
+    ]
+    const result = await context.invoke(txn, { compare, success: [{ request: change }], failure: [readCurrent] })
+    if (result.succeeded === true) return result.header?.revision ?? 0
+    const { response } = defined(result.responses?.[0], 'a transaction returns a response for each operation')
+    revision = (response?.case === 'responseRange' ? response.value.kvs?.[0]?.modRevision : undefined) ?? absent
+    if (findFalseCondition(conditions, revision) !== undefined) throw preconditionFailed(key, revision)
   }
-  const { response } = defined(answer?.responses?.[0], 'a transaction returns a response for each operation')
-  const current = response?.case === 'responseRange' ? response.value.kvs?.[0]?.modRevision : undefined
-  const reason =
-    current === undefined
-      ? `${quoteValue(keyText(key))} does not exist`
-      : `${quoteValue(keyText(key))} was last modified at revision ${current}`
-  throw new HttpError(412, reason, current === undefined ? {} : { etag: formatEtag(current) })
 }
 
-function alwaysFalseCompare(key: string) {
-  return { key, targetUnion: { case: 'version', value: -1 } } as const
+function compareRevision(key: string, result: CompareResult, value: number): CompareInit {
+  return { key, result, target: CompareTarget.MOD, targetUnion: { case: 'modRevision', value } }
 }

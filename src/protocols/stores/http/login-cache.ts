@@ -1,45 +1,69 @@
 /**
  * Exchanges HTTP Basic credentials (`curl -u`) for tokens. Checking a password deliberately costs about 50 ms of CPU
- * time, so a token is reused until it expires.
+ * time, so a token is reused until it expires or the user's password changes. A JWT outlives a password change, so the
+ * cache cannot rely on the token being rejected.
  */
 import { createHash } from 'node:crypto'
+import type { Identity, MemberPort } from '../../../server/member/member-port.ts'
 
 type Authenticate = (user: string, password: string) => Promise<string | undefined>
 
 /** Maximum number of cached tokens. The least recently used token is evicted first. */
 const maxCachedLogins = 1_000
 
+interface CachedLogin {
+  readonly token: Promise<string | undefined>
+  /** The user as of the start of the login. */
+  readonly identity: Identity | undefined
+}
+
 export class LoginCache {
+  readonly #member: Pick<MemberPort, 'auth'>
   /** Keyed by a hash of the header, so that no password stays in memory. */
-  readonly #tokens = new Map<string, Promise<string | undefined>>()
+  readonly #logins = new Map<string, CachedLogin>()
+
+  constructor(member: Pick<MemberPort, 'auth'>) {
+    this.#member = member
+  }
 
   /** Returns the token for a request: the one issued for its Basic credentials, or the one in the header itself. */
   resolveToken(authorization: string | undefined, authenticate: Authenticate): Promise<string | undefined> {
-    const login = parseBasicAuth(authorization)
-    if (login === undefined) return Promise.resolve(authorization?.replace(/^Bearer +/i, ''))
+    const credentials = parseBasicAuth(authorization)
+    if (credentials === undefined) return Promise.resolve(authorization?.replace(/^Bearer +/i, ''))
     const name = hashHeader(authorization)
-    const token = this.#tokens.get(name) ?? this.#logIn(name, authenticate(login.user, login.password))
-    this.#tokens.delete(name)
-    this.#tokens.set(name, token)
-    return token
+    const cached = this.#logins.get(name)
+    this.#logins.delete(name)
+    const isCurrent = cached !== undefined && this.#member.auth.recheck(cached.identity, []) === undefined
+    const login = isCurrent ? cached : this.#logIn(name, credentials, authenticate)
+    this.#logins.set(name, login)
+    return login.token
   }
 
   /** Evicts the cached token for a header. Returns false if there was none. */
   forget(authorization: string | undefined): boolean {
-    return this.#tokens.delete(hashHeader(authorization))
+    return this.#logins.delete(hashHeader(authorization))
   }
 
-  #logIn(name: string, token: Promise<string | undefined>): Promise<string | undefined> {
-    const [oldest] = this.#tokens.keys()
-    if (this.#tokens.size >= maxCachedLogins && oldest !== undefined) this.#tokens.delete(oldest)
-    const forget = (): void => void this.#tokens.delete(name)
+  #logIn(name: string, { user, password }: BasicCredentials, authenticate: Authenticate): CachedLogin {
+    const [oldest] = this.#logins.keys()
+    if (this.#logins.size >= maxCachedLogins && oldest !== undefined) this.#logins.delete(oldest)
+    const login = { identity: this.#member.auth.findIdentity(user), token: authenticate(user, password) }
+    const forget = (): void => {
+      if (this.#logins.get(name) === login) this.#logins.delete(name)
+    }
     // No token means that authentication is disabled. That can change, so the result is not cached.
-    token.then((made) => made === undefined && forget(), forget)
-    return token
+    login.token.then((token) => token === undefined && forget(), forget)
+    return login
   }
 }
 
-function parseBasicAuth(authorization: string | undefined): { user: string; password: string } | undefined {
+interface BasicCredentials {
+  readonly user: string
+  readonly password: string
+}
+
+/** Returns undefined if the header is absent or uses another scheme. */
+export function parseBasicAuth(authorization: string | undefined): BasicCredentials | undefined {
   const [, encoded] = /^Basic +([\w+/=-]+)$/i.exec(authorization ?? '') ?? []
   if (encoded === undefined) return undefined
   const text = Buffer.from(encoded, 'base64').toString('utf8')

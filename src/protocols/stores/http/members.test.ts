@@ -3,15 +3,15 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
-import { FakeTimers, noopObserver, silentLog } from '../../../../test/support/fakes/api.ts'
+import { FakeTimers, fakeMemberPort, noopObserver, silentLog } from '../../../../test/support/fakes/api.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import type { HostedMethod } from '../../api/service.ts'
 import { createPlainApi } from './plain-api.ts'
 
 /** Starts a member whose cluster rejects the given number of membership changes before it accepts one. */
-async function posting(t: TestContext, refusals: number): Promise<() => Promise<Response>> {
-  let left = refusals
+async function posting(t: TestContext, rejections: number): Promise<() => Promise<Response>> {
+  let left = rejections
   const { memberList, memberAdd } = ClusterService.methods
   const methods: readonly HostedMethod[] = [
     { kind: 'unary', definition: memberList, handle: (_, call) => call.reply({ members: [] }) },
@@ -29,7 +29,7 @@ async function posting(t: TestContext, refusals: number): Promise<() => Promise<
   })
   const api = createPlainApi({
     ...{ services: [{ name: 'etcdserverpb.Cluster', methods }], timers, observer: noopObserver, log: silentLog },
-    ...{ maxRequestBytes: 1_000, maxTxnOps: 10, prefix: '', dialects: ['meta'] },
+    ...{ maxRequestBytes: 1_000, maxTxnOps: 10, prefix: '', dialects: ['meta'], member: fakeMemberPort() },
   })
   const server = createServer((request, response) => api.serve('/4', request, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -46,7 +46,7 @@ test('a membership change on a newly started cluster is retried until it is acce
 
 test('if a member is down, the response says what to do', async (t) => {
   const post = await posting(t, 1_000)
-  const answer = await post()
-  assert.equal(answer.status, 503)
-  assert.match(await answer.text(), /not all members are responding\. Start or remove/)
+  const result = await post()
+  assert.equal(result.status, 503)
+  assert.match(await result.text(), /not all members are responding\. Start or remove/)
 })

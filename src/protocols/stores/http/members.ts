@@ -7,6 +7,7 @@ import { completeUrl, parseTcpAddress, thisMachine } from '../../../base/address
 import { hexId } from '../../../base/bytes.ts'
 import { errorTable } from '../../../base/errors.ts'
 import { ClusterService, type MemberInit } from '../../../generated/etcdserverpb/cluster.ts'
+import { rejectConditions } from './conditions.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 
@@ -16,8 +17,12 @@ const healthRetryMs = 500
 
 const { memberAdd, memberList, memberRemove } = ClusterService.methods
 
-export async function listMembers(asking: RequestContext): Promise<readonly MemberInit[]> {
-  const { members = [] } = await asking.invoke(memberList, { linearizable: true })
+/** Checks that the request may change the membership, and returns the current members. */
+async function prepareChange(context: RequestContext): Promise<readonly MemberInit[]> {
+  rejectConditions(context.request.headers)
+  const { members = [] } = await context.invoke(memberList, { linearizable: true })
+  // The linearizable read comes first, so that this check sees every completed password change.
+  await context.requireAdmin()
   return members
 }
 
@@ -25,19 +30,24 @@ export async function listMembers(asking: RequestContext): Promise<readonly Memb
  * Adds a member that will start with this id and peer URL. It joins as a learner and becomes a voter once it has caught
  * up, so the cluster stays available in the meantime.
  */
-export async function addMember(asking: RequestContext, id: string, peerUrl: string): Promise<void> {
-  const members = await listMembers(asking)
+export async function addMember(context: RequestContext, id: string, peerUrl: string): Promise<void> {
+  const members = await prepareChange(context)
   const same = members.find(({ name }) => name === id)
   if (same !== undefined && same.peerUrls?.includes(peerUrl) !== true) {
     throw new HttpError(409, `member ${quoteValue(id)} already exists, at ${same.peerUrls?.join()}`)
   }
+  const owner = members.find(({ peerUrls }) => peerUrls?.includes(peerUrl))
+  if (owner?.name && owner.name !== id) {
+    const remedy = 'choose another address, or remove that member first'
+    throw new HttpError(409, `${peerUrl} is the address of member ${quoteValue(owner.name)}: ${remedy}`)
+  }
   // A member that retries after an interrupted join is already registered.
-  if (members.some(({ peerUrls }) => peerUrls?.includes(peerUrl))) return
-  await retryUntilHealthy(asking, () => asking.invoke(memberAdd, { peerUrls: [peerUrl], isLearner: true }))
+  if (owner !== undefined) return
+  await retryUntilHealthy(context, () => context.invoke(memberAdd, { peerUrls: [peerUrl], isLearner: true }))
 }
 
-export async function removeMember(asking: RequestContext, id: string): Promise<void> {
-  const members = await listMembers(asking)
+export async function removeMember(context: RequestContext, id: string): Promise<void> {
+  const members = await prepareChange(context)
   const isMeant = (member: MemberInit): boolean => hexId(member.id ?? 0n) === id.replace(/^0x/, '')
   const found = members.find(({ name }) => name === id) ?? members.find(isMeant)
   if (found === undefined) {
@@ -46,28 +56,28 @@ export async function removeMember(asking: RequestContext, id: string): Promise<
     )
     throw new HttpError(404, `there is no member ${quoteValue(id)}; the members are: ${known.join('; ')}`)
   }
-  await retryUntilHealthy(asking, () => asking.invoke(memberRemove, { id: found.id }))
+  await retryUntilHealthy(context, () => context.invoke(memberRemove, { id: found.id }))
 }
 
 /**
  * Retries a membership change while the cluster is unhealthy. The cluster only accepts changes once its members have
  * been connected for a few seconds, and scripts written for other stores do not expect that delay.
  */
-async function retryUntilHealthy(asking: RequestContext, change: () => Promise<unknown>): Promise<void> {
+async function retryUntilHealthy(context: RequestContext, change: () => Promise<unknown>): Promise<void> {
   for (let left = healthTries; ; left--) {
     try {
       await change()
       return
     } catch (error) {
       const isEarly = error instanceof RpcError && error.message === errorTable.Unhealthy.text
-      if (!isEarly || asking.response.closed) throw error
+      if (!isEarly || context.response.closed) throw error
       if (left === 1)
         throw new HttpError(
           503,
           `${error.message}: not all members are responding. Start or remove the unreachable member first`,
         )
     }
-    await new Promise<void>((resolve) => void asking.options.timers.after(healthRetryMs, resolve))
+    await new Promise<void>((resolve) => void context.options.timers.after(healthRetryMs, resolve))
   }
 }
 

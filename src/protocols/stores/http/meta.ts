@@ -21,12 +21,12 @@ function nameOf({ path }: DialectRequest): string {
   return decodeKeyPath(path.slice(1))
 }
 
-async function read(asked: DialectRequest): Promise<void> {
-  const { response } = asked.asking
-  const name = nameOf(asked)
-  if (asked.query.has('watch')) return watchKeys(asked, name)
+async function read(input: DialectRequest): Promise<void> {
+  const { response } = input.context
+  const name = nameOf(input)
+  if (input.query.has('watch')) return watchKeys(input, name)
   if (name === '') throw new HttpError(400, 'name a key: GET /KEY')
-  const value = await readValue(asked, name, 'linearizable')
+  const value = await readValue(input, name, 'linearizable')
   if (value === undefined) return
   // Prevent a browser from running a stored HTML page under this server's origin.
   response.setHeader('content-type', isUtf8(value) ? 'text/plain; charset=utf-8' : 'application/octet-stream')
@@ -35,33 +35,33 @@ async function read(asked: DialectRequest): Promise<void> {
   response.end(value)
 }
 
-async function write(asked: DialectRequest): Promise<void> {
-  const { asking, prefix, maxRequestBytes } = asked
-  const name = nameOf(asked)
+async function write(input: DialectRequest): Promise<void> {
+  const { context, prefix, maxRequestBytes } = input
+  const name = nameOf(input)
   if (name === '') throw new HttpError(400, 'the key is empty: PUT /KEY')
-  const value = await readBody(asking.request, maxRequestBytes)
-  sendEmpty(asking.response, 204, { etag: formatEtag(await writePairs(asking, [{ key: prefix + name, value }])) })
+  const value = await readBody(context.request, maxRequestBytes)
+  sendEmpty(context.response, 204, { etag: formatEtag(await writePairs(context, [{ key: prefix + name, value }])) })
 }
 
-async function handleAddMember(asked: DialectRequest): Promise<void> {
-  const id = nameOf(asked)
+async function handleAddMember(input: DialectRequest): Promise<void> {
+  const id = nameOf(input)
   if (!/^\d+$/.test(id)) {
     throw new HttpError(
       400,
       `POST /ID adds a member, but ${quoteValue(keyText(id))} is not a number; use PUT to write a key`,
     )
   }
-  const url = decodeUtf8Body(await readBody(asked.asking.request, asked.maxRequestBytes), 'the body')
-  await addMember(asked.asking, id, parsePeerUrl(url, 'the body'))
-  sendEmpty(asked.asking.response, 204)
+  const url = decodeUtf8Body(await readBody(input.context.request, input.maxRequestBytes), 'the body')
+  await addMember(input.context, id, parsePeerUrl(url, 'the body'))
+  sendEmpty(input.context.response, 204)
 }
 
-async function handleRemoveMember(asked: DialectRequest): Promise<void> {
-  const id = nameOf(asked)
+async function handleRemoveMember(input: DialectRequest): Promise<void> {
+  const id = nameOf(input)
   if (!/^(?:0x)?[\da-f]*\d[\da-f]*$/.test(id)) {
     const other = 'keys are deleted with DELETE /key/KEY, which --http-api=vault serves'
     throw new HttpError(400, `DELETE /ID removes a member, but ${quoteValue(keyText(id))} is not a member id; ${other}`)
   }
-  await removeMember(asked.asking, id)
-  sendEmpty(asked.asking.response, 204)
+  await removeMember(input.context, id)
+  sendEmpty(input.context.response, 204)
 }

@@ -3,13 +3,21 @@
  * same keys.
  */
 import { BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
+import { RequestError } from '../../../base/errors.ts'
 import type { PlainApi } from '../../http/handler.ts'
 import type { Dialect, DialectOptions, Route } from './dialect.ts'
 import { HttpError, quoteValue, sendHttpError } from './http-error.ts'
 import { LoginCache } from './login-cache.ts'
 import { meta } from './meta.ts'
-import { MethodTable, RequestContext, type RequestContextOptions, type ServicePorts } from './request-context.ts'
+import {
+  MethodTable,
+  RequestContext,
+  type RequestContextOptions,
+  RpcError,
+  type ServicePorts,
+} from './request-context.ts'
 import { vault } from './vault.ts'
+import { rejectIgnoredOptions } from './write-options.ts'
 
 /** The first dialect that matches a path serves it. metaStore's matches every path, so it comes last. */
 const dialects = { vault, meta } as const
@@ -21,15 +29,15 @@ export interface PlainApiOptions extends ServicePorts, DialectOptions {
 }
 
 export function createPlainApi(options: PlainApiOptions): PlainApi {
-  const spoken = Object.entries(dialects).flatMap(([name, dialect]): Dialect[] =>
+  const enabled = Object.entries(dialects).flatMap(([name, dialect]): Dialect[] =>
     options.dialects.some((wanted) => wanted === name) ? [dialect] : [],
   )
-  const askingOptions: RequestContextOptions = {
+  const contextOptions: RequestContextOptions = {
     ...options,
     methods: new MethodTable(options.services),
-    logins: new LoginCache(),
+    logins: new LoginCache(options.member),
   }
-  const routesOf = (path: string) => spoken.map((dialect) => dialect.find(path)).find((routes) => routes !== undefined)
+  const routesOf = (path: string) => enabled.map((dialect) => dialect.find(path)).find((routes) => routes !== undefined)
   return {
     takes: (path) => routesOf(path) !== undefined,
     serve(path, request, response) {
@@ -43,8 +51,11 @@ export function createPlainApi(options: PlainApiOptions): PlainApi {
         return
       }
       const query = new URLSearchParams((request.url ?? '').slice(path.length))
-      const asking = new RequestContext(request, response, askingOptions)
-      runRoute(() => route({ ...options, asking, path, query }), asking)
+      const context = new RequestContext(request, response, contextOptions)
+      runRoute(() => {
+        if (method !== 'GET') rejectIgnoredOptions(request, query)
+        return route({ ...options, context, path, query })
+      }, context)
     },
   }
 }
@@ -57,6 +68,7 @@ function runRoute(run: () => ReturnType<Route>, { response, options }: RequestCo
     if (response.closed || response.destroyed) return
     if (response.headersSent) response.destroy()
     else if (error instanceof HttpError) sendHttpError(response, error)
+    else if (error instanceof RequestError) sendHttpError(response, new RpcError(error))
     else {
       options.log.error('an HTTP request failed', { error: String(error) })
       sendHttpError(response, new HttpError(500, 'Internal Server Error'))

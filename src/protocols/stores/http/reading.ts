@@ -1,5 +1,5 @@
 /** Read and watch handling shared by the plain HTTP APIs. Each API formats values itself. */
-import { formatEtag, isNotModified } from './conditions.ts'
+import { findFalseCondition, formatEtag, parseConditions, preconditionFailed } from './conditions.ts'
 import { type DialectRequest, sendEmpty } from './dialect.ts'
 import { sendEvents } from './events.ts'
 import { HttpError, quoteValue } from './http-error.ts'
@@ -8,25 +8,29 @@ import { type ReadConsistency, readKey } from './keys.ts'
 
 /** Returns a key's value and sets the ETag header. If the client's copy is current, sends 304 and returns undefined. */
 export async function readValue(
-  asked: DialectRequest,
+  input: DialectRequest,
   name: string,
   level: ReadConsistency,
 ): Promise<Uint8Array | undefined> {
-  const { asking, prefix } = asked
-  const { request, response } = asking
-  const found = await readKey(asking, prefix + name, parseConsistency(asked, level))
+  const { context, prefix } = input
+  const { request, response } = context
+  const found = await readKey(context, prefix + name, parseConsistency(input, level))
+  // A response that is an error anyway takes precedence over conditions (RFC 9110, 13.2.1).
   if (found === undefined) throw new HttpError(404, `there is no key ${quoteValue(keyText(name))}`)
   const { modRevision = 0, value = Buffer.alloc(0) } = found
   response.setHeader('etag', formatEtag(modRevision))
-  if (!isNotModified(request.headers, modRevision)) return value
+  const conditions = parseConditions(request.headers)
+  const falseCondition = conditions && findFalseCondition(conditions, modRevision)
+  if (falseCondition === undefined) return value
+  if (falseCondition === 'match') throw preconditionFailed(name, modRevision)
   sendEmpty(response, 304)
   return undefined
 }
 
 /** Handles `?watch`: one key, a prefix with `&prefix`, or every key if the name is empty. */
-export function watchKeys({ asking, prefix, query }: DialectRequest, name: string): Promise<void> {
+export function watchKeys({ context, prefix, query }: DialectRequest, name: string): Promise<void> {
   const isPrefix = name === '' || query.has('prefix')
-  return sendEvents(asking, { key: prefix + name, isPrefix, nameOf: (key) => key.slice(prefix.length) })
+  return sendEvents(context, { key: prefix + name, isPrefix, nameOf: (key) => key.slice(prefix.length) })
 }
 
 /** Parses `?level=`, the read consistency. */

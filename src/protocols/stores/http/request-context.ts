@@ -3,8 +3,11 @@
  * apply.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Code } from '../../../base/errors.ts'
+import { Code, RequestError } from '../../../base/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
+import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
+import type { MemberPort } from '../../../server/member/member-port.ts'
+import { authorizeCurrentAdmin } from '../../api/authorization.ts'
 import {
   type Failure,
   type HostedMethod,
@@ -19,9 +22,10 @@ import {
 import { httpStatus } from '../../http/gateway-call.ts'
 import { PlainContext } from '../../http/plain-context.ts'
 import { HttpError } from './http-error.ts'
-import type { LoginCache } from './login-cache.ts'
+import { type LoginCache, parseBasicAuth } from './login-cache.ts'
 
 export interface ServicePorts {
+  readonly member: MemberPort
   readonly services: readonly HostedService[]
   readonly timers: Timers
   readonly observer: Observer
@@ -45,6 +49,7 @@ export class MethodTable {
 }
 
 class PlainCall extends PlainContext implements UnaryCall<unknown> {
+  readonly backlog: ResponseBacklog | undefined
   readonly #settle: { readonly reply: (response: unknown) => void; readonly fail: (error: unknown) => void }
 
   constructor(
@@ -55,6 +60,15 @@ class PlainCall extends PlainContext implements UnaryCall<unknown> {
   ) {
     super(request, response, token)
     this.#settle = settle
+    this.backlog = findBacklog(request.socket)
+  }
+
+  get isBehind(): boolean {
+    return this.backlog?.isBehind ?? false
+  }
+
+  whenTaken(next: () => void): void {
+    this.backlog?.whenTaken(next)
   }
 
   reply(response: unknown): void {
@@ -88,18 +102,48 @@ export class RequestContext {
   }
 
   /**
-   * Runs `use` with the requesting user's token. `use` may be called twice, and must throw `RpcError` if the token is
+   * Runs `use` with the requesting user's token. `use` may be called twice, and must throw `RpcError` or `RequestError` if the token is
    * rejected.
    */
   async withToken<T>(use: (token: string | undefined) => Promise<T>): Promise<T> {
+    const attempt = (): Promise<T> => this.#logIn().then(use).catch(throwAsRpcError)
     try {
-      return await use(await this.#logIn())
+      return await attempt()
     } catch (error) {
       // A token cached from an earlier request may have expired. Log in again with this request's name and password.
       const isOld = error instanceof RpcError && error.isOldToken
       if (!isOld || !this.options.logins.forget(this.request.headers.authorization)) throw error
-      return await use(await this.#logIn())
+      return await attempt()
     }
+  }
+
+  /** @throws HttpError unless the request has the current credentials of a user with the root role */
+  requireAdmin(): Promise<void> {
+    return this.withToken(async (token) => {
+      const denial = await authorizeCurrentAdmin(
+        this.options.member,
+        new PlainContext(this.request, this.response, token),
+      )
+      if (denial !== undefined) throw denial
+    })
+  }
+
+  /**
+   * Without a quorum no token can be issued, so a password is checked against this member's own state.
+   * @throws HttpError unless the request comes from an authenticated user
+   */
+  async requireUser(hasQuorum: boolean): Promise<void> {
+    const { member } = this.options
+    const credentials = parseBasicAuth(this.request.headers.authorization)
+    if (!hasQuorum && credentials !== undefined && member.auth.enabled) {
+      const call = new PlainContext(this.request, this.response, undefined)
+      return member.auth.verifyPassword(credentials.user, credentials.password, call).catch(throwAsRpcError)
+    }
+    if (!member.auth.enabled) return
+    await this.withToken(async (token) => {
+      const denial = await member.auth.authorize(new PlainContext(this.request, this.response, token), 'anybody')
+      if (denial !== undefined) throw denial
+    })
   }
 
   async #logIn(): Promise<string | undefined> {
@@ -143,11 +187,13 @@ export class RequestContext {
     observer.onMessage(path, 'received', request.size(message))
     return new Promise((resolve, reject) => {
       const end = (code: Code): void => observer.onHandled(path, code, (timers.nowMs() - startMs) / 1000, call.span)
-      const call = new PlainCall(this.request, this.response, token, {
-        reply(answer) {
-          observer.onMessage(path, 'sent', response.size(answer))
+      const call: PlainCall = new PlainCall(this.request, this.response, token, {
+        reply(result) {
+          const bytes = response.size(result)
+          observer.onMessage(path, 'sent', bytes)
+          call.backlog?.reserve(bytes)
           end(Code.OK)
-          resolve(answer as ResponseInitOf<M>)
+          resolve(result as ResponseInitOf<M>)
         },
         fail(error) {
           const failure = toFailure(error, log, call.span)
@@ -160,6 +206,10 @@ export class RequestContext {
   }
 }
 
+function throwAsRpcError(error: unknown): never {
+  throw error instanceof RequestError ? new RpcError(error) : error
+}
+
 /** A service error, mapped to an HTTP status. */
 export class RpcError extends HttpError {
   readonly code: Code
@@ -168,7 +218,9 @@ export class RpcError extends HttpError {
   constructor({ code, message }: Failure) {
     // Clients of these APIs set no deadline, so this means that the cluster timed out.
     const isLate = code === Code.DeadlineExceeded
-    const wantsLogin = code === Code.Unauthenticated || /user name is empty|authentication failed/.test(message)
+    const wantsLogin =
+      code === Code.Unauthenticated ||
+      /user name is empty|authentication failed|revision of auth store is old/.test(message)
     super(
       wantsLogin ? 401 : isLate ? 503 : httpStatus(code),
       isLate ? 'the cluster did not respond in time: it may have no leader' : message,

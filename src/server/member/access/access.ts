@@ -7,6 +7,7 @@
  * read index and checks again before it denies a write. The result is then the same as if the command had been applied.
  */
 
+import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { traceIds } from '../../../base/trace-ids.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
@@ -29,7 +30,7 @@ import type { Alarms } from '../../../state/cluster/alarms.ts'
 import type { Leases } from '../../../state/lease/leases.ts'
 import type { TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
-import type { AuthPort, Call, CommandRequest, Done, RequiredPermission } from '../member-port.ts'
+import type { AuthPort, Call, CommandRequest, Done, Identity, RequiredPermission } from '../member-port.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
 import { authLogLine } from './auth-log.ts'
 
@@ -95,6 +96,39 @@ export class Access implements AuthPort {
     // A gateway presents its own certificate, not that of its client.
     if (commonName === undefined || call.metadata('grpcgateway-accept') !== undefined) return undefined
     return { username: commonName, revision: this.#auth.revision }
+  }
+
+  identify(call: Call): Identity | undefined {
+    const who = this.#identifyCaller(call)
+    if (who === undefined) return undefined
+    const identity = this.findIdentity(who.username)
+    if (identity === undefined) throw new RequestError('PermissionDenied')
+    return identity
+  }
+
+  findIdentity(username: string): Identity | undefined {
+    const user = this.#auth.user(username)
+    if (user === undefined) return undefined
+    const ranges = this.#auth.readable({ username, revision: this.#auth.revision })
+    return {
+      username,
+      passwordHash: user.password,
+      readable:
+        typeof ranges === 'string' ? [] : ranges.map(({ from, to }) => ({ read: from, rangeEnd: to ?? openEnd })),
+      isAdmin: this.#auth.hasRole(username, rootName),
+    }
+  }
+
+  recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined {
+    if (!this.#auth.enabled) return undefined
+    if (identity === undefined) return new RequestError('UserEmpty')
+    const { username, passwordHash } = identity
+    if (this.#auth.user(username)?.password.equals(passwordHash) !== true) return new RequestError('InvalidAuthToken')
+    for (const need of needs) {
+      const rejection = this.#checkPermission({ username, revision: this.#auth.revision }, need)
+      if (rejection !== undefined) return new RequestError(rejection)
+    }
+    return undefined
   }
 
   /** True if this member must catch up before it can validate the call's token. */
@@ -205,12 +239,12 @@ export class Access implements AuthPort {
 
   #read<T>(
     call: Call,
-    refusal: (who: Caller | undefined) => Reason | undefined,
+    check: (who: Caller | undefined) => Reason | undefined,
     get: () => T | Promise<T>,
   ): T | Promise<T> {
     const read = (): T | Promise<T> => {
       const who = this.#identifyCaller(call)
-      throwIfDenied(refusal(who))
+      throwIfDenied(check(who))
       const result = get()
       if (!(result instanceof Promise)) return result
       return result.then((value) => {
@@ -263,13 +297,13 @@ export class Access implements AuthPort {
   }
 
   /**
-   * Runs `ask` if the caller may read or write all keys of a lease. A read fails if permissions change while it runs.
+   * Runs `operation` if the caller may read or write all keys of a lease. A read fails if permissions change while it runs.
    */
-  async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', ask: () => Promise<T>): Promise<T> {
+  async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', operation: () => Promise<T>): Promise<T> {
     const { revision } = this.#auth
     await this.require(call, 'anybody')
     throwIfDenied(checkLeasePermission(this.#rules, this.#identifyCaller(call), id, access))
-    const response = await ask()
+    const response = await operation()
     if (access === 'read' && this.#auth.enabled && this.#auth.revision !== revision) {
       throw new RequestError('AuthOldRevision')
     }
@@ -347,6 +381,13 @@ export class Access implements AuthPort {
       if (checked === this.#auth.revision) return tokens.issue({ user, prefix, index, revision }, this.#now())
       logger.info('revision when password checked became stale; retrying')
     }
+  }
+
+  async verifyPassword(user: string, password: string, call: Call): Promise<void> {
+    const identity = this.findIdentity(user)
+    throwIfDenied(await this.#checkPassword(user, password, call))
+    // The password may have changed during the comparison.
+    if (this.recheck(identity, []) !== undefined) throw new RequestError('AuthFailed')
   }
 
   async #checkPassword(name: string, password: string, call: Call): Promise<Reason | undefined> {

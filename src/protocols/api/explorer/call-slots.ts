@@ -1,0 +1,49 @@
+/**
+ * Limits concurrent Explorer calls. A user without the root role may use half of a limit, so other users can still
+ * work. All such users together may use three quarters, so an administrator can always investigate.
+ */
+import { Code } from '../../../base/errors.ts'
+import { limits } from '../../../server/member/limits.ts'
+import { failure } from '../service.ts'
+
+/** The number of calls in progress, keyed by the name of their limit. */
+export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
+
+const oneUserShare = 1 / 2
+const restrictedUsersShare = 3 / 4
+
+export class CallSlots {
+  readonly #running: ExplorerCallCounts
+  /** The user of each call in progress, except for administrators. */
+  readonly #restricted: Record<keyof ExplorerCallCounts, string[]> = { surveys: [], searches: [] }
+
+  /** @param running kept up to date, for metrics */
+  constructor(running: ExplorerCallCounts) {
+    this.#running = running
+  }
+
+  /**
+   * Counts a call, and returns the function to call once when it finishes.
+   * @param restrictedUser undefined for an administrator, or if authentication is disabled
+   * @throws Failure if a limit is reached
+   */
+  acquire(kind: keyof ExplorerCallCounts, restrictedUser: string | undefined): () => void {
+    const { bound } = limits[kind]
+    const users = this.#restricted[kind]
+    const check = (count: number, max: number, scope: string): void => {
+      if (count >= max)
+        throw failure(Code.ResourceExhausted, `keelson: ${count} key ${kind} are already running ${scope}: try again`)
+    }
+    check(this.#running[kind], bound, 'on this member')
+    if (restrictedUser !== undefined) {
+      check(users.filter((user) => user === restrictedUser).length, bound * oneUserShare, 'for this user')
+      check(users.length, bound * restrictedUsersShare, 'for users without the root role')
+      users.push(restrictedUser)
+    }
+    this.#running[kind]++
+    return () => {
+      this.#running[kind]--
+      if (restrictedUser !== undefined) users.splice(users.indexOf(restrictedUser), 1)
+    }
+  }
+}
