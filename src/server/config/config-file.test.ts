@@ -102,3 +102,31 @@ const rows: readonly { text: string; values: Record<string, unknown>; log?: read
 for (const { text, values, log = [] } of rows) {
   test(`a config file: ${JSON.stringify(text)}`, () => assert.deepEqual(read(text), { values, log }))
 }
+
+const misshapen: readonly (readonly [text: string, error: RegExp])[] = [
+  [
+    'name: a\ninitial-cluster:\n  a: http://h:1',
+    /initial-cluster in \S+ at line 3, column 3: want a value .* as in "a=http/,
+  ],
+  ['initial-cluster:\n  - a: http://h:1', /initial-cluster .* at line 2, column 3: want a value/],
+  ['{"Initial-Cluster": {}}', /Initial-Cluster .* at line 1, column 21: want a value/],
+  ['data-dir: {{ dir }}', /data-dir .* at line 1, column 11: this looks like a \{\{ template \}\}/],
+  ['listen-client-urls:\n- {{ url }}', /listen-client-urls .*template/],
+  ['peer-transport-security: {{ tls }}', /peer-transport-security .*template/],
+  ['{{ settings }}', /template/],
+  ['client-transport-security:\n  cert-file: {a: b}', /client-transport-security.cert-file .* at line 2, column 14/],
+  ['client-transport-security: /etc/tls', /want nested keys/],
+  ['client-transport-security:\n- cert-file: /c', /want nested keys/],
+  ['feature-gates:\n  LeaseCheckpoint: true', /feature-gates .* without nested keys/],
+  ['experimental-initial-corrupt-check: {a: b}', /without nested keys/],
+  ['data-dir: [/a, /b]', /want one value, not a list of 2/],
+]
+for (const [text, error] of misshapen) {
+  test(`a value of the wrong shape is rejected: ${JSON.stringify(text)}`, () => assert.throws(() => read(text), error))
+}
+
+test('initial-cluster may be a list', () => {
+  assert.deepEqual(read('initial-cluster:\n- a=http://h:1\n- b=http://h:2').values, {
+    'initial-cluster': 'a=http://h:1,b=http://h:2',
+  })
+})

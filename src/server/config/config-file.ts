@@ -35,9 +35,14 @@ export function readConfigFile(
   path: string,
   content: string,
 ): { values: ReadonlyMap<FlagName, unknown>; aliases: ReadonlyMap<Alias, string>; log: readonly DeferredLogLine[] } {
-  const { document, log } = parseYaml(path, content)
+  const { document, log, locate } = parseYaml(path, content)
   if (document !== null && (typeof document !== 'object' || Array.isArray(document))) {
     throw invalidConfigError(`cannot read config file ${path}: want keys and values, as in "name: member-1"`)
+  }
+  const misshapen = findMisshapenValue(document ?? {}, [])
+  if (misshapen !== undefined) {
+    const { keys, problem } = misshapen
+    throw invalidConfigError(`invalid value for ${keys.join('.')} in ${path}${locate(keys)}: ${problem}`)
   }
   const values = new Map<FlagName, unknown>()
   const aliasTexts = new Map<Alias, string>()
@@ -71,9 +76,18 @@ export function readConfigFile(
   return { values, aliases: aliasTexts, log }
 }
 
-/** Parses the first document, as etcd does. `log` has a warning for anything that was ignored. */
-function parseYaml(path: string, content: string): { readonly document: unknown; readonly log: DeferredLogLine[] } {
-  const { isScalar, parseAllDocuments } = loadYaml()
+interface ParsedYaml {
+  readonly document: unknown
+  /** A warning for anything that was ignored. */
+  readonly log: DeferredLogLine[]
+  /** Returns ` at line L, column C` for a value, or nothing if the value has no position of its own. */
+  readonly locate: (keys: readonly string[]) => string
+}
+
+/** Parses the first document, as etcd does. */
+function parseYaml(path: string, content: string): ParsedYaml {
+  const { isNode, isScalar, LineCounter, parseAllDocuments } = loadYaml()
+  const lineCounter = new LineCounter()
   const log: DeferredLogLine[] = []
   const warn = (msg: string, fields: DeferredLogLine['fields']): void => {
     log.push({ level: 'warn', msg, fields: { path, ...fields } })
@@ -83,6 +97,7 @@ function parseYaml(path: string, content: string): { readonly document: unknown;
     schema: 'failsafe',
     customTags: ['null'],
     merge: true,
+    lineCounter,
     logLevel: 'error',
     uniqueKeys: (a, b) => {
       if (isScalar(a) && isScalar(b) && a.value === b.value) {
@@ -91,14 +106,70 @@ function parseYaml(path: string, content: string): { readonly document: unknown;
       return false
     },
   })
+  const locate: ParsedYaml['locate'] = (keys) => {
+    const node = first?.getIn(keys, true)
+    const offset = isNode(node) ? node.range?.[0] : undefined
+    if (offset === undefined) return ''
+    const { line, col } = lineCounter.linePos(offset)
+    return ` at line ${line}, column ${col}`
+  }
   try {
     const [error] = first?.errors ?? []
     if (error !== undefined) throw error
     if (others.length > 0) warn('the config file has several documents; only the first one counts', {})
-    return { document: first?.toJS() ?? null, log }
+    return { document: first?.toJS() ?? null, log, locate }
   } catch (cause) {
     throw invalidConfigError(`cannot read config file ${path}: ${errorMessage(cause)}`, { cause })
   }
+}
+
+/** String flags whose value is a comma-separated list, so that the file may give them as a list. */
+const listLikeStrings: ReadonlySet<FlagName> = new Set(['initial-cluster', 'discovery-endpoints', 'auth-token'])
+
+/** Finds a value of the wrong shape. Ignoring it would start the member with a default instead of the intended setting. */
+function findMisshapenValue(
+  section: object,
+  parents: readonly string[],
+): { readonly keys: readonly string[]; readonly problem: string } | undefined {
+  for (const [written, value] of Object.entries(section)) {
+    const keys = [...parents, written]
+    const key = keys.join('.').toLowerCase()
+    const problem = checkShape(key, value)
+    if (problem !== undefined) return { keys, problem }
+    const nested = sections.has(key) && isMapping(value) ? findMisshapenValue(value, keys) : undefined
+    if (nested !== undefined) return nested
+  }
+  return undefined
+}
+
+function checkShape(key: string, value: unknown): string | undefined {
+  if (isPlaceholder(key) || hasPlaceholder(value))
+    return 'this looks like a {{ template }} placeholder: render the file first'
+  if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return undefined
+  if (sections.has(key)) return isMapping(value) ? undefined : 'want nested keys, as in "cert-file: server.crt"'
+  const name = isAlias(key) ? aliases[key].for : flagsByPath.get(toCurrentName(key))
+  if (name === 'c-raft-initial-topology' || (name === undefined && findReplacementGate(key) === undefined))
+    return undefined
+  const items: readonly unknown[] = Array.isArray(value) ? value : [value]
+  if (items.some((item) => typeof item === 'object')) {
+    const example = name === 'initial-cluster' ? ', as in "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380"' : ''
+    return `want a value as on the command line${example}, without nested keys or lists`
+  }
+  const isSingleString = name !== undefined && flags[name].kind.word === 'string' && !listLikeStrings.has(name)
+  return isSingleString && items.length > 1 ? `want one value, not a list of ${items.length}` : undefined
+}
+
+function isMapping(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** YAML reads `{{ name }}` as a mapping whose only key is the mapping `{ name }`. */
+function isPlaceholder(key: string): boolean {
+  return /^\{.*\}$/s.test(key)
+}
+
+function hasPlaceholder(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(hasPlaceholder) : isMapping(value) && Object.keys(value).some(isPlaceholder)
 }
 
 function isDeprecatedKey(key: string): boolean {
