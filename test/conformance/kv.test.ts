@@ -325,6 +325,18 @@ section('1.2 RangeStream', {}, (behaviour) => {
     assert.ok(pieces[0]?.header !== undefined)
   })
 
+  behaviour('a sort target without an order sorts ascending', async ({ client, prefix }) => {
+    const at = prefix()
+    for (const [key, value] of Object.entries({ a: '3', b: '1', c: '2' })) await client.put(at + key, value)
+    const keys: string[] = []
+    const request = { key: at, rangeEnd: prefixRangeEnd(at), sortTarget: SortTarget.VALUE }
+    for await (const { rangeResponse } of client.serverStream(methods.rangeStream, request)) {
+      const chunk: Piece = rangeResponse
+      keys.push(...(chunk?.kvs ?? []).map(({ key }) => key.slice(at.length)))
+    }
+    assert.deepEqual(keys, ['b', 'c', 'a'])
+  })
+
   behaviour('sort orders and filters are not supported', async ({ client, prefix }) => {
     const key = prefix()
     const drained = async (request: RangeRequestInit): Promise<void> => {

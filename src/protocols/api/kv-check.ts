@@ -24,7 +24,7 @@ function isSortTarget(target: number): boolean {
   return target >= SortTarget.KEY && target <= SortTarget.VALUE
 }
 
-/** A streamed range is sent in key order as it is read, so options that need the whole result first are rejected. */
+/** Like etcd, rejects filters and explicit sort orders other than by ascending key. A sort target alone is accepted. */
 export function checkRangeStream(request: RangeRequest): RequestError | undefined {
   const wrong = checkRange(request)
   if (wrong !== undefined) return wrong

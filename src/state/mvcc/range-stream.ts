@@ -4,6 +4,8 @@
  * The number of keys per chunk adapts to the size of the previous chunk. It doubles if that was below half the target,
  * and halves if it was above twice the target (as in etcd 3.7).
  */
+import { defined } from '../../base/assert.ts'
+import type { KeyValue } from './key-value.ts'
 import type { RangeRequest, RangeResult } from './requests.ts'
 
 const firstKeys = 10
@@ -39,4 +41,36 @@ export async function* streamRange(
     else if (bytes > targetBytes * 2) keysMax = Math.max(1, Math.floor(keysMax / 2))
     key = `${last.key}\0` // the key right after the last one
   }
+}
+
+/**
+ * Streams a range that has a sort target other than the key. The chunks add up to the result of a plain Range.
+ *
+ * Such a range cannot be resumed from a key, so the order is determined first. Only the keys are kept meanwhile, and each
+ * value is read again when its chunk is due.
+ */
+export async function* streamSortedRange(
+  read: ReadRange,
+  current: number,
+  request: RangeRequest,
+  targetBytes: number,
+): AsyncGenerator<RangeResult, void, undefined> {
+  const revision = request.revision > 0 ? request.revision : current
+  const { kvs: sorted, more, count } = await read({ ...request, revision, keysOnly: true }, true)
+  let kvs: KeyValue[] = []
+  let bytes = 0
+  for (const entry of sorted) {
+    if (bytes >= targetBytes) {
+      yield { revision: 0, kvs, more: false, count: 0 }
+      kvs = []
+      bytes = 0
+    }
+    const found = request.keysOnly
+      ? [entry]
+      : (await read({ ...request, key: entry.key, rangeEnd: '', revision }, false)).kvs
+    const kv = defined(found[0], 'a revision does not change')
+    kvs.push(kv)
+    bytes += kv.key.length + kv.value.length
+  }
+  yield { revision: current, kvs, more, count }
 }

@@ -398,15 +398,30 @@ test('the chunks of a range stream add up to the range and adapt to value size',
   assert.deepEqual(plain(chunks.flatMap(({ kvs }) => kvs)), plain(whole.kvs))
 })
 
-test('a range stream returns each key once, whatever the sort target', async () => {
+test('a range stream with a sort target and no order adds up to the sorted range', async () => {
   const test = await TestStore.open()
   const keys = Array.from({ length: 30 }, (_, i) => `key ${i + 10}`)
-  for (const key of keys.toReversed()) test.store.applyPut(putOf(key, ''))
-  const got: string[] = []
-  for await (const { kvs } of test.store.rangeStream(rangeOf({ sortTarget: 3 }), { targetBytes: 100 })) {
-    got.push(...kvs.map(({ key }) => key))
+  for (const [i, key] of keys.toReversed().entries()) test.store.applyPut(putOf(key, `value ${(i * 7) % 30}`))
+  const stream = async (request: ReturnType<typeof rangeOf>) => {
+    const chunks = []
+    for await (const chunk of test.store.rangeStream(request, { targetBytes: 100 })) chunks.push(chunk)
+    return { chunks, kvs: chunks.flatMap(({ kvs }) => kvs) }
   }
-  assert.deepEqual(got, keys)
+  const byModRevision = await stream(rangeOf({ sortTarget: 3 }))
+  assert.ok(byModRevision.chunks.length > 2)
+  assert.deepEqual(
+    byModRevision.kvs.map(({ key }) => key),
+    keys.toReversed(),
+  )
+  for (const sortTarget of [1, 2, 3, 4]) {
+    for (const options of [{}, { limit: 12 }, { keysOnly: true }, { countOnly: true }, { revision: 20 }]) {
+      const request = rangeOf({ sortTarget, ...options })
+      const whole = await test.store.range(request)
+      const { chunks, kvs } = await stream(request)
+      assert.deepEqual(plain(kvs), plain(whole.kvs), JSON.stringify(request))
+      assert.deepEqual([chunks.at(-1)?.count, chunks.at(-1)?.more], [whole.count, whole.more])
+    }
+  }
 })
 
 test('a range stream fails when its revision is compacted', async () => {

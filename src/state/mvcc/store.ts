@@ -18,7 +18,7 @@ import { hashRows, type KvHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { hasFilter, RangeExecution } from './range.ts'
-import { streamRange } from './range-stream.ts'
+import { streamRange, streamSortedRange } from './range-stream.ts'
 import type {
   DeleteRangeRequest,
   DeleteRangeResult,
@@ -303,9 +303,8 @@ export class Store {
     if (request.sortOrder !== SortOrder.None && !byKeyUpwards) throw new RequestError('RangeStreamSort')
     if (hasFilter(request)) throw new RequestError('RangeStreamFilter')
     this.#checkReadable(request.revision)
-    // With sort order NONE, another sort target would make the chunks repeat some keys and skip others.
-    const byKey = { ...request, sortTarget: SortTarget.Key }
-    return streamRange((chunk, counting) => this.#range(chunk, counting), this.revision, byKey, options.targetBytes)
+    const stream = request.sortTarget === SortTarget.Key ? streamRange : streamSortedRange
+    return stream((chunk, counting) => this.#range(chunk, counting), this.revision, request, options.targetBytes)
   }
 
   /**

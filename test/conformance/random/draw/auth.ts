@@ -1,4 +1,5 @@
 /** Generators for users, roles and permissions. */
+import { hashSync } from 'bcryptjs'
 import fc from 'fast-check'
 import { AuthService } from '../../../../src/generated/etcdserverpb/auth.ts'
 import type { Step } from '../step.ts'
@@ -11,6 +12,11 @@ const permission = fc.option(
 const user = weighted([9, fc.constantFrom('root', 'u1', 'u2')], [1, fc.constantFrom('', 'nobody')])
 const role = weighted([9, fc.constantFrom('r1', 'r2')], [1, fc.constantFrom('', 'root', 'r3')])
 const password = fc.constantFrom('pw', 'pw', 'pw', 'other', '')
+/** The bcrypt hash of `pw` in base64, as clients send it. It counts only if the password is empty. */
+const hashedPassword = weighted(
+  [4, fc.constant('')],
+  [1, fc.constant(btoa(hashSync('pw', '$2a$04$abcdefghijklmnopqrstuu')))],
+)
 const options = fc.option(fc.record({ noPassword: fc.boolean() }), { nil: undefined, freq: 3 })
 const { methods: auth } = AuthService
 
@@ -42,11 +48,11 @@ export const authentication = weighted<readonly Step[]>(
   [3, steps([auth.authDisable, {}])],
   [1, call(auth.authStatus)],
   [6, call(auth.authenticate, fc.record({ name: user, password }))],
-  [2, call(auth.userAdd, fc.record({ name: user, password, options }))],
+  [2, call(auth.userAdd, fc.record({ name: user, password, options, hashedPassword }))],
   [2, call(auth.userGet, fc.record({ name: user }))],
   [1, call(auth.userList)],
   [1, call(auth.userDelete, fc.record({ name: user }))],
-  [1, call(auth.userChangePassword, fc.record({ name: user, password }))],
+  [1, call(auth.userChangePassword, fc.record({ name: user, password, hashedPassword }))],
   [3, call(auth.userGrantRole, fc.record({ user, role }))],
   [1, call(auth.userRevokeRole, fc.record({ name: user, role }))],
   [2, call(auth.roleAdd, fc.record({ name: role }))],

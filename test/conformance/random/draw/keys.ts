@@ -35,8 +35,10 @@ const rangeRequest = fc.record({
   minCreateRevision: filterRevision,
   maxCreateRevision: filterRevision,
 })
-/** etcd repeats keys in a range stream that is not sorted by key. */
-const streamRequest = rangeRequest.map((request) => (request.sortOrder === 0 ? { ...request, sortTarget: 0 } : request))
+/** etcd repeats keys if a stream that is not sorted by key has several chunks, so such a request covers fewer than 10 keys. */
+const streamRequest = rangeRequest.map((request) =>
+  request.sortOrder === 0 && request.sortTarget !== 0 ? { ...request, key: 'a', rangeEnd: 'k03', limit: 0 } : request,
+)
 const putRequest = fc.record({
   key: anyKey,
   value,
@@ -117,7 +119,7 @@ const { methods: kv } = KvService
 
 export const keyValues = weighted<readonly Step[]>(
   [12, call(kv.range, rangeRequest)],
-  [2, call(kv.rangeStream, streamRequest)],
+  [4, call(kv.rangeStream, streamRequest)],
   [14, call(kv.put, putRequest)],
   [4, call(kv.deleteRange, deleteRequest)],
   [12, call(kv.txn, txnRequest(2).map(avoidEtcdCrash))],

@@ -1,7 +1,12 @@
 /** Generators for cluster and maintenance requests: members, alarms, hashes and versions. */
 import fc from 'fast-check'
 import { ClusterService } from '../../../../src/generated/etcdserverpb/cluster.ts'
-import { AlarmAction, DowngradeAction, MaintenanceService } from '../../../../src/generated/etcdserverpb/maintenance.ts'
+import {
+  AlarmAction,
+  AlarmType,
+  DowngradeAction,
+  MaintenanceService,
+} from '../../../../src/generated/etcdserverpb/maintenance.ts'
 import { HealthService } from '../../../../src/generated/grpc/health/v1/health.ts'
 import { GeneratedId, type Step } from '../step.ts'
 import { authentication } from './auth.ts'
@@ -49,7 +54,7 @@ export const maintenanceSteps = weighted<readonly Step[]>(
     2,
     call(
       maintenance.alarm,
-      alarm.filter(({ action }) => action !== AlarmAction.ACTIVATE),
+      alarm.filter(({ action, alarm }) => action !== AlarmAction.ACTIVATE || alarm === AlarmType.NONE),
     ),
   ],
   [1, call(maintenance.defragment)],
