@@ -91,6 +91,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...[api, rpc, http, 'protocols/console', 'protocols/stores'],
     ...['client', commandLine, 'tools/backup', io, telemetry, processSetup],
   ],
+  // Runs the composition root inside a test, and controls its members and their connections.
+  testing: ['server/app', config, member, peer, 'client', io, telemetry],
   cli: [
     ...['server/app', 'kubernetes/app', 'tools/keelsonctl', 'tools/proxy-programs', 'protocols/stores'],
     ...[config, io, telemetry, processSetup],

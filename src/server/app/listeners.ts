@@ -5,7 +5,7 @@ import { hexId } from '../../base/bytes.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Services } from '../../protocols/api/services.ts'
-import { ClientPort, canReusePort } from '../../protocols/rpc/client-port.ts'
+import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
 import { serveEarlyProbe } from './early-probe.ts'
@@ -56,19 +56,22 @@ export class Listeners {
     }
   }
 
-  async serveClients(): Promise<void> {
+  /** @returns the bound addresses, those of `--listen-client-urls` first */
+  async serveClients(): Promise<ListenAddress[]> {
     const { tls, logger } = this.#context
+    const bound: ListenAddress[] = []
     this.#services.setServing(true)
     this.#console.start()
     for (const { port, urls, traffic } of this.#clients) {
       for (const url of urls) {
-        await listen(port, url, tls.client, 'client', logger, this.#logFields)
+        bound.push(await listen(port, url, tls.client, 'client', logger, this.#logFields))
         logger.info('ready to serve client requests')
         const what = { traffic, address: addressOf(url) }
         if (url.scheme === 'https' || url.scheme === 'unixs') logger.info('serving client traffic securely', what)
         else logger.info('serving client traffic insecurely; this is strongly discouraged!', what)
       }
     }
+    return bound
   }
 
   stopMetrics(): Promise<void> {
@@ -127,7 +130,7 @@ async function listen(
   what: 'client' | 'metrics',
   logger: Logger,
   logFields: { readonly [key: string]: unknown },
-): Promise<void> {
+): Promise<ListenAddress> {
   const secure = url.scheme === 'https' || url.scheme === 'unixs'
   const bound = await port.listen(
     url.path === '' ? { host: url.host, port: url.port } : { path: url.path },
@@ -135,6 +138,7 @@ async function listen(
   )
   const address = 'path' in bound ? bound.path : `${bound.host}:${bound.port}`
   logger.info(`now serving ${what}`, { ...logFields, address: url.text, bound: address })
+  return bound
 }
 
 function addressOf(url: Url): string {

@@ -45,10 +45,11 @@ export async function openProcessContext(
   config: Config,
   logger: Logger,
   started: RunningComponent[],
+  { processMetrics }: { readonly processMetrics: boolean },
 ): Promise<ProcessContext> {
   const tracing = config.tracing && (await startTracing(config.tracing, logger.child('platform/telemetry/tracing.ts')))
   if (tracing !== undefined) started.push({ name: 'tracing', stop: tracing.close })
-  const metrics = createMetrics({ extensive: config.metrics === 'extensive' })
+  const metrics = createMetrics({ extensive: config.metrics === 'extensive', process: processMetrics })
   const tls = await openTls(config, realClock, logger, (file, notAfterMs) => {
     metrics.certificateNotAfter.with(file).value = notAfterMs / 1000
   })
@@ -60,7 +61,7 @@ export async function openProcessContext(
 
 export function hostOptions(
   context: ProcessContext,
-  ends: ShutdownSignals,
+  shutdown: Pick<ShutdownSignals, 'add'>,
   services: () => Services | undefined,
 ): HostOptions {
   const { config, logger, tracer, tls, access } = context
@@ -88,11 +89,11 @@ export function hostOptions(
     openRegions: context.regions?.open,
     ...observers(context),
     // Allow time to send the last client responses and peer messages.
-    onRemoved: () => void realClock.setTimer(removedLingerMs, () => ends.add({ kind: 'removed' })),
+    onRemoved: () => void realClock.setTimer(removedLingerMs, () => shutdown.add({ kind: 'removed' })),
     onReplaced: () => services()?.onSnapshotInstall(),
     onReadOnly: () => services()?.onReadOnly(),
-    onDiskRecovered: () => ends.add({ kind: 'diskRecovered' }),
-    onFatal: (error) => ends.add({ kind: 'fatal', error }),
+    onDiskRecovered: () => shutdown.add({ kind: 'diskRecovered' }),
+    onFatal: (error) => shutdown.add({ kind: 'fatal', error }),
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:
       discovery && (async () => (await import('./discover-cluster.ts')).discoverCluster(config, discovery, logger)),

@@ -20,32 +20,35 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   if (!checkPlatform(process.platform, logger)) return 1
   startHeapGrowthTuning()
   const shutdownSignals = new ShutdownSignals()
-  let outside: Quarantine | undefined
+  let quarantine: Quarantine | undefined
   // Repeating --force-new-cluster when the data directory is reopened would remove the members that were added since.
   for (let current = config; ; current = { ...config, forceNewCluster: false }) {
-    const done = await runOnce(current, logger, shutdownSignals, outside)
-    if ('code' in done) return done.code
-    outside = done.outside
+    const result = await runOnce(current, logger, shutdownSignals, quarantine)
+    if ('code' in result) return result.code
+    quarantine = result.quarantine
   }
 }
 
 /**
- * Without an exit code the process continues: it reopens its data directory, or stays out of the cluster if `outside`
+ * Without an exit code the process continues: it reopens its data directory, or stays out of the cluster if `quarantine`
  * is set.
  */
-type RunResult = { readonly code: number } | { readonly outside: Quarantine | undefined }
+type RunResult = { readonly code: number } | { readonly quarantine: Quarantine | undefined }
 
 async function runOnce(
   config: Config,
   logger: Logger,
   shutdownSignals: ShutdownSignals,
-  outside: Quarantine | undefined,
+  quarantine: Quarantine | undefined,
 ): Promise<RunResult> {
   let served = false
   const started: RunningComponent[] = []
-  const slot: { managed?: ManagedPod } = {}
+  let pod: ManagedPod | undefined
+  const onAdmitted = (admitted: ManagedPod): void => {
+    pod = admitted
+  }
   try {
-    const serving = start({ config, logger, started, ends: shutdownSignals, outside, slot }).then(() => {
+    const serving = start({ config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted }).then(() => {
       served = true
     })
     await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
@@ -55,46 +58,45 @@ async function runOnce(
     await stopAll(started, logger)
     return { code: exitCodeForError(error) }
   }
-  let end = await shutdownSignals.take()
+  let reason = await shutdownSignals.take()
   // A removed pod that received no termination signal is still wanted, so it starts over as if its volume were empty.
-  const again = (config.managed && end.kind === 'removed') || end.kind === 'diskRecovered'
-  if (end.kind === 'signal') {
-    logger.info('received signal; shutting down', { signal: end.signal })
-    if (slot.managed !== undefined && served) end = await linger(slot.managed, started, shutdownSignals, logger)
+  const restartsInProcess = (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered'
+  if (reason.kind === 'signal') {
+    logger.info('received signal; shutting down', { signal: reason.signal })
+    if (pod !== undefined && served) reason = await linger(pod, started, shutdownSignals, logger)
   }
-  if (end.kind === 'removed') {
+  if (reason.kind === 'removed') {
     logger.warn('server error', { error: 'the member has been permanently removed from the cluster' })
     if (!config.managed) logger.warn('data-dir used by this member must be removed', { 'data-dir': config.dataDir })
-  } else if (end.kind === 'diskRecovered') {
+  } else if (reason.kind === 'diskRecovered') {
     logger.warn('the disk accepts writes again; reopening the data directory')
-  } else if (end.kind === 'restart') {
-    logger.warn('exiting in order to be restarted', { why: end.why })
-  } else if (end.kind === 'fatal') {
+  } else if (reason.kind === 'restart') {
+    logger.warn('exiting in order to be restarted', { why: reason.why })
+  } else if (reason.kind === 'fatal') {
     // Exiting would cause a crash loop under a StatefulSet, so the process stays up and reports the problem.
-    if (config.managed && isWrongClusterError(end.error)) {
-      const reason = errorMessage(end.error)
-      logger.error('this volume holds the data of another cluster; leaving it untouched', { error: end.error })
+    if (config.managed && isWrongClusterError(reason.error)) {
+      logger.error('this volume holds the data of another cluster; leaving it untouched', { error: reason.error })
       await stopAll(started, logger)
-      return { outside: { phase: SlotPhase.FOREIGN_DATA, reason } }
+      return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
-    const isExplained = exitCodeForError(end.error) !== 1
+    const isExplained = exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
-      error: end.error,
-      stack: end.error instanceof Error && !isExplained ? end.error.stack : undefined,
+      error: reason.error,
+      stack: reason.error instanceof Error && !isExplained ? reason.error.stack : undefined,
     })
     // In-memory state can no longer be trusted, so nothing is flushed. The next start recovers from the WAL.
-    return { code: exitCodeForError(end.error) }
+    return { code: exitCodeForError(reason.error) }
   }
   logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir })
-  const notified = again ? undefined : tellSystemd('STOPPING=1', logger)
+  const notified = restartsInProcess ? undefined : tellSystemd('STOPPING=1', logger)
   const kill = (): void => void process.kill(process.pid, 'SIGKILL')
   const clean = await stopOrKill(stopAll(started, logger), { clock: realClock, logger, process, kill })
   await notified
   logger.info('closed etcd server', { name: config.name, 'data-dir': config.dataDir })
   if (!clean) return { code: 1 }
-  if (again) return { outside: undefined }
+  if (restartsInProcess) return { quarantine: undefined }
   // It is not a failure if a StatefulSet's pod is removed while it shuts down.
-  return { code: end.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
+  return { code: reason.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
 }
 
 function isWrongClusterError(error: unknown): boolean {
@@ -114,7 +116,9 @@ async function linger(
   const signal: ShutdownReason = { kind: 'signal', signal: 'terminated' }
   const listeners = started.findIndex(({ name }) => name === clientListeners)
   if (listeners >= 0) await stopAll(started.splice(listeners, 1), logger)
-  const lingered = managed.linger().then((how): ShutdownReason => (how === 'removed' ? { kind: 'removed' } : signal))
+  const lingered = managed
+    .linger()
+    .then((outcome): ShutdownReason => (outcome === 'removed' ? { kind: 'removed' } : signal))
   return Promise.race([lingered, shutdownSignals.take()])
 }
 

@@ -10,7 +10,7 @@ export type ShutdownReason =
 
 /** Delivers this process's shutdown requests one at a time. */
 export class ShutdownSignals {
-  #next: (end: ShutdownReason) => void = () => undefined
+  #next: (reason: ShutdownReason) => void = () => undefined
   /** Resolves with the first request after the last call to `take`. */
   #pending = this.#wait()
 
@@ -20,8 +20,8 @@ export class ShutdownSignals {
     listenToSignals((signal) => this.add({ kind: 'signal', signal: signal === 'SIGTERM' ? 'terminated' : 'interrupt' }))
   }
 
-  add(end: ShutdownReason): void {
-    this.#next(end)
+  add(reason: ShutdownReason): void {
+    this.#next(reason)
   }
 
   get pending(): Promise<ShutdownReason> {
@@ -29,9 +29,9 @@ export class ShutdownSignals {
   }
 
   async take(): Promise<ShutdownReason> {
-    const end = await this.#pending
+    const reason = await this.#pending
     this.#pending = this.#wait()
-    return end
+    return reason
   }
 
   #wait(): Promise<ShutdownReason> {

@@ -24,19 +24,31 @@ interface StartOptions {
   readonly config: Config
   readonly logger: Logger
   readonly started: RunningComponent[]
-  readonly ends: ShutdownSignals
+  readonly shutdown: Pick<ShutdownSignals, 'add'>
   /** Why this process cannot be a member, as found by an earlier attempt. */
-  readonly outside: Quarantine | undefined
-  /** Receives the `ManagedPod` when a controller manages membership. */
-  readonly slot: { managed?: ManagedPod }
+  readonly quarantine?: Quarantine | undefined
+  /** Called when a controller has admitted this pod as a member. */
+  readonly onAdmitted?: (pod: ManagedPod) => void
+  /** Set if the member runs inside another program. */
+  readonly embedding?: Embedding
 }
 
+/** Adapts a member to a process that it shares with other code. An embedded member exports no process metrics. */
+export interface Embedding {
+  readonly overrides: Pick<HostOptions, 'clock' | 'leaseClock' | 'files'>
+  /** Reports the first peer port. The member is fully opened by then, and waits for its cluster. */
+  readonly onPeerPort: (host: Host, port: number) => void
+  readonly onClientPort: (port: number) => void
+}
+
+/** Starts a member, and resolves once it serves clients. The caller stops everything in `started`, also after a failure. */
 export async function start(startOptions: StartOptions): Promise<void> {
-  const { config, logger, started, ends } = startOptions
-  const context = await openProcessContext(config, logger, started)
+  const { config, logger, started, shutdown, embedding } = startOptions
+  const context = await openProcessContext(config, logger, started, { processMetrics: embedding === undefined })
   let handlers: Handlers | undefined
   const options = {
-    ...hostOptions(context, ends, () => handlers?.services),
+    ...hostOptions(context, shutdown, () => handlers?.services),
+    ...embedding?.overrides,
     consoleCalls: consoleCalls(() => handlers?.console),
   }
   const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
@@ -54,10 +66,12 @@ export async function start(startOptions: StartOptions): Promise<void> {
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
   await listeners.serveMetrics()
-  await host.start()
+  const [peerAddress] = await host.start()
+  if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
   await host.published
   if (config.featureGates.InitialCorruptCheck) await runInitialCorruptCheck(host, logger)
-  await listeners.serveClients()
+  const [clientAddress] = await listeners.serveClients()
+  if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)
 }
 
 /** Under a controller, waits until this pod is admitted as a member. */
@@ -66,13 +80,13 @@ async function awaitAdmission(
   context: ProcessContext,
   options: HostOptions,
 ): Promise<Host> {
-  const { config, started, ends, outside, slot } = startOptions
+  const { config, started, shutdown, quarantine, onAdmitted } = startOptions
   const early = new EarlyProbes(context)
   const stop = new AbortController()
   const managed = createManagedPod(config, {
     host: options,
     signal: stop.signal,
-    onRestart: (why) => ends.add({ kind: 'restart', why }),
+    onRestart: (why) => shutdown.add({ kind: 'restart', why }),
     onLostSignal: () => process.kill(process.pid, 'SIGTERM'),
   })
   started.push({ name: 'the managed pod', stop: async () => managed.close() })
@@ -80,9 +94,9 @@ async function awaitAdmission(
   // The wait can be long, so probes must report live but not ready in the meantime.
   await early.listen()
   started.push({ name: 'the early probes', stop: () => early.close() })
-  const host = await managed.openMember(outside)
+  const host = await managed.openMember(quarantine)
   await early.close()
-  slot.managed = managed
+  onAdmitted?.(managed)
   return host
 }
 

@@ -14,6 +14,7 @@ import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { toError } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
+import type { BoundAddress } from '../../consensus/peer/peer-server.ts'
 import type { Message } from '../../consensus/raft/message.ts'
 import { supportedLevel } from '../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
@@ -142,10 +143,10 @@ export class Host implements MemberPort {
     return this.member.leadership.transferTo(target, timeoutMs)
   }
 
-  /** Starts the member. Resolves once peers can reach it. */
-  async start(): Promise<void> {
-    const bound = await this.#peers?.transport.listen(this.#options.config.listenPeerUrls)
-    for (const { url, host, port } of bound ?? []) {
+  /** Starts the member. Resolves with its peer addresses once peers can reach it. */
+  async start(): Promise<readonly BoundAddress[]> {
+    const bound = (await this.#peers?.transport.listen(this.#options.config.listenPeerUrls)) ?? []
+    for (const { url, host, port } of bound) {
       this.#options.logger.info('now serving peer', { address: url, bound: `${host}:${port}` })
     }
     const { member } = this
@@ -153,6 +154,7 @@ export class Host implements MemberPort {
     this.#prepareAndRun(member).catch(this.#options.onFatal)
     this.#checkSameCluster()
     if (this.#options.config.join.length > 0) this.#promoteSelf()
+    return bound
   }
 
   async #prepareAndRun(member: Member): Promise<void> {

@@ -72,6 +72,8 @@ export interface MemberParts {
   readonly memberId: bigint
   readonly clusterId: bigint
   readonly clock: Clock
+  /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
+  readonly leaseClock?: Clock
   readonly logger: Logger
   readonly engine: Engine
   readonly log: Log

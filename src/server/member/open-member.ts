@@ -72,7 +72,10 @@ export interface StorageConfig {
 }
 
 export interface OpenMemberOptions
-  extends Pick<MemberParts, 'clock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly'> {
+  extends Pick<
+    MemberParts,
+    'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly'
+  > {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
   readonly entropy: Entropy

@@ -29,7 +29,7 @@ export class MemberLeases implements LeasesPort {
     this.#auth = auth
     this.#requestSpans = requestSpans
     this.lessor = new Lessor({
-      clock,
+      clock: parts.leaseClock ?? clock,
       leases: machine.leases,
       electionTimeoutMs: (parts.regions ?? config).electionTimeoutMs,
       checkpoints: config.leaseCheckpoints,

@@ -1,0 +1,140 @@
+/** One member of a `TestServer`: the server's composition root on an in-memory disk, behind two relays. */
+import { toError } from '../base/error-message.ts'
+import { parseHandshake } from '../consensus/peer/handshake.ts'
+import type { Clock } from '../platform/io/clock.ts'
+import { createLoggerTo, type Logger, silentLogger } from '../platform/telemetry/log.ts'
+import type { RunningComponent } from '../server/app/process-context.ts'
+import type { ShutdownReason } from '../server/app/shutdown-signals.ts'
+import { start } from '../server/app/start.ts'
+import { parseCommandLine } from '../server/config/command-line.ts'
+import type { Config } from '../server/config/config.ts'
+import type { Host } from '../server/member/host.ts'
+import type { Member } from '../server/member/member.ts'
+import { MemoryFiles } from './memory-files.ts'
+import type { CheckedOptions } from './options.ts'
+import { loopback, Relay } from './relay.ts'
+import { TestClock } from './test-clock.ts'
+
+export class TestMember {
+  readonly name: string
+  clientUrl = ''
+  peerUrl = ''
+  isPaused = false
+  /** Only members in the same group reach each other. */
+  group = 0
+  /** The fatal error that stopped this member, if any. */
+  failure: Error | undefined
+  readonly #clientRelay = new Relay(() => !this.isPaused)
+  readonly #peerRelay = new Relay((firstBytes) => this.#admitsPeer(firstBytes))
+  readonly #cluster: readonly TestMember[]
+  readonly #clock = new TestClock()
+  readonly #started: RunningComponent[] = []
+  #host: Host | undefined
+  /** Resolves once the start has added all components to `#started`, or has failed. */
+  #opened: Promise<void> | undefined
+  #stopped: Promise<void> | undefined
+
+  /** @param cluster all members, including this one */
+  constructor(name: string, cluster: readonly TestMember[]) {
+    this.name = name
+    this.#cluster = cluster
+  }
+
+  /** Undefined while the member is stopped or is installing a snapshot. */
+  get running(): Member | undefined {
+    return this.#stopped === undefined ? this.#host?.running : undefined
+  }
+
+  async reservePorts(): Promise<void> {
+    this.clientUrl = await this.#clientRelay.listen()
+    this.peerUrl = await this.#peerRelay.listen()
+  }
+
+  /** Resolves once the member serves clients. All members must have reserved their ports. */
+  start(options: CheckedOptions, leaseClock: Clock): Promise<void> {
+    const config = this.#parseConfig(options)
+    const logger = this.#createLogger(options)
+    return new Promise((resolve, reject) => {
+      const onShutdown = (reason: ShutdownReason): void => {
+        if (reason.kind === 'fatal') this.failure ??= toError(reason.error)
+        reject(this.failure ?? new Error(`${this.name} stopped during its start: ${reason.kind}`))
+        void this.stop()
+      }
+      this.#opened = new Promise((onOpened) => {
+        const embedding = {
+          overrides: { clock: this.#clock, leaseClock, files: new MemoryFiles() },
+          onPeerPort: (host: Host, port: number): void => {
+            this.#host = host
+            this.#peerRelay.forwardTo(port)
+            onOpened()
+          },
+          onClientPort: (port: number): void => this.#clientRelay.forwardTo(port),
+        }
+        const shutdown = { add: onShutdown }
+        void start({ config, logger, started: this.#started, shutdown, embedding }).then(resolve, reject).then(onOpened)
+      })
+    })
+  }
+
+  /** Applies changes of `isPaused` and `group` to the open connections. */
+  applyFaults(): void {
+    this.#clientRelay.refresh()
+    this.#peerRelay.refresh()
+  }
+
+  /** Never rejects: an error is recorded in `failure`. */
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    return this.#stopped
+  }
+
+  async #stop(): Promise<void> {
+    // With its connections gone, the member does not wait for clients to finish.
+    await Promise.all([this.#clientRelay.close(), this.#peerRelay.close(), this.#opened])
+    for (const { stop } of this.#started.splice(0).toReversed()) {
+      await stop().catch((error: unknown) => {
+        this.failure ??= toError(error)
+      })
+    }
+    this.#clock.close()
+    this.#host = undefined
+  }
+
+  #admitsPeer(firstBytes: Buffer): boolean {
+    if (this.isPaused) return false
+    const [, query = ''] = /^\w+ [^? ]*\?(\S*)/.exec(firstBytes.toString('latin1')) ?? []
+    const callerId = parseHandshake(new URLSearchParams(query))?.memberId
+    const caller = this.#cluster.find((member) => member.#host !== undefined && member.#host.memberId === callerId)
+    return caller === undefined || (!caller.isPaused && caller.group === this.group)
+  }
+
+  /** Ignores the environment, because `ETCD_*` variables on a developer's machine are meant for another server. */
+  #parseConfig({ flags }: CheckedOptions): Config {
+    const argv = [
+      `--name=${this.name}`,
+      '--storage-engine=memory',
+      '--unsafe-no-fsync',
+      '--bcrypt-cost=4',
+      `--listen-client-urls=http://${loopback}:0`,
+      `--listen-peer-urls=http://${loopback}:0`,
+      `--advertise-client-urls=${this.clientUrl}`,
+      `--initial-advertise-peer-urls=${this.peerUrl}`,
+      `--initial-cluster=${this.#cluster.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')}`,
+      ...flags,
+    ]
+    const parsed = parseCommandLine(argv, {}, (path) => {
+      throw new Error(`a TestServer reads no config file: ${path}`)
+    })
+    if (parsed.kind === 'run') return parsed.config
+    const [firstLine] = parsed.stderr.split('\n')
+    const problem = firstLine || parsed.log.at(-1)?.fields['error'] || 'these flags do not start a server'
+    throw new TypeError(`invalid flags ${JSON.stringify(flags)}: ${String(problem)}`)
+  }
+
+  #createLogger({ logLevel }: CheckedOptions): Logger {
+    if (logLevel === undefined) return silentLogger
+    const sink = { write: (line: string) => void process.stderr.write(line), close: () => undefined }
+    const logger = createLoggerTo(sink, { level: logLevel, format: 'json' })
+    return logger.child('testing/test-server.ts', { fields: { 'test-member': this.name } })
+  }
+}

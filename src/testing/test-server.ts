@@ -1,0 +1,195 @@
+/**
+ * An etcd server for tests. It runs real members inside the calling process, in memory and on free loopback ports.
+ *
+ *   await using server = await TestServer.start()
+ *   await server.client().kv.put('greeting', 'hello')
+ */
+import { Client } from '../client/client.ts'
+import type { ClientOptions } from '../client/transport.ts'
+import { realClock, sleep } from '../platform/io/clock.ts'
+import type { Member } from '../server/member/member.ts'
+import { checkOptions, invalid, type TestServerOptions, toMilliseconds } from './options.ts'
+import { deleteAllData } from './reset.ts'
+import { TestClock } from './test-clock.ts'
+import { TestMember } from './test-member.ts'
+
+/** The time by which leases expire. It follows the real clock, and can skip ahead. */
+export interface LeaseTime {
+  /**
+   * Skips ahead, and resolves once every lease that expired has been revoked.
+   * @param duration a string such as `'10s'` or `'1h30m'`, or a number of milliseconds
+   */
+  advance(duration: string | number): Promise<void>
+}
+
+const pollMs = 2
+const waitTimeoutMs = 30_000
+
+export class TestServer implements AsyncDisposable {
+  readonly clock: LeaseTime = { advance: (duration) => this.#advance(duration) }
+  readonly #members: TestMember[] = []
+  readonly #leaseClock = new TestClock()
+  readonly #clients = new Set<Client>()
+  #stopped: Promise<void> | undefined
+
+  private constructor() {}
+
+  /** Resolves once every member serves clients. @throws TypeError if an option is invalid */
+  static async start(options: TestServerOptions = {}): Promise<TestServer> {
+    const checked = checkOptions(options)
+    const server = new TestServer()
+    const members = server.#members
+    for (let index = 0; index < checked.members; index++) members.push(new TestMember(`member-${index}`, members))
+    try {
+      for (const member of members) await member.reservePorts()
+      await Promise.all(members.map((member) => member.start(checked, server.#leaseClock)))
+      return server
+    } catch (error) {
+      await server.#release()
+      throw error
+    }
+  }
+
+  /** The client URL of the first member, such as `http://127.0.0.1:40123`. */
+  get endpoint(): string {
+    return this.#members[0]?.clientUrl ?? ''
+  }
+
+  /** The client URLs of all members. A member's position here is its index in the other methods. */
+  get endpoints(): string[] {
+    return this.#members.map(({ clientUrl }) => clientUrl)
+  }
+
+  /** Creates a client, by default for all members. `stop` closes it. */
+  client(options: Partial<ClientOptions> = {}): Client {
+    this.#requireRunning()
+    const client = new Client({ endpoints: this.endpoints, ...options })
+    this.#clients.add(client)
+    return client
+  }
+
+  /** Waits for a leader that is not paused and reaches a majority, and returns its index. */
+  leader(): Promise<number> {
+    return this.#waitFor('a leader: a majority of the members must be running and connected', () => {
+      const index = this.#members.findIndex((member) => this.#leadsMajority(member))
+      return index < 0 ? undefined : index
+    })
+  }
+
+  /** Makes a member unresponsive to clients and to the other members, like a frozen process, until `heal`. */
+  pause(index: number): void {
+    this.#member(index).isPaused = true
+    this.#applyFaults()
+  }
+
+  /** Cuts the given members off from all others until `heal`. They still reach each other, and clients still reach them. */
+  partition(indexes: number | readonly number[]): void {
+    const members = [indexes].flat().map((index) => this.#member(index))
+    const group = 1 + Math.max(...this.#members.map((member) => member.group))
+    for (const member of members) member.group = group
+    this.#applyFaults()
+  }
+
+  /** Undoes every `pause` and `partition`. */
+  heal(): void {
+    for (const member of this.#members) {
+      member.isPaused = false
+      member.group = 0
+    }
+    this.#applyFaults()
+  }
+
+  /** Heals the cluster, disables authentication, and deletes all keys, leases, users, roles and alarms. The revision keeps growing. */
+  async reset(): Promise<void> {
+    this.heal()
+    const index = await this.leader()
+    const { clientUrl, running } = this.#member(index)
+    if (running === undefined) return this.reset()
+    await using client = new Client({ endpoints: clientUrl })
+    await deleteAllData(running, client)
+    const { appliedIndex } = running.machine
+    const hasCaughtUp = (member: Member): boolean => member.machine.appliedIndex >= appliedIndex
+    await this.#waitFor('all members to apply the reset', () => this.#running().every(hasCaughtUp) || undefined)
+  }
+
+  /**
+   * Closes the clients from `client()`, stops the members and discards their data. May be called more than once.
+   * @throws Error if a member has failed
+   */
+  async stop(): Promise<void> {
+    await this.#release()
+    this.#throwFailure()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  #release(): Promise<void> {
+    for (const client of this.#clients) client.close()
+    this.#clients.clear()
+    this.#stopped ??= Promise.all(this.#members.map((member) => member.stop())).then(() => this.#leaseClock.close())
+    return this.#stopped
+  }
+
+  async #advance(duration: string | number): Promise<void> {
+    this.#requireRunning()
+    this.#leaseClock.skip(toMilliseconds(duration))
+    await this.#waitFor('the expired leases to be revoked', () => {
+      // One scan revokes a limited number of leases.
+      this.#leaseClock.skip(0)
+      return !this.#running().some(hasExpiredLease) || undefined
+    })
+  }
+
+  /** A paused or isolated leader keeps its role for a while, but the other members are about to replace it. */
+  #leadsMajority({ running, isPaused, group }: TestMember): boolean {
+    if (running?.isLeader !== true || isPaused) return false
+    const followers = this.#members.filter(
+      (other) => !other.isPaused && other.group === group && other.running?.consensus.leader === running.memberId,
+    )
+    return 2 * followers.length > running.machine.confState.voters.length
+  }
+
+  #running(): Member[] {
+    return this.#members.flatMap(({ running }) => running ?? [])
+  }
+
+  #member(index: number): TestMember {
+    this.#requireRunning()
+    const member = Number.isInteger(index) ? this.#members[index] : undefined
+    if (member === undefined) throw invalid('the member index', `from 0 to ${this.#members.length - 1}`, index)
+    return member
+  }
+
+  #applyFaults(): void {
+    for (const member of this.#members) member.applyFaults()
+  }
+
+  async #waitFor<T>(description: string, check: () => T | undefined): Promise<T> {
+    const deadlineMs = realClock.monotonicMs() + waitTimeoutMs
+    for (;;) {
+      this.#requireRunning()
+      const result = check()
+      if (result !== undefined) return result
+      if (realClock.monotonicMs() > deadlineMs) throw new Error(`timed out waiting for ${description}`)
+      await sleep(realClock, pollMs)
+    }
+  }
+
+  #requireRunning(): void {
+    if (this.#stopped !== undefined) throw new Error('this TestServer is stopped: start a new one')
+    this.#throwFailure()
+  }
+
+  #throwFailure(): void {
+    for (const { name, failure } of this.#members) {
+      if (failure !== undefined) throw new Error(`${name} failed: ${failure.message}`, { cause: failure })
+    }
+  }
+}
+
+function hasExpiredLease({ isLeader, leases: { lessor } }: Member): boolean {
+  const [soonest] = isLeader ? lessor.byRemaining() : []
+  return soonest !== undefined && lessor.hasRunOut(soonest)
+}
