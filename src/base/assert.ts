@@ -47,8 +47,8 @@ export function verify(check: () => void): void {
 }
 
 function invariantError(claim: string, a?: unknown, b?: unknown): BrokenInvariant {
-  const shown = [a, b].filter((value) => value !== undefined).map(show)
-  return new BrokenInvariant(shown.length === 0 ? claim : `${claim} (${shown.join(', ')})`)
+  const details = [a, b].filter((value) => value !== undefined).map(show)
+  return new BrokenInvariant(details.length === 0 ? claim : `${claim} (${details.join(', ')})`)
 }
 
 function show(value: unknown): string {

@@ -5,6 +5,6 @@
 export function canonicalUrl(text: string): string {
   if (!/^https?:/i.test(text) || !URL.canParse(text)) return text
   const { protocol, hostname, port } = new URL(text)
-  const usualPort = protocol === 'https:' ? '443' : '80'
-  return `${protocol}//${hostname === 'localhost' ? '127.0.0.1' : hostname}:${port || usualPort}`
+  const defaultPort = protocol === 'https:' ? '443' : '80'
+  return `${protocol}//${hostname === 'localhost' ? '127.0.0.1' : hostname}:${port || defaultPort}`
 }

@@ -27,7 +27,7 @@ const medianSwapsMax = 12
 /** Maximum number of misplaced items to shift before a part counts as unsorted. */
 const shiftsMax = 5
 
-type Pivot = { readonly at: number; readonly looks: 'sorted' | 'reversed' | 'mixed' }
+type Pivot = { readonly at: number; readonly order: 'sorted' | 'reversed' | 'mixed' }
 
 /** The range from `start` to `end` (exclusive) that still has to be sorted. */
 interface Part {
@@ -61,10 +61,10 @@ export class GoSort<T> {
    * @returns true once the list is sorted
    */
   advance(itemsMax: number): boolean {
-    let looked = 0
+    let processed = 0
     for (let part = this.#parts.at(-1); part !== undefined; part = this.#parts.at(-1)) {
-      if (looked >= itemsMax) return false
-      looked += part.end - part.start
+      if (processed >= itemsMax) return false
+      processed += part.end - part.start
       if (this.#sortOrPartition(part)) this.#parts.pop()
     }
     return true
@@ -89,13 +89,13 @@ export class GoSort<T> {
       this.#breakPatterns(start, end)
       part.badPivotsLeft--
     }
-    let { at: pivot, looks } = this.#choosePivot(start, end)
-    if (looks === 'reversed') {
+    let { at: pivot, order } = this.#choosePivot(start, end)
+    if (order === 'reversed') {
       this.#reverse(start, end)
       pivot = end - 1 - (pivot - start)
-      looks = 'sorted'
+      order = 'sorted'
     }
-    if (part.wasBalanced && part.wasPartitioned && looks === 'sorted' && this.#partialInsertionSort(start, end))
+    if (part.wasBalanced && part.wasPartitioned && order === 'sorted' && this.#partialInsertionSort(start, end))
       return true
     // No item before this part is greater than any item in it. So a pivot that is not greater than the preceding item
     // is the part's minimum.
@@ -106,9 +106,9 @@ export class GoSort<T> {
 
   #divide(part: Part, pivot: number): void {
     const { start, end, badPivotsLeft } = part
-    const { at: middle, was } = this.#partition(start, end, pivot)
+    const { at: middle, wasPartitioned } = this.#partition(start, end, pivot)
     const [left, right] = [middle - start, end - middle]
-    part.wasPartitioned = was
+    part.wasPartitioned = wasPartitioned
     part.wasBalanced = Math.min(left, right) >= Math.floor((end - start) / 8)
     if (left < right) {
       part.start = middle + 1
@@ -162,22 +162,22 @@ export class GoSort<T> {
 
   /**
    * Moves the items less than the pivot in front of it.
-   * @returns the pivot's new index, and whether the part `was` already partitioned
+   * @returns the pivot's new index, and whether the part was already partitioned
    */
-  #partition(start: number, end: number, pivot: number): { readonly at: number; readonly was: boolean } {
+  #partition(start: number, end: number, pivot: number): { readonly at: number; readonly wasPartitioned: boolean } {
     this.#swap(start, pivot)
     let i = start + 1
     let j = end - 1
-    let was = true
+    let wasPartitioned = true
     for (;;) {
       while (i <= j && this.#isLess(i, start)) i++
       while (i <= j && !this.#isLess(j, start)) j--
       if (i > j) break
-      was = false
+      wasPartitioned = false
       this.#swap(i++, j--)
     }
     this.#swap(j, start)
-    return { at: j, was }
+    return { at: j, wasPartitioned }
   }
 
   /**
@@ -238,7 +238,7 @@ export class GoSort<T> {
     }
     const at = this.#median(i, j, k)
     const swaps = this.#medianSwaps
-    return { at, looks: swaps === 0 ? 'sorted' : swaps === medianSwapsMax ? 'reversed' : 'mixed' }
+    return { at, order: swaps === 0 ? 'sorted' : swaps === medianSwapsMax ? 'reversed' : 'mixed' }
   }
 
   #median(i: number, j: number, k: number): number {

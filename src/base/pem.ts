@@ -12,8 +12,9 @@ const blockBody = /(?<=-----BEGIN [A-Z0-9 ]+-----[ \t\r]*\n)(?:(?!-----)[^\n]*\n
 /**
  * Rewrites a PEM file into the form that OpenSSL reads.
  *
- * Each block starts on a new line: OpenSSL silently skips a block that follows a byte order mark, or another block without a newline.
- * Blank lines and headers inside a block are removed: Go ignores them, and OpenSSL rejects them. An encrypted block keeps its headers.
+ * Each block starts on a new line: OpenSSL silently skips a block that follows a byte order mark, or another block
+ * without a newline. Blank lines and headers inside a block are removed: Go ignores them, and OpenSSL rejects them. An
+ * encrypted block keeps its headers.
  */
 export function separateBlocks(file: Buffer): Buffer {
   const text = file.toString('latin1')
@@ -39,7 +40,7 @@ export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
   if (found.length > 0) return undefined
   const [other] = labels
   if (other !== undefined) return `holds a ${kindOf(other)}, where a ${kind} belongs`
-  return `${formatOf(file)}, where a ${kind} in PEM belongs`
+  return `${describeFormat(file)}, where a ${kind} in PEM belongs`
 }
 
 function kindOf(label: string): string {
@@ -47,7 +48,7 @@ function kindOf(label: string): string {
   return /^(X509 |TRUSTED )?CERTIFICATE$/.test(label) ? 'certificate' : label.toLowerCase()
 }
 
-function formatOf(file: Buffer): string {
+function describeFormat(file: Buffer): string {
   if (file.length === 0) return 'is empty'
   if (['fffe', 'feff'].includes(file.toString('hex', 0, 2))) return 'is saved as UTF-16'
   // DER starts with a SEQUENCE tag and two more length bytes. In PKCS#12 the version follows, which is 3 (RFC 7292).

@@ -1,6 +1,7 @@
 /**
- * Maps HTTP paths to routes. A pattern is an exact path, or a prefix followed by `*`. An exact path wins over a prefix, and prefixes are
- * tried in order. Responses to an unknown path or method are left to the caller, because each API has its own.
+ * Maps HTTP paths to routes. A pattern is an exact path, or a prefix followed by `*`. An exact path wins over a prefix,
+ * and prefixes are tried in order. Responses to an unknown path or method are left to the caller, because each API has
+ * its own.
  */
 export class Router<Route> {
   readonly #exact = new Map<string, Route>()
