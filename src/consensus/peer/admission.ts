@@ -22,7 +22,7 @@ export class PeerAdmission {
   }
 
   /** Returns the reason to reject a member, or undefined if it is admitted. */
-  refusal(handshake: Handshake): PeerRejection | undefined {
+  #checkMember(handshake: Handshake): PeerRejection | undefined {
     const { self, log, unidentified, isRemoved } = this.#options
     const rejection = checkHandshake(handshake, self, isRemoved)
     if (rejection === undefined) return undefined
@@ -38,12 +38,12 @@ export class PeerAdmission {
 
   /** Admission for a stream or a snapshot, which carries its proof in the request headers. */
   checkMemberRequest(handshake: Handshake, { url = '', headers }: IncomingMessage): PeerRejection | undefined {
-    return this.refusal(handshake) ?? this.#options.proofs.refusal(url, headers, handshake.memberId)
+    return this.#checkMember(handshake) ?? this.#options.proofs.checkProof(url, headers, handshake.memberId)
   }
 
   /** Admission for a call. If `from` is 'anyone', the caller does not have to be a member yet. */
   checkCall(handshake: Handshake, from: 'members' | 'anyone'): PeerRejection | undefined {
-    if (handshake.memberId !== 0n && handshake.clusterId !== 0n) return this.refusal(handshake)
+    if (handshake.memberId !== 0n && handshake.clusterId !== 0n) return this.#checkMember(handshake)
     if (from === 'members') return { status: 403, text: 'only members may call this' }
     return handshake.to === 0n || handshake.to === this.#options.self.memberId ? undefined : memberMismatch
   }

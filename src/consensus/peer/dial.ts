@@ -33,9 +33,10 @@ const keepAlive = { connection: 'keep-alive' }
  * @throws Error if the URL requires TLS and no peer TLS is configured
  */
 export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressOf }: DialOptions): ClientRequest {
-  const where = 'path' in url.place ? { socketPath: url.place.path } : placeOf(url.place, addressOf?.(url.place.host))
+  const target =
+    'path' in url.place ? { socketPath: url.place.path } : tcpOptions(url.place, addressOf?.(url.place.host))
   const options: RequestOptions = {
-    ...where,
+    ...target,
     lookup,
     method,
     path,
@@ -54,7 +55,7 @@ export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressO
   return request
 }
 
-function placeOf(
+function tcpOptions(
   { host, port }: { readonly host: string; readonly port: number },
   address: string | undefined,
 ): RequestOptions & { readonly servername?: string } {

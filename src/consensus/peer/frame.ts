@@ -29,7 +29,7 @@ export class FrameError extends Error {
 
 /** Writes the header into the first bytes of `frame`, which must already contain the body. */
 export function sealFrame(frame: Buffer, kind: FrameKind): void {
-  writeHead(frame, kind)
+  writeLengthAndKind(frame, kind)
   frame.writeUInt32LE(crc32c(frame, 0, checksumStart), 4)
 }
 
@@ -39,7 +39,7 @@ export function sealFrame(frame: Buffer, kind: FrameKind): void {
  */
 export function* sealInSteps(encode: () => Buffer, kind: FrameKind, stepBytes: number): Generator<void, Buffer> {
   const frame = encode()
-  writeHead(frame, kind)
+  writeLengthAndKind(frame, kind)
   let crc = 0
   for (let at = checksumStart; at < frame.length; at += stepBytes) {
     yield
@@ -49,7 +49,7 @@ export function* sealInSteps(encode: () => Buffer, kind: FrameKind, stepBytes: n
   return frame
 }
 
-function writeHead(frame: Buffer, kind: FrameKind): void {
+function writeLengthAndKind(frame: Buffer, kind: FrameKind): void {
   assert(frame.length >= frameHeaderBytes, 'the frame buffer is large enough for the header', frame.length)
   frame[checksumStart] = kind
   frame.writeUInt32LE(frame.length - checksumStart, 0)
@@ -151,8 +151,8 @@ export class FrameReader {
     return length
   }
 
-  #deliver(buffer: Buffer, start: number, end: number, isWhole: boolean): void {
-    if (!isWhole) throw new FrameError('the checksum of a frame is wrong')
+  #deliver(buffer: Buffer, start: number, end: number, checksumMatches: boolean): void {
+    if (!checksumMatches) throw new FrameError('the checksum of a frame is wrong')
     this.#onFrame(buffer[start] as number, buffer, start + 1, end)
   }
 }

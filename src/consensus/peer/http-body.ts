@@ -17,12 +17,12 @@ export function discardBody(request: IncomingMessage, clock: Clock, ms: number):
   request.on('error', () => socket.destroy())
   // Add a listener as well, because a stream that has been iterated does not flow without one.
   request.on('data', () => undefined).resume()
-  const cut = clock.setTimer(ms, () => socket.destroy())
-  const onOver = (): void => {
-    cut.cancel()
+  const deadline = clock.setTimer(ms, () => socket.destroy())
+  const onDone = (): void => {
+    deadline.cancel()
     // A keep-alive connection outlives its requests.
-    socket.off('close', onOver)
+    socket.off('close', onDone)
   }
-  socket.once('close', onOver)
-  request.once('end', onOver)
+  socket.once('close', onDone)
+  request.once('end', onDone)
 }

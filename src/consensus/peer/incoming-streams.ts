@@ -28,7 +28,7 @@ export interface IncomingStreamsOptions<M> {
   readonly instance: string
   /** True if another process is running as the member that sent this handshake. */
   readonly isDuplicate: (handshake: Handshake, remoteAddress: string | undefined) => boolean
-  readonly gate: PeerAdmission
+  readonly admission: PeerAdmission
   readonly proofs: PeerAuthenticator
   readonly codec: MessageCodec<M>
   readonly clock: Clock
@@ -88,8 +88,8 @@ export class IncomingStreams<M> {
 
   /** Raft messages are addressed to a specific member, so a stream must name its receiver. */
   #checkAdmission(handshake: Handshake, request: IncomingMessage): PeerRejection | undefined {
-    const { gate, isDuplicate } = this.#options
-    const rejection = handshake.to === 0n ? memberMismatch : gate.checkMemberRequest(handshake, request)
+    const { admission, isDuplicate } = this.#options
+    const rejection = handshake.to === 0n ? memberMismatch : admission.checkMemberRequest(handshake, request)
     return rejection ?? (isDuplicate(handshake, request.socket.remoteAddress) ? duplicateMember : undefined)
   }
 
@@ -97,14 +97,14 @@ export class IncomingStreams<M> {
     const { clusterId, instance, proofs, log, clock, codec, limits, counts, onMessages, onHandshake } = this.#options
     const { memberId: from } = handshake
     const name = streamName(from, kind)
-    const about = { 'remote-peer-id': hexId(from), 'stream-reader-type': kind }
+    const logFields = { 'remote-peer-id': hexId(from), 'stream-reader-type': kind }
     this.#streams.get(name)?.close('replaced by a new stream from the peer')
     ;(socket as Socket).setTimeout(0)
     socket.write(
       `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${streamProtocol}\r\n` +
         `${headerLines({ [clusterHeader]: hexId(clusterId), [instanceHeader]: instance, ...proofs.responseHeaders })}\r\n`,
     )
-    log.info('established TCP streaming connection with remote peer', about)
+    log.info('established TCP streaming connection with remote peer', logFields)
     const stream = new IncomingStream<M>({
       socket,
       reportsProgress,
@@ -115,7 +115,7 @@ export class IncomingStreams<M> {
       onMessages: (messages) => onMessages(from, messages),
       onClosed: (reason) => {
         if (this.#streams.get(name) === stream) this.#streams.delete(name)
-        log.warn('lost TCP streaming connection with remote peer', { ...about, error: reason })
+        log.warn('lost TCP streaming connection with remote peer', { ...logFields, error: reason })
       },
     })
     this.#streams.set(name, stream)

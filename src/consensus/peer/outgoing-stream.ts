@@ -26,10 +26,10 @@ interface Open {
   readonly at: 'open'
   readonly socket: Duplex
   /** A large frame is being encoded, and nothing may be written ahead of it. */
-  makesLarge: boolean
+  encodingLargeFrame: boolean
   /** The part of a large frame that has not been written to the socket yet. */
   rest: Buffer
-  heardMs: number
+  lastReceivedMs: number
   writtenBytes: number
   /**
    * The stream offset at which the outstanding ping ends, or undefined if there is none. It detects a receiver that has
@@ -38,7 +38,7 @@ interface Open {
    */
   pingEnd: number | undefined
   /** How long that ping has been outstanding with no pending writes and no progress reported. */
-  unexplainedMs: number
+  pingOverdueMs: number
 }
 
 type State =
@@ -53,7 +53,7 @@ export interface DialFailure {
   /** The HTTP status, or 0 if there was no response. */
   readonly status: number
   /** The connection was refused: the host is up, but no process listens on the address. */
-  readonly nobodyListens: boolean
+  readonly connectionRefused: boolean
 }
 
 export interface OutgoingStreamOptions {
@@ -68,9 +68,9 @@ export interface OutgoingStreamOptions {
    * Called with each response. Returns true if it is a rejection with a new challenge, in which case the request is
    * retried immediately.
    */
-  readonly learn: (response: IncomingMessage) => boolean
+  readonly recordChallenge: (response: IncomingMessage) => boolean
   /** Validates the upgrade response. Returns a reason to disconnect, or undefined to accept it. */
-  readonly refuse: (response: IncomingMessage) => string | undefined
+  readonly checkUpgrade: (response: IncomingMessage) => string | undefined
   readonly onOpen: () => void
   /** Called when an open stream closes. */
   readonly onClosed: (reason: string) => void
@@ -86,7 +86,7 @@ export interface OutgoingStreamOptions {
  * by frame.
  */
 const joinBytesMax = 64 * 1024
-const refusalTextMax = 256
+const maxRejectionTextLength = 256
 const emptyBuffer: Buffer = Buffer.alloc(0)
 
 export class OutgoingStream {
@@ -141,12 +141,12 @@ export class OutgoingStream {
       this.#dropStale(nowMs)
       return
     }
-    if (late) state.heardMs = nowMs
-    else if (state.pingEnd !== undefined && state.socket.writableLength === 0) state.unexplainedMs += limits.probeMs
-    if (nowMs - state.heardMs > limits.silenceMs) {
+    if (late) state.lastReceivedMs = nowMs
+    else if (state.pingEnd !== undefined && state.socket.writableLength === 0) state.pingOverdueMs += limits.probeMs
+    if (nowMs - state.lastReceivedMs > limits.silenceMs) {
       this.#dropConnection(state, `no data received for ${limits.silenceMs} ms`)
-    } else if (state.unexplainedMs > 2 * limits.silenceMs) {
-      this.#dropConnection(state, `no response to a ping for ${state.unexplainedMs} ms`)
+    } else if (state.pingOverdueMs > 2 * limits.silenceMs) {
+      this.#dropConnection(state, `no response to a ping for ${state.pingOverdueMs} ms`)
     } else if (state.pingEnd === undefined && state.rest.length === 0) {
       // Only one ping is outstanding at a time, so pings do not pile up on a stalled stream.
       ping(state, nowMs)
@@ -176,26 +176,26 @@ export class OutgoingStream {
       request = dial()
     } catch (error) {
       // Retry later: a certificate that is unreadable now may be readable after its renewal.
-      this.#scheduleRetry({ reason: errorMessage(error), status: 0, nobodyListens: false })
+      this.#scheduleRetry({ reason: errorMessage(error), status: 0, connectionRefused: false })
       return
     }
     // The DNS lookup has its own timeout. A lookup that exceeds it continues, and the next attempt uses its result.
     const failAfterLimit = (what: string): Timer =>
       clock.setTimer(limits.connectMs, () => request.destroy(new Error(`${what} within ${limits.connectMs} ms`)))
     const isName = request.host !== 'localhost' && isIP(request.host) === 0
-    const timer = failAfterLimit(isName ? `no DNS response for ${request.host}` : 'no answer')
+    const timer = failAfterLimit(isName ? `no DNS response for ${request.host}` : 'no response')
     const state: State = { at: 'connecting', request, timer }
     this.#state = state
     request.once('socket', (socket) =>
       socket.once('lookup', () => {
         if (this.#state !== state) return
         state.timer.cancel()
-        state.timer = failAfterLimit('no answer')
+        state.timer = failAfterLimit('no response')
       }),
     )
     request.on('error', (error) => {
-      const nobodyListens = errorCode(error) === 'ECONNREFUSED'
-      if (this.#state === state) this.#fail(state, { reason: errorMessage(error), status: 0, nobodyListens })
+      const connectionRefused = errorCode(error) === 'ECONNREFUSED'
+      if (this.#state === state) this.#fail(state, { reason: errorMessage(error), status: 0, connectionRefused })
     })
     request.on('response', (response) => this.#onRejected(state, response))
     request.on('upgrade', (response, socket, head) => {
@@ -203,34 +203,34 @@ export class OutgoingStream {
         socket.destroy()
         return
       }
-      this.#options.learn(response)
-      const reason = this.#options.refuse(response)
+      this.#options.recordChallenge(response)
+      const reason = this.#options.checkUpgrade(response)
       if (reason === undefined) this.#onUpgraded(state, socket, head)
       else {
         socket.destroy()
-        this.#fail(state, { reason, status: 0, nobodyListens: false })
+        this.#fail(state, { reason, status: 0, connectionRefused: false })
       }
     })
     request.end()
   }
 
   #onRejected(state: State & { at: 'connecting' }, response: IncomingMessage): void {
-    const again = this.#options.learn(response)
+    const retryNow = this.#options.recordChallenge(response)
     let text = ''
     response.setEncoding('utf8')
     response.on('data', (more: string) => {
-      if (text.length < refusalTextMax) text += more
+      if (text.length < maxRejectionTextLength) text += more
     })
     response.on('error', () => response.destroy())
     response.on('close', () => {
       const status = response.statusCode ?? 0
-      const reason = `${status} ${text.slice(0, refusalTextMax).trim()}`
+      const reason = `${status} ${text.slice(0, maxRejectionTextLength).trim()}`
       if (this.#state !== state) return
-      if (again) {
+      if (retryNow) {
         state.timer.cancel()
         state.request.destroy()
         this.#connect()
-      } else this.#fail(state, { reason, status, nobodyListens: false })
+      } else this.#fail(state, { reason, status, connectionRefused: false })
     })
   }
 
@@ -254,12 +254,12 @@ export class OutgoingStream {
     const open: Open = {
       at: 'open',
       socket,
-      makesLarge: false,
+      encodingLargeFrame: false,
       rest: emptyBuffer,
-      heardMs: clock.monotonicMs(),
+      lastReceivedMs: clock.monotonicMs(),
       writtenBytes: 0,
       pingEnd: undefined,
-      unexplainedMs: 0,
+      pingOverdueMs: 0,
     }
     this.#state = open
     const reader = new FrameReader({
@@ -281,13 +281,13 @@ export class OutgoingStream {
     socket.on('drain', () => {
       // The kernel accepted more data, so the peer's kernel has acknowledged some. That is a sign of life even if the
       // ping is still stuck behind a lot of data.
-      open.heardMs = clock.monotonicMs()
+      open.lastReceivedMs = clock.monotonicMs()
       this.#flush()
     })
     socket.on('data', onData)
     if (head.length > 0) onData(head)
-    ping(open, open.heardMs)
-    this.#dropStale(open.heardMs)
+    ping(open, open.lastReceivedMs)
+    this.#dropStale(open.lastReceivedMs)
     onOpen()
     this.#flush()
   }
@@ -297,8 +297,8 @@ export class OutgoingStream {
     const isKnown = kind === FrameKind.pong || kind === FrameKind.progress
     if (!isKnown || end - start !== numberBytes) throw new FrameError(`unexpected frame of kind ${kind} from the peer`)
     const value = buffer.readDoubleLE(start)
-    open.heardMs = clock.monotonicMs()
-    open.unexplainedMs = 0
+    open.lastReceivedMs = clock.monotonicMs()
+    open.pingOverdueMs = 0
     if (kind === FrameKind.progress) {
       if (open.pingEnd !== undefined && value >= open.pingEnd) throw new FrameError('the peer has read past a ping')
       return
@@ -306,7 +306,7 @@ export class OutgoingStream {
     open.pingEnd = undefined
     // Reset the backoff only now, so that a peer that accepts and immediately closes is not redialed in a tight loop.
     backOff.reset()
-    onRoundTrip(Math.max(0, open.heardMs - value) / 1000)
+    onRoundTrip(Math.max(0, open.lastReceivedMs - value) / 1000)
   }
 
   #dropConnection(open: Open, reason: string): void {
@@ -323,7 +323,7 @@ export class OutgoingStream {
   readonly #flush = (): void => {
     this.#flushing = false
     const state = this.#state
-    if (state.at !== 'open' || state.makesLarge) return
+    if (state.at !== 'open' || state.encodingLargeFrame) return
     const { queue, limits } = this.#options
     const { socket } = state
     while (state.rest.length + queue.count > 0 && socket.writableLength < limits.socketBytes) {
@@ -368,11 +368,11 @@ export class OutgoingStream {
         setImmediate(next)
         return
       }
-      state.makesLarge = false
+      state.encodingLargeFrame = false
       state.rest = value
       this.#flush()
     }
-    state.makesLarge = true
+    state.encodingLargeFrame = true
     queue.writingBytes = length
     setImmediate(next)
   }

@@ -58,7 +58,7 @@ export interface PeerClientOptions {
   /** Authenticates each call. Without it, calls carry no proof. */
   readonly proofs?: PeerAuthenticator
   /** Maximum size of a response body. */
-  readonly answerBytesMax?: number
+  readonly maxResponseBytes?: number
 }
 
 const anonymousIdentity: PeerIdentity = { memberId: 0n, clusterId: 0n, version: '3.7.1' }
@@ -70,7 +70,7 @@ interface OutgoingRequest {
   readonly method: 'GET' | 'POST'
   readonly path: string
   readonly body?: Buffer
-  readonly kept: boolean
+  readonly keepAlive: boolean
   readonly options: CallOptions
 }
 
@@ -93,8 +93,8 @@ export class PeerClient {
    */
   async call(url: string, name: string, body: Buffer, options: CallOptions): Promise<Buffer> {
     const path = `${callPath}${encodeURIComponent(name)}?${encodeHandshake(this.#identity, options.to ?? 0n)}`
-    const sent: OutgoingRequest = { method: 'POST', path, body, kept: options.idempotent === true, options }
-    const reply = await this.#send(url, sent)
+    const outgoing: OutgoingRequest = { method: 'POST', path, body, keepAlive: options.idempotent === true, options }
+    const reply = await this.#send(url, outgoing)
     return reply.body
   }
 
@@ -113,10 +113,10 @@ export class PeerClient {
 
   /** Like `getJson`, but returns the raw text, because `JSON.parse` loses precision on 64-bit ids. */
   async getText(url: string, path: string, options: CallOptions): Promise<{ body: string; clusterId: bigint }> {
-    const reply = await this.#send(url, { method: 'GET', path, kept: false, options })
+    const reply = await this.#send(url, { method: 'GET', path, keepAlive: false, options })
     const id = reply.headers[clusterHeader]
-    const known = typeof id === 'string' && /^[0-9a-f]{1,16}$/i.test(id)
-    return { body: reply.body.toString('utf8'), clusterId: known ? BigInt(`0x${id}`) : 0n }
+    const isValidId = typeof id === 'string' && /^[0-9a-f]{1,16}$/i.test(id)
+    return { body: reply.body.toString('utf8'), clusterId: isValidId ? BigInt(`0x${id}`) : 0n }
   }
 
   /** Discards the keep-alive connections after the certificates have changed. */
@@ -134,11 +134,12 @@ export class PeerClient {
     this.#agents.https.destroy()
   }
 
-  async #send(url: string, sent: OutgoingRequest): Promise<PeerResponse> {
-    const deadlineMs = this.#options.clock.monotonicMs() + sent.options.timeoutMs
-    const first = await this.#attempt(url, sent, deadlineMs)
+  async #send(url: string, outgoing: OutgoingRequest): Promise<PeerResponse> {
+    const deadlineMs = this.#options.clock.monotonicMs() + outgoing.options.timeoutMs
+    const first = await this.#attempt(url, outgoing, deadlineMs)
     if (typeof first !== 'string') return first
-    const second = await this.#attempt(url, { ...sent, kept: first === 'unproven' && sent.kept }, deadlineMs)
+    const retry = { ...outgoing, keepAlive: first === 'unproven' && outgoing.keepAlive }
+    const second = await this.#attempt(url, retry, deadlineMs)
     if (second === 'staleConnection') throw new PeerCallError('failed', `${url} closed a new connection`)
     if (second === 'unproven') throw new PeerCallError('refused', `${url} restarted during the call`, { status: 401 })
     return second
@@ -150,23 +151,23 @@ export class PeerClient {
    */
   async #attempt(
     url: string,
-    sent: OutgoingRequest,
+    outgoing: OutgoingRequest,
     deadlineMs: number,
   ): Promise<PeerResponse | 'staleConnection' | 'unproven'> {
-    const { clock, answerBytesMax = peerLimitsDefault.callBytesMax } = this.#options
-    const { signal } = sent.options
+    const { clock, maxResponseBytes = peerLimitsDefault.callBytesMax } = this.#options
+    const { signal } = outgoing.options
     if (this.#closed) throw new PeerCallError('unreachable', 'this member is stopping')
     if (isAborted(signal)) throw new PeerCallError('unreachable', 'the call was canceled')
-    const request = this.#dial(url, sent)
+    const request = this.#dial(url, outgoing)
     let connected = false
-    let late = false
+    let timedOut = false
     request.on('socket', (socket) => {
       if (socket.connecting) socket.once('connect', () => (connected = true))
       else connected = true
     })
     const timer = clock.setTimer(Math.max(0, deadlineMs - clock.monotonicMs()), () => {
-      late = true
-      request.destroy(new Error(`no response within ${sent.options.timeoutMs} ms`))
+      timedOut = true
+      request.destroy(new Error(`no response within ${outgoing.options.timeoutMs} ms`))
     })
     const onAbort = (): void => {
       request.destroy(new Error('the call was canceled'))
@@ -178,16 +179,16 @@ export class PeerClient {
       response = await new Promise<IncomingMessage>((resolve, reject) => {
         request.on('response', resolve)
         request.on('error', reject)
-        request.end(sent.body)
+        request.end(outgoing.body)
       })
-      const canBeProven = this.#options.proofs?.learn(url, response) === true
-      const reply = await readBody(response, answerBytesMax)
+      const canBeProven = this.#options.proofs?.recordChallenge(url, response) === true
+      const reply = await readBody(response, maxResponseBytes)
       return canBeProven ? 'unproven' : checkResponse(response, reply, url)
     } catch (error) {
       if (error instanceof RequestError || error instanceof PeerCallError) throw error
-      if (sent.kept && request.reusedSocket && !late && !isAborted(signal)) return 'staleConnection'
+      if (outgoing.keepAlive && request.reusedSocket && !timedOut && !isAborted(signal)) return 'staleConnection'
       const text = error instanceof Error ? error.message || (error as NodeJS.ErrnoException).code : String(error)
-      const kind = late ? 'timeout' : connected ? 'failed' : 'unreachable'
+      const kind = timedOut ? 'timeout' : connected ? 'failed' : 'unreachable'
       throw new PeerCallError(kind, `${url}: ${text}`, { cause: error })
     } finally {
       timer.cancel()
@@ -198,18 +199,18 @@ export class PeerClient {
     }
   }
 
-  #dial(url: string, { method, path, body, kept }: OutgoingRequest): ClientRequest {
+  #dial(url: string, { method, path, body, keepAlive }: OutgoingRequest): ClientRequest {
     try {
       const target = parsePeerUrl(url)
-      const agent = !kept ? undefined : target.secure ? this.#agents.https : this.#agents.http
+      const agent = !keepAlive ? undefined : target.secure ? this.#agents.https : this.#agents.http
       const headers = {
         'content-length': String(body?.length ?? 0),
         'content-type': 'application/octet-stream',
         ...this.#options.proofs?.requestHeaders(url, path, body),
       }
-      const about = method === 'POST' ? { headers } : {}
+      const postOptions = method === 'POST' ? { headers } : {}
       const { tls, addressOf } = this.#options
-      return dial(target, { method, path, tls, agent, addressOf, ...about })
+      return dial(target, { method, path, tls, agent, addressOf, ...postOptions })
     } catch (cause) {
       throw new PeerCallError('unreachable', errorMessage(cause), { cause })
     }

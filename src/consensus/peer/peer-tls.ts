@@ -6,10 +6,15 @@ import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 export interface PeerTls {
   /** Settings for listeners, requested for each new connection. Returns the same object until the files change. */
   server(): TlsOptions
-  /** Settings for one connection to another member. `localAddress` is its source address; by default the system chooses. */
+  /**
+   * Settings for one connection to another member. `localAddress` is its source address; by default the system chooses.
+   */
   client(): DialTlsOptions & { readonly localAddress?: string }
   /** Replaces OpenSSL's verification of the members that connect. */
   readonly verifyClient?: ChainCheck
-  /** Returns a reason to reject a verified member, if there is one. Requests on the connection wait while a promise is pending. */
+  /**
+   * Returns a reason to reject a verified member, if there is one. Requests on the connection wait while a promise is
+   * pending.
+   */
   refuse?(certificate: PeerCertificate, remoteAddress: string): string | undefined | Promise<string | undefined>
 }

@@ -18,9 +18,9 @@ export interface PeerOptions {
   readonly limits: PeerLimits
   readonly stats: PeerStats
   readonly dial: (url: string, kind: StreamKind) => ClientRequest
-  /** Called with each response from a URL. See the `learn` option of an outgoing stream. */
-  readonly learn: (response: IncomingMessage, url: string) => boolean
-  readonly refuse: (response: IncomingMessage) => string | undefined
+  /** Called with each response from a URL. See the `recordChallenge` option of an outgoing stream. */
+  readonly recordChallenge: (response: IncomingMessage, url: string) => boolean
+  readonly checkUpgrade: (response: IncomingMessage) => string | undefined
   /**
    * Called when log messages were dropped or may have been lost. Losses are coalesced into one call, made in a
    * microtask.
@@ -42,13 +42,13 @@ export class Peer {
   #urls: readonly string[]
   #movedUrls: readonly string[] = []
   /** The index of the URL that each stream uses. A failure advances it. */
-  readonly #urlAt: Record<StreamKind, number> = { control: 0, log: 0 }
+  readonly #urlIndex: Record<StreamKind, number> = { control: 0, log: 0 }
   #activeSinceMs: number | undefined
   #lastFailure = ''
   #lossReported = true
   #closed = false
   /** Number of consecutive refused connections since the control stream broke. Undefined until it breaks. */
-  #refusals: number | undefined
+  #refusedConnections: number | undefined
 
   constructor(options: PeerOptions, urls: readonly string[]) {
     this.#options = options
@@ -71,7 +71,7 @@ export class Peer {
   /** The URL that this stream uses or will try next, or '' if none is known. */
   urlFor(kind: StreamKind): string {
     const { urls } = this
-    return urls[this.#urlAt[kind] % urls.length] ?? ''
+    return urls[this.#urlIndex[kind] % urls.length] ?? ''
   }
 
   get activeSinceMs(): number | undefined {
@@ -122,7 +122,7 @@ export class Peer {
   }
 
   #stream(kind: StreamKind, queue: SendQueue): OutgoingStream {
-    const { clock, entropy, limits, stats, dial, learn, refuse, onRoundTrip } = this.#options
+    const { clock, entropy, limits, stats, dial, recordChallenge, checkUpgrade, onRoundTrip } = this.#options
     return new OutgoingStream({
       clock,
       limits,
@@ -130,8 +130,8 @@ export class Peer {
       stats,
       backOff: new BackOff({ entropy, minMs: limits.backOffMinMs, maxMs: limits.backOffMaxMs }),
       dial: () => dial(this.urlFor(kind), kind),
-      learn: (response) => learn(response, this.urlFor(kind)),
-      refuse,
+      recordChallenge: (response) => recordChallenge(response, this.urlFor(kind)),
+      checkUpgrade,
       onOpen: () => this.#onOpen(kind),
       onClosed: (reason) => this.#onClosed(kind, reason),
       onFailed: (failure) => this.#onFailed(kind, failure),
@@ -146,7 +146,7 @@ export class Peer {
   #onOpen(kind: StreamKind): void {
     const { log, stats, clock } = this.#options
     this.#lastFailure = ''
-    if (kind === 'control') this.#refusals = undefined
+    if (kind === 'control') this.#refusedConnections = undefined
     log.info('established TCP streaming connection with remote peer', {
       ...this.#logFields(),
       'stream-writer-type': kind,
@@ -159,9 +159,9 @@ export class Peer {
 
   #onClosed(kind: StreamKind, reason: string): void {
     const { log, stats } = this.#options
-    if (kind === 'control') this.#refusals = 0
-    const about = { ...this.#logFields(), 'stream-writer-type': kind, error: reason }
-    log.warn('lost TCP streaming connection with remote peer', about)
+    if (kind === 'control') this.#refusedConnections = 0
+    const fields = { ...this.#logFields(), 'stream-writer-type': kind, error: reason }
+    log.warn('lost TCP streaming connection with remote peer', fields)
     if (this.#activeSinceMs === undefined) return
     this.#activeSinceMs = undefined
     stats.active = false
@@ -170,10 +170,10 @@ export class Peer {
   }
 
   /** Logs a repeated failure only once, not on every attempt. */
-  #onFailed(kind: StreamKind, { reason, status, nobodyListens }: DialFailure): void {
+  #onFailed(kind: StreamKind, { reason, status, connectionRefused }: DialFailure): void {
     const { log, onRemoved } = this.#options
-    this.#urlAt[kind]++
-    if (kind === 'control') this.#countRefusal(nobodyListens)
+    this.#urlIndex[kind]++
+    if (kind === 'control') this.#countRefusedConnection(connectionRefused)
     if (reason !== this.#lastFailure) {
       this.#lastFailure = reason
       log.warn('failed to connect to remote peer', {
@@ -186,11 +186,11 @@ export class Peer {
     if (status === removedStatus) onRemoved()
   }
 
-  #countRefusal(nobodyListens: boolean): void {
-    if (this.#refusals === undefined) return
-    this.#refusals = nobodyListens ? this.#refusals + 1 : 0
-    if (this.#refusals < this.urls.length) return
-    this.#refusals = undefined
+  #countRefusedConnection(connectionRefused: boolean): void {
+    if (this.#refusedConnections === undefined) return
+    this.#refusedConnections = connectionRefused ? this.#refusedConnections + 1 : 0
+    if (this.#refusedConnections < this.urls.length) return
+    this.#refusedConnections = undefined
     this.#options.onGone()
   }
 

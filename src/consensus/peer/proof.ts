@@ -58,7 +58,11 @@ export class PeerAuthenticator {
    * Records the challenge in a response from `url`. `from` is the member known to be at that URL.
    * @returns true if a request that was rejected for lack of a proof can now be retried with one
    */
-  learn(url: string, { statusCode, headers }: Pick<IncomingMessage, 'statusCode' | 'headers'>, from?: bigint): boolean {
+  recordChallenge(
+    url: string,
+    { statusCode, headers }: Pick<IncomingMessage, 'statusCode' | 'headers'>,
+    from?: bigint,
+  ): boolean {
     const challenge = headers[challengeHeader]
     if (typeof challenge !== 'string') {
       // Only a successful upgrade counts. Any other response may come from a proxy or from a process that is not a
@@ -77,13 +81,13 @@ export class PeerAuthenticator {
    * Returns the reason to reject a request, or undefined if its proof is valid or not required. `from` is 0n for a
    * non-member.
    */
-  refusal(path: string, headers: IncomingHttpHeaders, from: bigint, body = noBody): PeerRejection | undefined {
+  checkProof(path: string, headers: IncomingHttpHeaders, from: bigint, body = noBody): PeerRejection | undefined {
     if (this.#secret === undefined) return undefined
     const proof = headers[proofHeader]
     if (typeof proof !== 'string') return this.#withoutProofs.has(from) ? undefined : rejection
     const given = Buffer.from(proof, 'hex')
-    const code = computeProof(this.#secret, this.#ownChallenge, path, body)
-    return given.length === code.length && timingSafeEqual(given, code) ? undefined : rejection
+    const expected = computeProof(this.#secret, this.#ownChallenge, path, body)
+    return given.length === expected.length && timingSafeEqual(given, expected) ? undefined : rejection
   }
 }
 

@@ -21,7 +21,7 @@ import { callPath, clusterHeader, reasonHeader, snapshotPath } from './wire-name
 
 export interface PeerRequestsOptions {
   readonly clusterId: bigint
-  readonly gate: PeerAdmission
+  readonly admission: PeerAdmission
   readonly proofs: PeerAuthenticator
   readonly clock: Clock
   readonly log: Logger
@@ -36,7 +36,7 @@ export interface PeerRequestsOptions {
  */
 const smallBytes = 64 * 1024
 
-type Route = (request: IncomingMessage, response: ServerResponse, place: ReturnType<typeof parseRequestUrl>) => void
+type Route = (request: IncomingMessage, response: ServerResponse, target: ReturnType<typeof parseRequestUrl>) => void
 
 export class PeerRequests {
   readonly #options: PeerRequestsOptions
@@ -66,11 +66,11 @@ export class PeerRequests {
 
   onRequest(request: IncomingMessage, response: ServerResponse): void {
     const { clusterId, clock, limits, proofs } = this.#options
-    const place = parseRequestUrl(request)
+    const target = parseRequestUrl(request)
     response.setHeader(clusterHeader, hexId(clusterId))
     for (const [name, value] of Object.entries(proofs.responseHeaders)) response.setHeader(name, value)
-    const route = this.#router.find(place.pathname)
-    if (route !== undefined) route(request, response, place)
+    const route = this.#router.find(target.pathname)
+    if (route !== undefined) route(request, response, target)
     else rejectRequest(response, { status: 404, text: '404 page not found' })
     if (response.headersSent) discardBody(request, clock, limits.connectMs)
   }
@@ -83,7 +83,7 @@ export class PeerRequests {
   }
 
   #onCall(request: IncomingMessage, response: ServerResponse, name: string, query: URLSearchParams): void {
-    const { gate, handlers, limits, counts } = this.#options
+    const { admission, handlers, limits, counts } = this.#options
     const call = Object.hasOwn(handlers.rpc, name) ? handlers.rpc[name] : undefined
     const handshake = parseHandshake(query)
     if (call === undefined) rejectRequest(response, { status: 404, text: `unknown call ${name}` })
@@ -92,7 +92,7 @@ export class PeerRequests {
     else if (this.#callsInFlight >= limits.callsInFlight) {
       rejectRequest(response, { status: 503, text: 'too many concurrent peer requests' })
     } else {
-      const rejection = gate.checkCall(handshake, call.from)
+      const rejection = admission.checkCall(handshake, call.from)
       if (rejection !== undefined) {
         rejectRequest(response, rejection)
         return
@@ -112,9 +112,9 @@ export class PeerRequests {
     { call, from, stats }: { call: PeerRpc; from: bigint; stats: ReturnType<PeerCounts['of']> },
   ): Promise<void> {
     const { clock, limits, log, proofs } = this.#options
-    const gone = new AbortController()
-    response.on('close', () => gone.abort())
-    const slow = clock.setTimer(limits.silenceMs, () => request.destroy())
+    const disconnect = new AbortController()
+    response.on('close', () => disconnect.abort())
+    const bodyTimeout = clock.setTimer(limits.silenceMs, () => request.destroy())
     let heldBytes = 0
     const admit = (bytes: number): Error | undefined => {
       heldBytes += bytes
@@ -124,21 +124,21 @@ export class PeerRequests {
     }
     try {
       const body = await readBody(request, limits.callBytesMax, { admit })
-      slow.cancel()
+      bodyTimeout.cancel()
       stats.receivedBytes += body.length
-      const isOpen = call.from === 'anyone' && call.proven !== true
-      const rejection = isOpen ? undefined : proofs.refusal(request.url ?? '', request.headers, from, body)
+      const isPublic = call.from === 'anyone' && call.proven !== true
+      const rejection = isPublic ? undefined : proofs.checkProof(request.url ?? '', request.headers, from, body)
       if (rejection !== undefined) {
         rejectRequest(response, rejection)
         return
       }
-      const reply = await call.handle(from, body, gone.signal)
+      const reply = await call.handle(from, body, disconnect.signal)
       stats.sentBytes += reply.length
       response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': reply.length })
       response.end(reply)
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error
-      if (gone.signal.aborted || response.destroyed) stats.receiveFailures++
+      if (disconnect.signal.aborted || response.destroyed) stats.receiveFailures++
       else if (error instanceof BodyTooLarge || error instanceof BodyBudgetExceeded) {
         rejectRequest(response, { status: error instanceof BodyTooLarge ? 413 : 503, text: error.message })
         discardBody(request, clock, limits.connectMs)
@@ -150,7 +150,7 @@ export class PeerRequests {
         sendText(response, 500, errorMessage(error))
       }
     } finally {
-      slow.cancel()
+      bodyTimeout.cancel()
       this.#callsBytes -= heldBytes
     }
   }
@@ -160,7 +160,7 @@ export class PeerRequests {
     if (request.method !== 'POST') rejectRequest(response, notAllowed)
     else if (handshake === undefined || handshake.memberId === 0n) rejectRequest(response, malformed)
     else {
-      const rejection = this.#options.gate.checkMemberRequest(handshake, request)
+      const rejection = this.#options.admission.checkMemberRequest(handshake, request)
       if (rejection !== undefined) rejectRequest(response, rejection)
       else if (this.#receiving.size > 0 || this.#closed) {
         this.#rejectedSnapshot = true

@@ -34,13 +34,13 @@ export class SnapshotWriter {
   }
 }
 
-type Part = 'description' | 'piece' | 'digest' | 'nothing'
+type Part = 'metadata' | 'chunk' | 'digest' | 'nothing'
 
 /** Splits the body back into its parts, each in its own buffer. */
 export class SnapshotReader {
   readonly #hash = createHash('sha256')
   readonly #pieceBytesMax: number
-  #expects: Part = 'description'
+  #expects: Part = 'metadata'
   /** Collects the length prefix, or the part itself if `#inPart` is set. */
   #buffer: Buffer = Buffer.allocUnsafe(lengthBytes)
   #filled = 0
@@ -89,7 +89,7 @@ export class SnapshotReader {
       throw new SnapshotError(`a snapshot chunk of ${bytes} bytes exceeds the limit of ${this.#pieceBytesMax} bytes`)
     }
     if (bytes > 0) this.#begin(bytes, true)
-    else if (this.#expects === 'description') this.#onPart(Buffer.alloc(0), parts)
+    else if (this.#expects === 'metadata') this.#onPart(Buffer.alloc(0), parts)
     else {
       this.#expects = 'digest'
       this.#begin(digestBytes, true)
@@ -98,7 +98,7 @@ export class SnapshotReader {
 
   #onPart(part: Buffer, parts: Buffer[]): void {
     parts.push(part)
-    this.#expects = 'piece'
+    this.#expects = 'chunk'
     this.#begin(lengthBytes, false)
   }
 

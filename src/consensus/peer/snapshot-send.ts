@@ -31,11 +31,11 @@ const maxResponseBytes = 4096
 /** @throws Error describing why the transfer failed, or any error that `pieces` throws */
 export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> {
   const { request, clock, limits, signal } = options
-  let movedMs = clock.monotonicMs()
-  let outcome: { readonly answer: IncomingMessage } | { readonly error: Error } | undefined
+  let lastProgressMs = clock.monotonicMs()
+  let outcome: { readonly response: IncomingMessage } | { readonly error: Error } | undefined
   let wake: () => void = () => undefined
-  const onMoved = (): void => {
-    movedMs = clock.monotonicMs()
+  const onProgress = (): void => {
+    lastProgressMs = clock.monotonicMs()
     wake()
   }
   const finish = (result: typeof outcome): void => {
@@ -46,13 +46,13 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
     new Promise((resolve) => {
       wake = resolve
     })
-  request.on('drain', onMoved)
-  request.on('information', onMoved)
-  request.on('response', (answer) => finish({ answer }))
+  request.on('drain', onProgress)
+  request.on('information', onProgress)
+  request.on('response', (response) => finish({ response }))
   request.on('error', (error) => finish({ error }))
   request.on('close', () => finish({ error: new Error('the connection broke') }))
-  const watch = clock.every(limits.probeMs, () => {
-    const reason = checkStalled(options, movedMs)
+  const stallTimer = clock.every(limits.probeMs, () => {
+    const reason = checkStalled(options, lastProgressMs)
     if (reason !== undefined) request.destroy(new Error(reason))
   })
   const onAbort = (): void => {
@@ -68,9 +68,9 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
     options.onBytes(head.length + part.length)
     request.cork()
     request.write(head)
-    const hasRoom = request.write(part)
+    const hasCapacity = request.write(part)
     request.uncork()
-    if (!hasRoom) while (outcome === undefined && request.writableNeedDrain) await next()
+    if (!hasCapacity) while (outcome === undefined && request.writableNeedDrain) await next()
     return outcome === undefined
   }
 
@@ -88,9 +88,9 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
     if (wanted) request.end(writer.end())
     while (outcome === undefined) await next()
     if ('error' in outcome) throw outcome.error
-    await expectAcknowledged(outcome.answer)
+    await expectAcknowledged(outcome.response)
   } finally {
-    watch.cancel()
+    stallTimer.cancel()
     signal?.removeEventListener('abort', onAbort)
     request.destroy()
   }
@@ -100,15 +100,18 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
  * Detects a stalled transfer. A receiver that loses power does not close the connection, whereas a live one sends a 102
  * response on every probe interval.
  */
-function checkStalled({ clock, limits, activeSinceMs }: SendSnapshotOptions, movedMs: number): string | undefined {
+function checkStalled(
+  { clock, limits, activeSinceMs }: SendSnapshotOptions,
+  lastProgressMs: number,
+): string | undefined {
   const nowMs = clock.monotonicMs()
-  if (nowMs - movedMs > limits.snapshotSilenceMs) return `no progress for ${limits.snapshotSilenceMs} ms`
+  if (nowMs - lastProgressMs > limits.snapshotSilenceMs) return `no progress for ${limits.snapshotSilenceMs} ms`
   const reachedMs = activeSinceMs()
-  if (reachedMs === undefined || reachedMs <= movedMs || nowMs - reachedMs <= limits.silenceMs) return undefined
+  if (reachedMs === undefined || reachedMs <= lastProgressMs || nowMs - reachedMs <= limits.silenceMs) return undefined
   return `no progress for ${limits.silenceMs} ms after the member was reached again`
 }
 
-async function expectAcknowledged(answer: IncomingMessage): Promise<void> {
-  const text = (await readBody(answer, maxResponseBytes)).toString('utf8').trim()
-  if (answer.statusCode !== 200) throw new Error(`the snapshot was rejected: ${answer.statusCode} ${text}`)
+async function expectAcknowledged(response: IncomingMessage): Promise<void> {
+  const text = (await readBody(response, maxResponseBytes)).toString('utf8').trim()
+  if (response.statusCode !== 200) throw new Error(`the snapshot was rejected: ${response.statusCode} ${text}`)
 }

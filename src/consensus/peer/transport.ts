@@ -90,8 +90,8 @@ export class PeerTransport<M> {
     const { unidentified } = counts
     const proofs = new PeerAuthenticator({ secret, entropy })
     this.#proofs = proofs
-    const gate = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id) })
-    const shared = { clusterId: self.clusterId, gate, proofs, clock, log, limits, counts }
+    const admission = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id) })
+    const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, counts }
     this.#requests = new PeerRequests({ ...shared, handlers })
     this.#incoming = new IncomingStreams({
       ...shared,
@@ -105,7 +105,7 @@ export class PeerTransport<M> {
         this.#dialBack(handshake)
       },
     })
-    this.#client = new PeerClient({ clock, tls, proofs, identity: self, answerBytesMax: limits.callBytesMax })
+    this.#client = new PeerClient({ clock, tls, proofs, identity: self, maxResponseBytes: limits.callBytesMax })
     this.#server = new PeerServer({
       tls,
       log,
@@ -126,7 +126,7 @@ export class PeerTransport<M> {
     return this.#incoming.count === 0 && [...this.#peers.values()].some((peer) => peer.activeSinceMs !== undefined)
   }
 
-  /** Asks all peers to dial these URLs if the registered ones fail. */
+  /** Announces URLs that peers should dial if the registered ones fail. */
   announceMove(urls: readonly string[]): void {
     this.#movedUrls = urls
     if (urls.length > 0) for (const peer of this.#peers.values()) peer.reconnect('announcing new peer URLs')
@@ -307,8 +307,8 @@ export class PeerTransport<M> {
         limits: this.#limits,
         stats: this.#counts.of(id),
         dial: (url, kind) => this.#dialStream(id, url, kind),
-        learn: (reply, url) => this.#proofs.learn(url, reply, id),
-        refuse: (reply) => this.#checkUpgradeResponse(id, reply),
+        recordChallenge: (reply, url) => this.#proofs.recordChallenge(url, reply, id),
+        checkUpgrade: (reply) => this.#checkUpgradeResponse(id, reply),
         onUnreachable: () => handlers.onUnreachable(id),
         onGone: () => handlers.onGone?.(id),
         onRoundTrip: (seconds) => handlers.onRoundTrip?.(id, seconds),
@@ -379,7 +379,9 @@ export class PeerTransport<M> {
     if (movedUrls?.every(isPeerUrl) && peer?.activeSinceMs === undefined) peer?.setMovedUrls(movedUrls)
   }
 
-  /** A member that starts during a DNS outage knows no addresses. It can still dial back the peers that connect to it. */
+  /**
+   * A member that starts during a DNS outage knows no addresses. It can still dial back the peers that connect to it.
+   */
   #hintAddress(id: bigint, address: string): void {
     for (const url of this.#peers.get(id)?.urls.filter(isPeerUrl) ?? []) {
       const { place } = parsePeerUrl(url)

@@ -44,7 +44,7 @@ export class Changer {
     const draft = new ConfigDraft(this.#from, this.#lastIndex)
     draft.apply(changes)
     if (draft.incoming.size === 0) return { refused: 'removed all voters' }
-    if (differences(voters.incoming, draft.incoming) > 1) {
+    if (countDifferences(voters.incoming, draft.incoming) > 1) {
       return { refused: 'more than one voter changed without entering joint config' }
     }
     return draft.finish()
@@ -89,8 +89,8 @@ export class Changer {
     const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState
     const add = (id: MemberId): ConfChangeSingle => ({ type: 'addNode', nodeId: id })
     const remove = (id: MemberId): ConfChangeSingle => ({ type: 'removeNode', nodeId: id })
-    const learn = (id: MemberId): ConfChangeSingle => ({ type: 'addLearnerNode', nodeId: id })
-    const makeIncoming = [...voters.map(add), ...learners.map(learn), ...learnersNext.map(learn)]
+    const addLearner = (id: MemberId): ConfChangeSingle => ({ type: 'addLearnerNode', nodeId: id })
+    const makeIncoming = [...voters.map(add), ...learners.map(addLearner), ...learnersNext.map(addLearner)]
 
     const draft = new ConfigDraft({ ...this.#from, config: emptyConfig, progress: new Map() }, this.#lastIndex)
     if (votersOutgoing.length > 0) {
@@ -221,7 +221,7 @@ class ConfigDraft {
 }
 
 /** Returns the size of the symmetric difference. */
-function differences(before: readonly MemberId[], after: ReadonlySet<MemberId>): number {
+function countDifferences(before: readonly MemberId[], after: ReadonlySet<MemberId>): number {
   const kept = before.filter((id) => after.has(id)).length
   return before.length - kept + (after.size - kept)
 }

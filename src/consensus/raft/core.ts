@@ -64,7 +64,7 @@ export interface Settings {
   readonly stepDownOnRemoval: boolean
   readonly voteRequestsBeforeWrite: boolean
   readonly random: (n: number) => number
-  readonly log: ((level: LogLevel, sentence: string, fields: LogFields) => void) | undefined
+  readonly log: ((level: LogLevel, message: string, fields: LogFields) => void) | undefined
 }
 
 export class Core {
@@ -190,8 +190,8 @@ export class Core {
     this.messages.push(message)
   }
 
-  logEvent(level: LogLevel, sentence: string, fields: LogFields = {}): void {
-    this.settings.log?.(level, sentence, { id: this.id, term: this.term, ...fields })
+  logEvent(level: LogLevel, message: string, fields: LogFields = {}): void {
+    this.settings.log?.(level, message, { id: this.id, term: this.term, ...fields })
   }
 }
 

@@ -96,11 +96,11 @@ export function onVoteRequest(core: Core, message: Message): void {
   const { type, from, term, logTerm, index } = message
   const response = type === 'MsgVote' ? 'MsgVoteResp' : 'MsgPreVoteResp'
   // One vote per term, first come, first served (Raft paper 5.2). A repeated request gets the same response.
-  const free =
+  const canVote =
     core.vote === from ||
     (core.vote === noMember && core.leader === noMember) ||
     (type === 'MsgPreVote' && term > core.term)
-  if (free && core.log.isUpToDate({ term: logTerm, index })) {
+  if (canVote && core.log.isUpToDate({ term: logTerm, index })) {
     // Respond with the request's term, because a pre-vote is for a term that has not started yet.
     const grant = newMessage({ type: response, to: from, term })
     if (type === 'MsgVote') {

@@ -32,12 +32,12 @@ export function quorumMargin({ voters, active }: VoterActivity): number {
   return active.size - majoritySize(voters.length)
 }
 
-export function checkVoterRemoval(seen: VoterActivity, id: MemberId): string | undefined {
-  const { voters, active } = seen
+export function checkVoterRemoval(activity: VoterActivity, id: MemberId): string | undefined {
+  const { voters, active } = activity
   if (!voters.includes(id)) return undefined // removing a learner does not affect the quorum
   const n = voters.length
   if (n === 1) return 'it is the only voter'
-  const old = oldQuorumProblem(seen)
+  const old = oldQuorumProblem(activity)
   if (old !== undefined) return old
   const remaining = active.size - (active.has(id) ? 1 : 0)
   if (remaining >= majoritySize(n - 1)) return undefined
@@ -45,19 +45,19 @@ export function checkVoterRemoval(seen: VoterActivity, id: MemberId): string | u
 }
 
 /** Checks the promotion of a learner, which is assumed to be active. */
-export function checkPromotionQuorum(seen: VoterActivity): string | undefined {
-  const old = oldQuorumProblem(seen)
+export function checkPromotionQuorum(activity: VoterActivity): string | undefined {
+  const old = oldQuorumProblem(activity)
   if (old !== undefined) return old
-  const after = seen.active.size + 1
-  const voters = seen.voters.length + 1
+  const after = activity.active.size + 1
+  const voters = activity.voters.length + 1
   if (after >= majoritySize(voters)) return undefined
   return `${after} of ${voters} voters would be active, ${majoritySize(voters)} are needed`
 }
 
 /** Adding a learner does not affect the quorum, but a cluster without a quorum should not get extra load. */
-export function checkLearnerAddition(seen: VoterActivity, learners: number): string | undefined {
+export function checkLearnerAddition(activity: VoterActivity, learners: number): string | undefined {
   if (learners > 0) return 'another learner has not become a voter yet'
-  return oldQuorumProblem(seen)
+  return oldQuorumProblem(activity)
 }
 
 function oldQuorumProblem({ voters, active }: VoterActivity): string | undefined {
@@ -126,11 +126,11 @@ export function checkLearnerCaughtUp(
  * @param leaving the members that have announced their shutdown and are still connected, excluding `id`
  */
 export function checkTemporaryLeave(
-  seen: VoterActivity,
+  activity: VoterActivity,
   id: MemberId,
   leaving: ReadonlySet<MemberId>,
 ): string | undefined {
-  const { voters, active } = seen
+  const { voters, active } = activity
   if (!voters.includes(id)) return undefined
   const staying = [...active].filter((voter) => voter !== id && !leaving.has(voter)).length
   // No other voter is staying, so waiting would not help.

@@ -58,9 +58,9 @@ export class Inflights {
       const newest = this.#lastIndexes[(this.#start + this.#count - 1) & mask] as Index
       assert(lastIndex >= newest, 'appends are sent in log order', lastIndex, newest)
     }
-    const place = (this.#start + this.#count) & mask
-    this.#lastIndexes[place] = lastIndex
-    this.#sizes[place] = bytes
+    const position = (this.#start + this.#count) & mask
+    this.#lastIndexes[position] = lastIndex
+    this.#sizes[position] = bytes
     this.#count++
     this.#bytes += bytes
   }
@@ -80,9 +80,9 @@ export class Inflights {
     const lastIndexes: Index[] = new Array(Math.max(1, old * 2)).fill(0)
     const sizes: number[] = new Array(lastIndexes.length).fill(0)
     for (let i = 0; i < this.#count; i++) {
-      const place = (this.#start + i) & (old - 1)
-      lastIndexes[i] = this.#lastIndexes[place] as Index
-      sizes[i] = this.#sizes[place] as number
+      const position = (this.#start + i) & (old - 1)
+      lastIndexes[i] = this.#lastIndexes[position] as Index
+      sizes[i] = this.#sizes[position] as number
     }
     this.#lastIndexes = lastIndexes
     this.#sizes = sizes

@@ -21,7 +21,7 @@ export function tickLeader(core: Core, leading: LeaderState): void {
   }
   if (leading.heartbeatElapsed >= core.settings.heartbeatTicks) {
     leading.heartbeatElapsed = 0
-    core.fast.arbiter?.gate.review()
+    core.fast.committer?.admission.review()
     broadcastHeartbeat(core, leading)
   }
 }
@@ -45,7 +45,7 @@ function checkQuorum(core: Core): boolean {
 export function tryCommit(core: Core, leading: LeaderState): boolean {
   const { log, fast, term, tracker } = core
   const byMajority = log.tryCommit({ term, index: fast.starts.committable(tracker.committed()) })
-  const byVotes = fast.arbiter?.tryCommit() ?? false
+  const byVotes = fast.committer?.tryCommit() ?? false
   if (!byMajority && !byVotes) return false
   releasePostponedReads(core, leading)
   return true
@@ -65,7 +65,7 @@ export function onAppendResponse(core: Core, leading: LeaderState, progress: Pro
 function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm, rejectHint }: Message): void {
   const hint = logTerm > 0 ? core.log.findConflictByTerm({ term: logTerm, index: rejectHint }).index : rejectHint
   if (!progress.reject({ rejected: index, hint })) return
-  core.logEvent('debug', 'winds back', { member: from, refused: index, next: progress.next })
+  core.logEvent('debug', 'decreased the next index', { member: from, rejected: index, next: progress.next })
   if (progress.state.at === 'replicate') progress.becomeProbe()
   sendAppend(core, from, progress)
 }
@@ -73,8 +73,8 @@ function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm
 function onAppendAcknowledged(core: Core, leading: LeaderState, progress: Progress, { from, index }: Message): void {
   // A response to a probe matters even if it acknowledges nothing new, because it shows that the follower is reachable
   // again.
-  const answersProbe = progress.match === index && progress.state.at === 'probe'
-  if (!progress.acknowledge(index) && !answersProbe) return
+  const isProbeResponse = progress.match === index && progress.state.at === 'probe'
+  if (!progress.acknowledge(index) && !isProbeResponse) return
 
   switch (progress.state.at) {
     case 'probe':

@@ -130,8 +130,8 @@ export class Log {
   tryAppend(previous: EntryId, entries: readonly Entry[]): Index | undefined {
     if (!this.matches(previous)) return undefined
     const lastNew = previous.index + entries.length
-    const fresh = this.#findFirstNew(entries)
-    if (fresh < entries.length) this.append(fresh === 0 ? entries : entries.slice(fresh))
+    const firstNew = this.#findFirstNew(entries)
+    if (firstNew < entries.length) this.append(firstNew === 0 ? entries : entries.slice(firstNew))
     return lastNew
   }
 
@@ -228,11 +228,11 @@ export class Log {
     const { offset } = this.unstable
     if (from >= offset) return limitSize(this.unstable.slice(from, to), bytesMax)
 
-    const cut = Math.min(to, offset)
-    const stable = this.#storage.entries({ from, to: cut, bytesMax })
+    const stableEnd = Math.min(to, offset)
+    const stable = this.#storage.entries({ from, to: stableEnd, bytesMax })
     if (stable === 'compacted') return stable
-    assert(stable !== 'unavailable', 'storage contains the entries that it acknowledged', from, cut)
-    if (to <= offset || stable.length < cut - from) return stable
+    assert(stable !== 'unavailable', 'storage contains the entries that it acknowledged', from, stableEnd)
+    if (to <= offset || stable.length < stableEnd - from) return stable
     if (bytesMax === Number.POSITIVE_INFINITY) return stable.concat(this.unstable.slice(offset, to))
 
     const remaining = bytesMax - totalEntryBytes(stable)

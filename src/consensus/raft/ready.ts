@@ -143,7 +143,7 @@ export interface RaftConfig {
   /** Returns a random integer from 0 to `n` (exclusive). It is injected so that a seed reproduces a run. */
   readonly random: (n: number) => number
   /** Receives log lines for operators. Must not call back into the core. */
-  readonly log?: (level: LogLevel, sentence: string, fields: LogFields) => void
+  readonly log?: (level: LogLevel, message: string, fields: LogFields) => void
 }
 
 export type LogFields = Readonly<Record<string, number | bigint | string | boolean>>

@@ -25,7 +25,7 @@ export function sendNextEntries(core: Core, to: MemberId, progress: Progress): b
   return trySendAppend(core, to, progress, false)
 }
 
-function trySendAppend(core: Core, to: MemberId, progress: Progress, evenEmpty: boolean): boolean {
+function trySendAppend(core: Core, to: MemberId, progress: Progress, sendIfEmpty: boolean): boolean {
   if (progress.paused) return false
   const { log } = core
   const previous = progress.next - 1
@@ -34,10 +34,10 @@ function trySendAppend(core: Core, to: MemberId, progress: Progress, evenEmpty: 
 
   // With a full window, each heartbeat response still allows one empty append. If all in-flight appends were lost, the
   // leader finds out when the empty one is rejected.
-  const mayHold = !progress.inflightFull
-  const entries = mayHold ? log.entries(progress.next, core.settings.maxSizePerMessage) : noEntries
+  const hasCapacity = !progress.inflightFull
+  const entries = hasCapacity ? log.entries(progress.next, core.settings.maxSizePerMessage) : noEntries
   if (entries === 'compacted') return trySendSnapshot(core, to, progress)
-  if (entries.length === 0 && !evenEmpty) return false
+  if (entries.length === 0 && !sendIfEmpty) return false
 
   const append = draftMessage('MsgApp', to)
   append.index = previous

@@ -146,7 +146,7 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
       if (state.role !== 'leader') return undefined
       const progress = core.tracker.get(message.from)
       if (progress === undefined) return undefined
-      core.fast.arbiter?.gate.onResponse(message)
+      core.fast.committer?.admission.onResponse(message)
       if (type === 'MsgAppResp') onAppendResponse(core, state, progress, message)
       else onHeartbeatResponse(core, state, progress, message)
       return undefined

@@ -18,7 +18,7 @@ interface Ballot {
 }
 
 export class FastCommitter {
-  readonly gate: FastPathAdmission
+  readonly admission: FastPathAdmission
   readonly #core: Core
   readonly #leading: LeaderState
   readonly #options: FastPathOptions
@@ -29,7 +29,7 @@ export class FastCommitter {
   readonly #ballots = new Map<Index, Map<MemberId, Ballot>>()
 
   constructor(core: Core, leading: LeaderState, options: FastPathOptions, counters: FastCounters) {
-    this.gate = new FastPathAdmission(core, leading, options, counters)
+    this.admission = new FastPathAdmission(core, leading, options, counters)
     this.#core = core
     this.#leading = leading
     this.#options = options
@@ -42,14 +42,14 @@ export class FastCommitter {
    */
   onProposal({ index, entries }: Message): DropReason | undefined {
     const core = this.#core
-    this.gate.closeIfDue()
-    const fits = this.gate.isOpen && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
+    this.admission.closeIfDue()
+    const fits = this.admission.isOpen && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
     const ids = entries.map((entry) => (fits ? this.#idOf(entry) : undefined))
     const isFast = ids.every((id) => id !== undefined)
     const dropped = proposeEntries(core, this.#leading, entries, isFast ? 'fast' : undefined)
     if (dropped !== undefined) return dropped
     if (isFast) for (const [i, id] of ids.entries()) this.#ids.set(index + i, id)
-    else for (const _ of entries) this.gate.record(false)
+    else for (const _ of entries) this.admission.record(false)
     return undefined
   }
 
@@ -76,7 +76,7 @@ export class FastCommitter {
         this.#counters.commits++
       }
       this.#ids.delete(index)
-      this.gate.record(index > classic)
+      this.admission.record(index > classic)
     }
     for (const index of this.#ballots.keys()) if (index <= log.committed) this.#ballots.delete(index)
     return log.committed > classic

@@ -32,7 +32,7 @@ export class FastPath {
   readonly recovery: FastRecovery
   readonly proposer: Proposer | undefined
   /** Set while this member is the leader. */
-  arbiter: FastCommitter | undefined
+  committer: FastCommitter | undefined
 
   readonly #core: Core
   readonly #options: FastPathOptions | undefined
@@ -56,14 +56,14 @@ export class FastPath {
 
   /** Called when the term or the role changes. */
   reset(): void {
-    this.arbiter = undefined
+    this.committer = undefined
     this.proposer?.reset()
     this.recovery.reset()
   }
 
   lead(leading: LeaderState): void {
     if (this.#options !== undefined)
-      this.arbiter = new FastCommitter(this.#core, leading, this.#options, this.#counters)
+      this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
   }
 
   /** Sets `Message.fast`. */
@@ -71,7 +71,7 @@ export class FastPath {
     if (this.#options === undefined) return
     const { type } = message
     if (type === 'MsgAppResp' || type === 'MsgHeartbeatResp') message.fast = true
-    else if (type === 'MsgApp' || type === 'MsgHeartbeat') message.fast = this.arbiter?.gate.isOpen ?? false
+    else if (type === 'MsgApp' || type === 'MsgHeartbeat') message.fast = this.committer?.admission.isOpen ?? false
   }
 
   /** Fast proposals and votes count only in their own term, and never change the receiver's term. */
@@ -83,9 +83,9 @@ export class FastPath {
   step(message: Message): DropReason | undefined {
     const { state } = this.#core
     if (!this.isCurrent(message)) return undefined
-    if (message.type === 'MsgFastVote') this.arbiter?.onVotes(message)
+    if (message.type === 'MsgFastVote') this.committer?.onVotes(message)
     else if (state.role !== 'leader') this.proposer?.onProposal(message.index, message.entries)
-    else if (this.arbiter !== undefined) return this.arbiter.onProposal(message)
+    else if (this.committer !== undefined) return this.committer.onProposal(message)
     else return proposeEntries(this.#core, state, message.entries)
     return undefined
   }
@@ -103,18 +103,18 @@ export class FastPath {
   /** Called after a message from the leader has been processed. */
   afterLeaderMessage({ fast }: Message): void {
     if (this.proposer === undefined) return
-    this.proposer.gateOpen = fast
+    this.proposer.leaderIsOpen = fast
     this.proposer.settle()
   }
 
   status(): FastStatus {
     const reason = this.#closedReason()
-    const lacking = this.arbiter?.gate.lacking ?? []
+    const lacking = this.committer?.admission.lacking ?? []
     return { open: reason === undefined, reason, lacking, slots: this.slots.size, counters: this.#counters }
   }
 
   #closedReason(): ClosedReason | undefined {
     if (this.proposer === undefined) return 'off'
-    return this.arbiter === undefined ? this.proposer.closedReason : this.arbiter.gate.reason
+    return this.committer === undefined ? this.proposer.closedReason : this.committer.admission.reason
   }
 }

@@ -9,11 +9,11 @@ import { draftMessage } from '../message.ts'
 import { type ClosedReason, type FastCounters, type FastPathOptions, fastId } from './options.ts'
 import type { FastVoter } from './voter.ts'
 
-const coolTicksMax = 64
+const maxCooldownTicks = 64
 
 export class Proposer {
   /** Whether the leader last reported the fast path as open. */
-  gateOpen = false
+  leaderIsOpen = false
 
   readonly #core: Core
   readonly #voter: FastVoter
@@ -23,8 +23,8 @@ export class Proposer {
   readonly #pending = new Map<Index, Buffer>()
   /** The highest slot that any member is known to have proposed into in this term. */
   #highSlot: Index = 0
-  #coolTicks = 1
-  #coolTicksLeft = 0
+  #cooldownTicks = 1
+  #cooldownTicksLeft = 0
 
   constructor(core: Core, voter: FastVoter, options: FastPathOptions, counters: FastCounters) {
     this.#core = core
@@ -36,20 +36,20 @@ export class Proposer {
   get closedReason(): ClosedReason | undefined {
     const { id, leader, tracker } = this.#core
     if (leader === noMember) return 'noLeader'
-    if (!this.gateOpen) return 'leader'
+    if (!this.leaderIsOpen) return 'leader'
     if (tracker.get(id)?.isLearner !== false) return 'learner'
-    return this.#coolTicksLeft > 0 ? 'cooling' : undefined
+    return this.#cooldownTicksLeft > 0 ? 'cooling' : undefined
   }
 
   reset(): void {
     this.#counters.proposals.dropped += this.#pending.size
     this.#pending.clear()
     this.#highSlot = 0
-    this.gateOpen = false
+    this.leaderIsOpen = false
   }
 
   tick(): void {
-    if (this.#coolTicksLeft > 0) this.#coolTicksLeft--
+    if (this.#cooldownTicksLeft > 0) this.#cooldownTicksLeft--
   }
 
   /** Sends all of `entries` on the fast path. Returns false if they must take the classic path. */
@@ -104,14 +104,14 @@ export class Proposer {
 
   #onWon({ mark }: Entry): void {
     this.#counters.proposals[mark === 'fast' ? 'fast' : 'classic']++
-    this.#coolTicks = Math.ceil(this.#coolTicks / 2)
+    this.#cooldownTicks = Math.ceil(this.#cooldownTicks / 2)
   }
 
   #onLost(): void {
     this.#counters.proposals.lostSlot++
     // One entry from another member shifts all proposals in flight, which counts as a single collision.
-    if (this.#coolTicksLeft > 0) return
-    this.#coolTicks = Math.min(2 * this.#coolTicks, coolTicksMax)
-    this.#coolTicksLeft = this.#coolTicks
+    if (this.#cooldownTicksLeft > 0) return
+    this.#cooldownTicks = Math.min(2 * this.#cooldownTicks, maxCooldownTicks)
+    this.#cooldownTicksLeft = this.#cooldownTicks
   }
 }

@@ -25,12 +25,12 @@ export function jointVoters({ incoming, outgoing }: Joint<MemberId>): MemberId[]
 /** Highest index that a quorum of each half holds; see `committedIndex`. */
 export function jointCommittedIndex<V>(
   voters: Joint<V>,
-  held: (voter: V) => Index | undefined,
+  matchIndex: (voter: V) => Index | undefined,
   quorumSize?: QuorumSize,
 ): Index {
-  const incoming = committedIndex(voters.incoming, held, quorumSize)
+  const incoming = committedIndex(voters.incoming, matchIndex, quorumSize)
   if (!isJoint(voters)) return incoming
-  return Math.min(incoming, committedIndex(voters.outgoing, held, quorumSize))
+  return Math.min(incoming, committedIndex(voters.outgoing, matchIndex, quorumSize))
 }
 
 /** The result of a vote that must be won in both halves; see `voteResult`. */

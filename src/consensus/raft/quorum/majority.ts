@@ -33,23 +33,23 @@ export function majoritySize(voters: number): number {
  */
 export const everyIndex: Index = Number.POSITIVE_INFINITY
 
-// Reused because the leader computes the committed index on every acknowledgement. This is safe because `held` is a
-// plain lookup and cannot re-enter these functions.
+// Reused because the leader computes the committed index on every acknowledgement. This is safe because `matchIndex` is
+// a plain lookup and cannot re-enter these functions.
 const scratch: Index[] = []
 
 /**
  * Returns the highest index that a quorum of `voters` holds.
- * @param held a voter's match index; undefined counts as 0
+ * @param matchIndex a voter's match index; undefined counts as 0
  * @returns `everyIndex` if there are no voters
  */
 export function committedIndex<V>(
   voters: readonly V[],
-  held: (voter: V) => Index | undefined,
+  matchIndex: (voter: V) => Index | undefined,
   quorumSize: QuorumSize = majoritySize,
 ): Index {
   const count = voters.length
   if (count === 0) return everyIndex
-  for (let i = 0; i < count; i++) insertDescending(held(voters[i] as V) ?? 0, i)
+  for (let i = 0; i < count; i++) insertDescending(matchIndex(voters[i] as V) ?? 0, i)
 
   const quorum = quorumSize(count)
   assert(quorum >= 1 && quorum <= count, 'a quorum is not larger than the set of voters', quorum, count)
@@ -58,13 +58,13 @@ export function committedIndex<V>(
 
 /** Insertion sort is fastest here: a group has a handful of voters, mostly at about the same index. */
 function insertDescending(index: Index, length: number): void {
-  let place = length
-  for (; place > 0; place--) {
-    const before = scratch[place - 1] as Index
+  let position = length
+  for (; position > 0; position--) {
+    const before = scratch[position - 1] as Index
     if (before >= index) break
-    scratch[place] = before
+    scratch[position] = before
   }
-  scratch[place] = index
+  scratch[position] = index
 }
 
 /**
@@ -79,14 +79,14 @@ export function voteResult<V>(
   const count = voters.length
   if (count === 0) return 'won'
   let granted = 0
-  let unheard = 0
+  let pending = 0
   for (let i = 0; i < count; i++) {
     const isGranted = vote(voters[i] as V)
-    if (isGranted === undefined) unheard++
+    if (isGranted === undefined) pending++
     else if (isGranted) granted++
   }
 
   const quorum = quorumSize(count)
   if (granted >= quorum) return 'won'
-  return granted + unheard >= quorum ? 'pending' : 'lost'
+  return granted + pending >= quorum ? 'pending' : 'lost'
 }
