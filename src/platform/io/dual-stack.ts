@@ -2,9 +2,9 @@
  * In Go, and therefore in etcd, listening on `0.0.0.0` covers both IPv4 and IPv6. In Node it covers only IPv4, so drop
  * the host: Node then listens on both, or on IPv4 if IPv6 is unavailable.
  */
-export function toDualStack<T extends object>(place: T): T | Omit<T, 'host'> {
-  if (!('host' in place) || place.host !== '0.0.0.0') return place
-  const { host: _everywhere, ...rest } = place
+export function toDualStack<T extends object>(address: T): T | Omit<T, 'host'> {
+  if (!('host' in address) || address.host !== '0.0.0.0') return address
+  const { host: _wildcard, ...rest } = address
   return rest
 }
 

@@ -1,6 +1,6 @@
 /**
- * Divides the limit of open files (RLIMIT_NOFILE) among its users, so that leaked connections cannot take the descriptors that the
- * log and RocksDB need.
+ * Divides the limit of open files (RLIMIT_NOFILE) among its users, so that leaked connections cannot take the
+ * descriptors that the log and RocksDB need.
  */
 import { readFileSync } from 'node:fs'
 import { errorCode } from './files.ts'
@@ -13,7 +13,9 @@ export interface FileShares {
   readonly clientConnections: number
 }
 
-/** Where the system does not report the limit. This is macOS's OPEN_MAX, to which Node.js raises the soft limit there. */
+/**
+ * Used if the system does not report the limit. This is macOS's OPEN_MAX, to which Node.js raises the soft limit there.
+ */
 const assumedLimit = 10_240
 
 /** The soft limit, which Node.js raises to the hard limit when it starts. */

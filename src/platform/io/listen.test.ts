@@ -53,7 +53,7 @@ test('listen waits for a port that an outgoing connection is using', (t) =>
       // Reset, because a gracefully closed connection keeps its port for a minute.
       connection.resetAndDestroy()
     }
-    await listen(server, { host, port }, { onWait, patienceMs: 1_000 })
+    await listen(server, { host, port }, { onWait, timeoutMs: 1_000 })
     assert.equal(waited, 1)
     assert.equal(portOf(server), port)
   }))
@@ -72,8 +72,8 @@ test('a self-connection is detected', (t) =>
 
 test('a port that is never released is reported with a remedy', async (t) => {
   const { port } = await connectionTo(t, await served(t))
-  const patience = { onWait: assert.fail, patienceMs: 0 }
-  await assert.rejects(listen(createServer(), { host, port }, patience), /a connection of this machine.*choose a port/)
+  const noWait = { onWait: assert.fail, timeoutMs: 0 }
+  await assert.rejects(listen(createServer(), { host, port }, noWait), /a connection of this machine.*choose a port/)
 })
 
 test('listen fails immediately if another server is listening on the port', async (t) => {

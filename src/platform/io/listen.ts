@@ -10,7 +10,7 @@ import { realClock, sleep } from './clock.ts'
 import { toDualStack } from './dual-stack.ts'
 
 /** Longer than the kernel keeps the port of a closed connection. */
-const patienceMs = 75_000
+const timeoutMs = 75_000
 const retryMs = 250
 /**
  * Use the largest backlog that the kernel allows (`net.core.somaxconn`), as etcd does. Node's default of 511 drops
@@ -22,13 +22,13 @@ export interface ListenRetryOptions {
   /** Called once, when `listen` starts waiting for a port that a connection is using. */
   readonly onWait: () => void
   /** The maximum time to wait. */
-  readonly patienceMs?: number
+  readonly timeoutMs?: number
 }
 
 /** @throws Error with a short description of the problem with the address */
 export async function listen(server: Server, at: ListenOptions, options: ListenRetryOptions): Promise<void> {
-  const untilMs = performance.now() + (options.patienceMs ?? patienceMs)
-  let told = false
+  const untilMs = performance.now() + (options.timeoutMs ?? timeoutMs)
+  let notified = false
   for (;;) {
     try {
       await listenNow(server, at)
@@ -42,8 +42,8 @@ export async function listen(server: Server, at: ListenOptions, options: ListenR
         const advice = 'choose a port outside of net.ipv4.ip_local_port_range, or reserve it there'
         throw new Error(`a connection of this machine uses the port: ${advice}`)
       }
-      if (!told) options.onWait()
-      told = true
+      if (!notified) options.onWait()
+      notified = true
     }
     await sleep(realClock, retryMs)
   }

@@ -9,9 +9,9 @@ import { compareSync, hashSync } from 'bcryptjs'
 
 /**
  * @param {import('./passwords.ts').PasswordJob} job
- * @returns {import('./passwords.ts').PasswordAnswer}
+ * @returns {import('./passwords.ts').PasswordResult}
  */
-function answer(job) {
+function runJob(job) {
   try {
     if (job.kind === 'hash') return { result: hashSync(job.password, job.cost) }
     return { result: compareSync(job.password, job.hash) }
@@ -20,4 +20,4 @@ function answer(job) {
   }
 }
 
-parentPort?.on('message', (job) => parentPort?.postMessage(answer(job)))
+parentPort?.on('message', (job) => parentPort?.postMessage(runJob(job)))

@@ -39,7 +39,7 @@ export interface PasswordsOptions {
 export type PasswordJob =
   | { readonly kind: 'hash'; readonly password: string; readonly cost: number }
   | { readonly kind: 'matches'; readonly password: string; readonly hash: string }
-export type PasswordAnswer = { readonly result: string | boolean } | { readonly error: string }
+export type PasswordResult = { readonly result: string | boolean } | { readonly error: string }
 
 /** bcrypt ignores further bytes, so a longer password would seem stronger than it is. */
 const passwordBytesMax = 72
@@ -94,10 +94,10 @@ export class PasswordThreads implements Passwords {
       return true
     }
     const name = digest.toString('latin1')
-    const underWay = this.#comparing.get(name)
-    if (underWay !== undefined) {
-      underWay.wantedBy.push(wanted)
-      return underWay.matches
+    const inFlight = this.#comparing.get(name)
+    if (inFlight !== undefined) {
+      inFlight.wantedBy.push(wanted)
+      return inFlight.matches
     }
     const wantedBy = [wanted]
     const matches = this.#enqueue({ kind: 'matches', password, hash }, () => wantedBy.some((wanted) => wanted()))
@@ -150,20 +150,20 @@ export class PasswordThreads implements Passwords {
   #runJob(thread: Worker, { job, resolve, reject }: QueuedJob): void {
     // An idle thread must not keep the process alive, but a busy one must.
     thread.ref()
-    const end = (): void => {
+    const detach = (): void => {
       thread.unref()
       thread.off('message', onMessage)
       thread.off('exit', onExit)
     }
-    const onMessage = (answer: PasswordAnswer): void => {
-      end()
-      if ('result' in answer) resolve(answer.result)
-      else reject(new Error(answer.error))
+    const onMessage = (response: PasswordResult): void => {
+      detach()
+      if ('result' in response) resolve(response.result)
+      else reject(new Error(response.error))
       this.#idle.push(thread)
       this.#dispatch()
     }
     const onExit = (): void => {
-      end()
+      detach()
       reject(new RequestError('Stopped'))
     }
     thread.on('message', onMessage)

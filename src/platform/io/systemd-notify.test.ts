@@ -22,7 +22,7 @@ test('systemd receives the notification from the main process', {
   await using socket = await NotifySocket.open()
   environment(t, { NOTIFY_SOCKET: socket.path })
   for (const word of ['READY=1', 'STOPPING=1']) {
-    assert.equal(await notifySystemd(word), 'byUs')
+    assert.equal(await notifySystemd(word), 'self')
     assert.deepEqual(await socket.next(), { text: word, pid: process.pid })
   }
 })
@@ -34,7 +34,7 @@ test('systemd-notify is used if Python is missing', { skip: notifySocketMissing 
   await symlink(stdout.trim(), join(programs, 'systemd-notify'))
   await using socket = await NotifySocket.open()
   environment(t, { NOTIFY_SOCKET: socket.path, PATH: programs })
-  assert.equal(await notifySystemd('READY=1'), 'byAnother')
+  assert.equal(await notifySystemd('READY=1'), 'child')
   assert.equal((await socket.next()).text, 'READY=1')
 })
 

@@ -15,8 +15,8 @@ import fs from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'
 import { errorCode } from './files.ts'
 
-/** `byAnother` means that a child process sent the notification, which systemd may ignore. */
-export type NotifySender = 'byUs' | 'byAnother'
+/** The process that sent the notification. systemd may ignore one that comes from a child. */
+export type NotifySender = 'self' | 'child'
 
 /** Keeps a hung child process from blocking the caller. */
 const timeoutMs = 20_000
@@ -37,22 +37,22 @@ const pythons = ['python3', '/usr/libexec/platform-python']
 
 /**
  * Sends a notification to the socket in `NOTIFY_SOCKET`.
- * @param word `READY=1` or `STOPPING=1`
+ * @param state `READY=1` or `STOPPING=1`
  * @throws Error listing why each method failed
  */
-export async function notifySystemd(word: string): Promise<NotifySender> {
+export async function notifySystemd(state: string): Promise<NotifySender> {
   // Isolated mode ignores Python's environment variables and the current directory.
   const viaPython = (python: string): Promise<void> =>
-    run(python, ['-I', '-S', '-c', script], (inode) => fs.writeSync(findSocketFd(Number(inode)), word))
-  const ways = [
-    ...pythons.map((python) => ({ told: 'byUs', program: python, tell: () => viaPython(python) }) as const),
-    { told: 'byAnother', program: 'systemd-notify', tell: () => run('systemd-notify', [word]) } as const,
+    run(python, ['-I', '-S', '-c', script], (inode) => fs.writeSync(findSocketFd(Number(inode)), state))
+  const methods = [
+    ...pythons.map((python) => ({ sender: 'self', program: python, send: () => viaPython(python) }) as const),
+    { sender: 'child', program: 'systemd-notify', send: () => run('systemd-notify', [state]) } as const,
   ]
   const failures: string[] = []
-  for (const { told, program, tell } of ways) {
+  for (const { sender, program, send } of methods) {
     try {
-      await tell()
-      return told
+      await send()
+      return sender
     } catch (error) {
       failures.push(errorCode(error) === 'ENOENT' ? `${program} is not there` : `${program}: ${errorMessage(error)}`)
     }

@@ -44,7 +44,7 @@ export async function issue(options: IssueOptions): Promise<KeyPair> {
   const usageOf = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth }
   const usages = purposes.flatMap((purpose) => (purpose === 'authority' ? [] : [usageOf[purpose]]))
   const { digitalSignature, keyEncipherment, keyCertSign, cRLSign } = x509.KeyUsageFlags
-  const isAuthority = purposes.includes('authority')
+  const isCa = purposes.includes('authority')
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
     issuer: signer?.subject ?? subject,
@@ -54,8 +54,8 @@ export async function issue(options: IssueOptions): Promise<KeyPair> {
     notBefore,
     notAfter,
     extensions: [
-      new x509.BasicConstraintsExtension(isAuthority, undefined, true),
-      new x509.KeyUsagesExtension(isAuthority ? keyCertSign | cRLSign : digitalSignature | keyEncipherment, true),
+      new x509.BasicConstraintsExtension(isCa, undefined, true),
+      new x509.KeyUsagesExtension(isCa ? keyCertSign | cRLSign : digitalSignature | keyEncipherment, true),
       ...(usages.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(usages)]),
       ...(hosts.length === 0
         ? []

@@ -4,12 +4,12 @@
  */
 export type TerminationSignal = 'SIGTERM' | 'SIGINT'
 
-let early: TerminationSignal | undefined
+let pendingSignal: TerminationSignal | undefined
 let listener: ((signal: TerminationSignal) => void) | undefined
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.on(signal, () => {
-    if (listener === undefined) early ??= signal
+    if (listener === undefined) pendingSignal ??= signal
     else listener(signal)
   })
 }
@@ -18,13 +18,13 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
 export async function hasPendingSignal(): Promise<boolean> {
   // Node.js delivers signals in the poll phase, which module loading may never reach. A poll phase runs between two
   // immediates.
-  for (let turn = 0; turn < 2; turn++) await new Promise((resolve) => setImmediate(resolve))
-  return early !== undefined
+  for (let iteration = 0; iteration < 2; iteration++) await new Promise((resolve) => setImmediate(resolve))
+  return pendingSignal !== undefined
 }
 
 /** Routes signals to `listen`, starting immediately with a signal that arrived earlier. */
 export function listenToSignals(listen: (signal: TerminationSignal) => void): void {
   listener = listen
-  if (early !== undefined) listen(early)
-  early = undefined
+  if (pendingSignal !== undefined) listen(pendingSignal)
+  pendingSignal = undefined
 }

@@ -1,7 +1,11 @@
-/** Replaces the defaults of Node.js that differ from those of a Go program. Every program imports this module before its other work. */
+/**
+ * Replaces the defaults of Node.js that differ from those of a Go program. Every program imports this module before its
+ * other work.
+ */
 import { replaceDnsLookup } from '../io/dns/lookup.ts'
 
-// By default SIGUSR1 opens an unauthenticated debugger and SIGUSR2 kills the process. Log rotation scripts send both; etcd ignores them.
+// By default SIGUSR1 opens an unauthenticated debugger and SIGUSR2 kills the process. Log rotation scripts send both;
+// etcd ignores them.
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined)
 
 replaceDnsLookup()

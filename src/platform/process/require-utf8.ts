@@ -3,8 +3,8 @@ import { checkArgumentEncoding } from '../io/argument-encoding.ts'
 
 /** @param prefixes name prefixes of the environment variables that the program reads */
 export function requireUtf8Arguments(prefixes: readonly string[], exitCode: number): void {
-  const broken = checkArgumentEncoding({ words: process.argv.slice(2), environment: process.env, prefixes })
-  if (broken === undefined) return
-  process.stderr.write(`Error: ${broken}\n`)
+  const problem = checkArgumentEncoding({ words: process.argv.slice(2), environment: process.env, prefixes })
+  if (problem === undefined) return
+  process.stderr.write(`Error: ${problem}\n`)
   process.exit(exitCode)
 }

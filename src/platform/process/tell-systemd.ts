@@ -1,4 +1,7 @@
-/** Reports this process's state to systemd, with etcd's log lines. A failure to notify is logged and never stops the process. */
+/**
+ * Reports this process's state to systemd, with etcd's log lines. A failure to notify is logged and never stops the
+ * process.
+ */
 import { realClock } from '../io/clock.ts'
 import { notifySystemd } from '../io/systemd-notify.ts'
 import type { Logger } from '../telemetry/log.ts'
@@ -15,8 +18,8 @@ export async function tellSystemd(state: 'READY=1' | 'STOPPING=1', logger: Logge
   if (!hasNotifySocket()) return
   logger.info('notifying init daemon', { state })
   try {
-    const told = await notifySystemd(state)
-    if (told === 'byUs' || process.getuid?.() === 0) logger.info('successfully notified init daemon')
+    const sender = await notifySystemd(state)
+    if (sender === 'self' || process.getuid?.() === 0) logger.info('successfully notified init daemon')
     else {
       logger.warn(
         'notified systemd through systemd-notify: set NotifyAccess=all in the unit or install python3, or the start will time out',
@@ -29,8 +32,9 @@ export async function tellSystemd(state: 'READY=1' | 'STOPPING=1', logger: Logge
 }
 
 /**
- * Keeps systemd's start timeout from expiring until `starting` settles, and returns its result. Taking over etcd's data, restoring a
- * backup or receiving a snapshot can outlast `TimeoutStartSec`, and a restart would only begin the same work again.
+ * Keeps systemd's start timeout from expiring until `starting` settles, and returns its result. Migrating etcd's data,
+ * restoring a backup or receiving a snapshot can outlast `TimeoutStartSec`, and a restart would only begin the same
+ * work again.
  */
 export async function extendStartTimeout<T>(starting: Promise<T>, logger: Logger): Promise<T> {
   if (!hasNotifySocket()) return starting

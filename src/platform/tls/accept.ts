@@ -1,4 +1,4 @@
-/** What every TLS listener does with a new connection, before any protocol reads from it. */
+/** The checks that every TLS listener runs on a new connection, before any protocol reads from it. */
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket, TlsOptions } from 'node:tls'
 import { handshakeFailure, rememberAddress } from '../io/handshake-failure.ts'
@@ -14,9 +14,11 @@ export interface AcceptOptions {
 }
 
 /**
- * Makes `server` reload its certificates, verify clients, and close every connection whose handshake fails or times out.
+ * Makes `server` reload its certificates, verify clients, and close every connection whose handshake fails or times
+ * out.
  *
- * The `secureConnection` listeners that the server has at this point are called for accepted connections only. Do not add others later.
+ * The `secureConnection` listeners that the server has at this point are called for accepted connections only. Do not
+ * add others later.
  */
 export function guardTlsServer(server: Server, { options, verifyClient, onRejected }: AcceptOptions): void {
   let loaded: TlsOptions | undefined
@@ -34,9 +36,10 @@ export function guardTlsServer(server: Server, { options, verifyClient, onReject
   server.prependListener('tlsClientError', (error, socket) => reject(socket, handshakeFailure(error, socket)))
   if (verifyClient === undefined) return
 
-  // `rejectUnauthorized` has two effects. OpenSSL sends the "certificate required" alert to a client without a certificate, which is
-  // wanted, and Node closes the connection when OpenSSL distrusts a chain, which is not. `keylog` is the only event that hands out the
-  // socket between the two. If Node ever renames the field, chains are verified twice and none is accepted wrongly.
+  // `rejectUnauthorized` has two effects. OpenSSL sends the "certificate required" alert to a client without a
+  // certificate, which is wanted, and Node closes the connection when OpenSSL distrusts a chain, which is not. `keylog`
+  // is the only event that exposes the socket between the two. If Node ever renames the field, chains are verified
+  // twice and none is accepted wrongly.
   server.on('keylog', (_line, socket) => Object.assign(socket, { _rejectUnauthorized: false }))
   const protocols = server.listeners('secureConnection')
   server.removeAllListeners('secureConnection')

@@ -6,9 +6,15 @@ import { chainProblem, contextOptions, handshakeTimeoutMs } from './context.ts'
 import { checkPresentedChain } from './presented-chain.ts'
 import { systemTrustStore, TrustStore } from './trust-store.ts'
 
-/** Options for `connectTls` and `TlsAgent`. Node's own functions ignore `verifyServer` and fall back to OpenSSL's verification. */
+/**
+ * Options for `connectTls` and `TlsAgent`. Node's own functions ignore `verifyServer` and fall back to OpenSSL's
+ * verification.
+ */
 export interface DialTlsOptions extends ConnectionOptions {
-  /** Replaces OpenSSL's verification. Returns why the DER certificates that `host` sent are rejected; undefined if they are accepted. */
+  /**
+   * Replaces OpenSSL's verification. Returns why the DER certificates that `host` sent are rejected; undefined if they
+   * are accepted.
+   */
   readonly verifyServer?: (presented: readonly Buffer[], host: string) => string | undefined
 }
 

@@ -1,4 +1,6 @@
-/** What the two ends of a TLS connection have in common: OpenSSL's settings, and the check of the other end's certificates. */
+/**
+ * Shared by TLS clients and servers: OpenSSL's settings, and the check of the remote certificates.
+ */
 import { constants } from 'node:crypto'
 import { DEFAULT_CIPHERS, type SecureContextOptions } from 'node:tls'
 import { CertificateError } from './der.ts'
@@ -19,8 +21,9 @@ const signatureSchemes = [
 /**
  * Settings for every secure context.
  *
- * OpenSSL's security level differs between versions of Node.js, and stops it from loading certificates that Go accepts, such as a trust
- * anchor signed with SHA-1. Level 0 turns that off; `verifyChain` and the list of signature schemes enforce Go's limits instead.
+ * OpenSSL's security level differs between versions of Node.js, and stops it from loading certificates that Go accepts,
+ * such as a trust anchor signed with SHA-1. Level 0 turns that off; `verifyChain` and the list of signature schemes
+ * enforce Go's limits instead.
  *
  * Renegotiation is off, as in Go, because it would let a peer replace its certificate after the check.
  */
@@ -34,7 +37,10 @@ export function contextOptions(ciphers: string = DEFAULT_CIPHERS): SecureContext
   }
 }
 
-/** Settings for a listener that requires client certificates. Without session tickets, every connection has to present its own. */
+/**
+ * Settings for a listener that requires client certificates. Without session tickets, every connection has to present a
+ * certificate.
+ */
 export const requireClientCertificate = {
   requestCert: true,
   rejectUnauthorized: true,
@@ -42,7 +48,7 @@ export const requireClientCertificate = {
 } as const
 
 /**
- * Why the presented certificates are rejected, in Go's words; undefined if they are accepted.
+ * Why the presented certificates are rejected, as Go's error message; undefined if they are accepted.
  * @param furtherProblem applies to a chain that was verified
  */
 export function chainProblem(

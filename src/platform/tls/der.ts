@@ -25,7 +25,10 @@ export interface Element {
   readonly encoded: Buffer
 }
 
-/** Reads consecutive elements. Every method throws `CertificateError` on malformed input. Returned buffers share memory with the input. */
+/**
+ * Reads consecutive elements. Every method throws `CertificateError` on malformed input. Returned buffers share memory
+ * with the input.
+ */
 export class DerReader {
   readonly #bytes: Buffer
   #offset = 0
@@ -99,7 +102,9 @@ export class DerReader {
     return { bytes: content.subarray(1), isWholeBytes: unused === 0 }
   }
 
-  /** An object identifier in dotted form. Arcs beyond `arcBitsMax` are malformed; Go allows 31 bits except in policies. */
+  /**
+   * An object identifier in dotted form. Arcs beyond `arcBitsMax` are malformed; Go allows 31 bits except in policies.
+   */
   oid(arcBitsMax = 31): string {
     const { content } = this.element(Tag.oid)
     const arcs: bigint[] = []

@@ -1,4 +1,6 @@
-/** Name constraints (RFC 5280, 4.2.1.10) as Go applies them: to subject alternative names only, never to the subject. */
+/**
+ * Name constraints (RFC 5280, 4.2.1.10) as Go applies them: to subject alternative names only, never to the subject.
+ */
 import { isIP } from 'node:net'
 import { stripPort } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
@@ -72,7 +74,9 @@ function networkMatcher(ip: Buffer): Matcher<Buffer> {
     ip.every((byte, i) => ((byte ^ network.readUInt8(i)) & network.readUInt8(ip.length + i)) === 0)
 }
 
-/** `example.com` covers itself and its subdomains, `.example.com` only the subdomains, and the empty string everything. */
+/**
+ * `example.com` covers itself and its subdomains, `.example.com` only the subdomains, and the empty string everything.
+ */
 function domainMatcher(given: string): Matcher<string> {
   const name = given.toLowerCase()
   const parent = (domain: string): string => domain.replace(/^[^.]*/, '')

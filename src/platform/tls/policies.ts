@@ -1,8 +1,8 @@
 /**
  * Certificate policy processing (RFC 5280, 6.1) for a verifier that accepts any policy.
  *
- * Such a verifier only needs to know whether some policy survives down to the leaf, and only if a CA requires an explicit policy. So the
- * deepest level of the policy tree is kept, not the tree.
+ * Such a verifier only needs to know whether some policy survives down to the leaf, and only if a CA requires an
+ * explicit policy. So the deepest level of the policy tree is kept, not the tree.
  */
 import type { Certificate } from './certificate.ts'
 

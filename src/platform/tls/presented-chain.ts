@@ -1,12 +1,13 @@
 /**
  * Reads the certificates that the peer of a TLS connection sent.
  *
- * Only `getPeerX509Certificate` returns all of them, and before Node.js 24 each call leaks every certificate after the leaf.
- * `getPeerCertificate(true)` does not leak, but returns just the one chain that OpenSSL would link. That is enough for ordinary chains, and
- * not for cross-signed ones. So on the older versions:
+ * Only `getPeerX509Certificate` returns all of them, and before Node.js 24 each call leaks every certificate after the
+ * leaf. `getPeerCertificate(true)` does not leak, but returns just the one chain that OpenSSL would link. That is
+ * enough for ordinary chains, and not for cross-signed ones. So on the older versions:
  *
  *  1. The complete list of an accepted peer is remembered under its linked chain, and a reconnect leaks nothing.
- *  2. Once the leak reaches `leakedBytesMax`, which unauthenticated peers can bring about, new peers are judged by the linked chain.
+ *  2. Once the leak reaches `leakedBytesMax`, which unauthenticated peers can cause, only the linked chain
+ *     of a new peer is checked.
  */
 import { createHash } from 'node:crypto'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'

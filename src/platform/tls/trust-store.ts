@@ -1,4 +1,6 @@
-/** Trust anchors. As in Go, every certificate in a trust file is one: it need not be self-signed, nor even a CA. */
+/**
+ * Trust anchors. As in Go, every certificate in a trust file is an anchor: it need not be self-signed, nor even a CA.
+ */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
@@ -52,8 +54,9 @@ const systemBundles = [
 let system: TrustStore | undefined
 
 /**
- * The anchors that apply without a trust file, read once: the system's bundle or `SSL_CERT_FILE`, the directories in `SSL_CERT_DIR`, and
- * the files that Node.js and gRPC add through their own variables. On a system without a bundle, Node's built-in CAs take its place.
+ * The anchors that apply without a trust file, read once: the system's bundle or `SSL_CERT_FILE`, the directories in
+ * `SSL_CERT_DIR`, and the files that Node.js and gRPC add through their own variables. On a system without a bundle,
+ * Node's built-in CAs take its place.
  */
 export function systemTrustStore(): TrustStore {
   if (system !== undefined) return system

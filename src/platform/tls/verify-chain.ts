@@ -1,13 +1,13 @@
 /**
  * Certificate chain verification with the rules of Go's crypto/x509 and crypto/tls, which decide what etcd accepts.
  *
- * OpenSSL cannot be configured to agree with Go. It insists on a self-signed root, checks key usage bits, follows only one of several
- * possible chains, and accepts SHA-1 and host names in the common name. So OpenSSL only proves that the peer holds the leaf's private key,
- * and this module decides whether the leaf is trusted:
+ * OpenSSL cannot be configured to agree with Go. It insists on a self-signed root, checks key usage bits, follows only
+ * one of several possible chains, and accepts SHA-1 and host names in the common name. So OpenSSL only proves that the
+ * peer holds the leaf's private key, and this module decides whether the leaf is trusted:
  *
  *  1. Every presented certificate must parse, and the leaf must be valid now and cover the host, if there is one.
- *  2. A leaf that is itself in the trust store is a complete chain. Otherwise every path to a trust anchor is tried, through the presented
- *     certificates in any order.
+ *  2. A leaf that is itself in the trust store is a complete chain. Otherwise every path to a trust anchor is tried,
+ *     through the presented certificates in any order.
  *  3. One path must satisfy the extended key usages, name constraints and policies of all its certificates.
  */
 import { type Certificate, parseCertificate } from './certificate.ts'
@@ -131,10 +131,10 @@ function checkValidity({ unhandledCritical, notBeforeMs, notAfterMs }: Certifica
   if (unhandledCritical !== undefined)
     throw new CertificateError(`x509: unhandled critical extension ${unhandledCritical}`)
   if (nowMs >= notBeforeMs && nowMs <= notAfterMs) return
-  const show = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z/, 'Z')
-  const limit = nowMs < notBeforeMs ? `before ${show(notBeforeMs)}` : `after ${show(notAfterMs)}`
+  const formatTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z/, 'Z')
+  const limit = nowMs < notBeforeMs ? `before ${formatTime(notBeforeMs)}` : `after ${formatTime(notAfterMs)}`
   throw new CertificateError(
-    `x509: certificate has expired or is not yet valid: current time ${show(nowMs)} is ${limit}`,
+    `x509: certificate has expired or is not yet valid: current time ${formatTime(nowMs)} is ${limit}`,
   )
 }
 

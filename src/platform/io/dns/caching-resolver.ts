@@ -1,10 +1,12 @@
 /**
  * Keeps connections possible while DNS is slow, silent or has lost a name.
  *
- * Every lookup queries the name service, so a changed address takes effect at once. Concurrent lookups of one name share a query. If the
- * response takes longer than `freshWaitMs`, the caller gets the last known result, and the query continues in the background.
+ * Every lookup queries the name service, so a changed address takes effect at once. Concurrent lookups of one name
+ * share a query. If the response takes longer than `freshWaitMs`, the caller gets the last known result, and the query
+ * continues in the background.
  *
- * Connecting to an outdated address is harmless: whatever listens there has another certificate, or another member or cluster ID.
+ * Connecting to an outdated address is harmless: whatever listens there has another certificate, or another member or
+ * cluster ID.
  */
 import type { Clock } from '../clock.ts'
 import { isNotFound, type NameService } from './name-service.ts'
@@ -31,12 +33,17 @@ export class CachingResolver implements NameService {
     return this.#names.get(address, 'confirmed')
   }
 
-  /** Addresses to connect to. They may be a hint, or belong to a name that is gone, such as that of a deleted headless Service. */
+  /**
+   * Addresses to connect to. They may be a hint, or belong to a name that is gone, such as that of a deleted headless
+   * Service.
+   */
   addressesToDial(host: string): Promise<readonly string[]> {
     return this.#addresses.get(host, 'any')
   }
 
-  /** Records that a connection from `host` came from `address`. It is dialed only while DNS has never returned a result. */
+  /**
+   * Records that a connection from `host` came from `address`. It is dialed only while DNS has never returned a result.
+   */
   hint(host: string, address: string): void {
     this.#addresses.hint(host, address)
   }

@@ -1,4 +1,7 @@
-/** Makes gRPC channels resolve names with `resolver`. gRPC's own resolver uses libuv's threads and notices a change only after 30 s. */
+/**
+ * Makes gRPC channels resolve names with `resolver`. gRPC's own resolver uses libuv's threads and notices a change only
+ * after 30 s.
+ */
 import { isIP } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import { experimental, Metadata, status } from '@grpc/grpc-js'
@@ -10,7 +13,9 @@ const resolutionIntervalMs = 1_000
 /** The default of gRPC's own resolver. */
 const defaultPort = 443
 
-/** The channel target for `host:port`. IP addresses and targets with a scheme, such as `unix:`, are returned unchanged. */
+/**
+ * The channel target for `host:port`. IP addresses and targets with a scheme, such as `unix:`, are returned unchanged.
+ */
 export function grpcTarget(target: string): string {
   return hostNameOf(target) === undefined ? target : `${scheme}:${target}`
 }

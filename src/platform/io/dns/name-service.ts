@@ -1,7 +1,10 @@
 import { lookup, reverse } from 'node:dns/promises'
 import { errorCode } from '../files.ts'
 
-/** Forward and reverse lookups. A result has at least one element; a failure is an Error with the `code` of `dns.lookup`. */
+/**
+ * Forward and reverse lookups. A result has at least one element; a failure is an Error with the `code` of
+ * `dns.lookup`.
+ */
 export interface NameService {
   addressesOf(host: string): Promise<readonly string[]>
   namesOf(address: string): Promise<readonly string[]>

@@ -1,9 +1,9 @@
 /**
  * Resolves names from /etc/hosts and DNS without `getaddrinfo`, as Go's resolver does.
  *
- * `getaddrinfo` runs on libuv's thread pool and cannot be cancelled, so a few unanswered names delay all other names and compete
- * with disk writes. Here each query is a c-ares socket on the event loop, with a deadline of its own. Node.js does not expose
- * c-ares's handling of the hosts file and search domains, so this module applies both.
+ * `getaddrinfo` runs on libuv's thread pool and cannot be cancelled, so a few unanswered names delay all other names
+ * and compete with disk writes. Here each query is a c-ares socket on the event loop, with a deadline of its own.
+ * Node.js does not expose c-ares's handling of the hosts file and search domains, so this module applies both.
  */
 import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -46,7 +46,7 @@ export class StubResolver implements NameService {
       }
     }
     // The C library would query the same servers, so it is skipped while they are unresponsive.
-    if (this.#config.hasOtherSources() && !failures.some(isTimeout)) return this.#askLibc(host)
+    if (this.#config.hasOtherSources() && !failures.some(isTimeout)) return this.#queryLibc(host)
     throw summarize(host, failures)
   }
 
@@ -61,7 +61,7 @@ export class StubResolver implements NameService {
   }
 
   /** One at a time, so that at most one of libuv's threads is ever held. */
-  #askLibc(host: string): Promise<readonly string[]> {
+  #queryLibc(host: string): Promise<readonly string[]> {
     const result = this.#libcQueue.then(() => this.#libc.addressesOf(host))
     this.#libcQueue = Promise.allSettled([result])
     return result
@@ -69,17 +69,18 @@ export class StubResolver implements NameService {
 }
 
 /**
- * Returns the first positive response of any server. "No such name" counts only once all earlier servers have failed: a public
- * server that is listed as a fallback does not know internal names.
+ * Returns the first positive response of any server. "No such name" counts only once all earlier servers have failed: a
+ * public server that is listed as a fallback does not know internal names.
  *
- * Each transmission has a channel of its own, because c-ares discards a late response once it has retransmitted the query.
+ * Each transmission has a channel of its own, because c-ares discards a late response once it has retransmitted the
+ * query.
  */
 async function queryServers({ servers, deadlineMs }: ResolvConf, query: Query): Promise<readonly string[]> {
   const channels: Resolver[] = []
   const errors: unknown[] = []
   let deadline: NodeJS.Timeout | undefined
   let retransmission: NodeJS.Timeout | undefined
-  const ask = async (server: string): Promise<readonly string[]> => {
+  const queryServer = async (server: string): Promise<readonly string[]> => {
     const channel = new Resolver({ timeout: deadlineMs, tries: 1 })
     // `setServers` drops the zone of a link-local address; c-ares keeps it when it reads resolv.conf itself.
     if (!server.includes('%')) channel.setServers([server])
@@ -93,7 +94,7 @@ async function queryServers({ servers, deadlineMs }: ResolvConf, query: Query): 
         const position = sent % servers.length
         clearTimeout(retransmission)
         retransmission = setTimeout(transmit, retransmitMs * 2 ** Math.floor(sent++ / servers.length))
-        ask(servers[position] ?? '').then(resolve, (error: unknown) => onError(position, error))
+        queryServer(servers[position] ?? '').then(resolve, (error: unknown) => onError(position, error))
       }
       const onError = (position: number, error: unknown): void => {
         if (errorCode(error) === 'ECANCELLED' || deadline === undefined) return
