@@ -29,22 +29,22 @@ export interface Applied {
   readonly proposals?: Buffer | undefined
 }
 
-const spacePositions = new Map(replicatedSpaces.map((space, place) => [space, place]))
+const spacePositions = new Map(replicatedSpaces.map((space, position) => [space, position]))
 
 /** The exact row count of each replicated key space. Writers maintain it, because only they know which rows are new. */
 export class Counts {
   readonly #rows: number[]
 
   constructor(rows: RowCounts = []) {
-    this.#rows = replicatedSpaces.map((_, place) => rows[place] ?? 0)
+    this.#rows = replicatedSpaces.map((_, position) => rows[position] ?? 0)
   }
 
   /** @param rows 1 per inserted row and -1 per deleted row; an overwrite counts as 0 */
   add(space: SpaceName, rows: number): void {
-    const place = getSpacePosition(space)
-    const sum = this.#at(place) + rows
+    const position = getSpacePosition(space)
+    const sum = this.#at(position) + rows
     assert(sum >= 0, `the row count of ${space} is not negative`, sum)
-    this.#rows[place] = sum
+    this.#rows[position] = sum
   }
 
   of(space: SpaceName): number {
@@ -56,8 +56,8 @@ export class Counts {
     return this.#rows.slice()
   }
 
-  #at(place: number): number {
-    return defined(this.#rows[place], 'every replicated key space has a count', place)
+  #at(position: number): number {
+    return defined(this.#rows[position], 'every replicated key space has a count', position)
   }
 }
 
@@ -86,9 +86,9 @@ export function encodeApplied({ index, term, confState, rows, proposals }: Appli
   confState.copy(record, 21)
   let at = 21 + confState.length
   at = record.writeUInt8(replicatedSpaces.length, at)
-  for (const [place, space] of replicatedSpaces.entries()) {
+  for (const [position, space] of replicatedSpaces.entries()) {
     at = record.writeUInt8(keyspace[space].prefix, at)
-    at = record.writeBigUInt64BE(BigInt(defined(rows[place], 'every replicated key space has a count', space)), at)
+    at = record.writeBigUInt64BE(BigInt(defined(rows[position], 'every replicated key space has a count', space)), at)
   }
   proposals?.copy(record, at)
   return record
@@ -188,12 +188,12 @@ async function readNewestApplied(
  * @throws StorageError `RowsLost`, with the key spaces, the counts and the remedy
  */
 export function verifyCounts(expected: RowCounts, found: Counts, directory: string): void {
-  const wrong = replicatedSpaces
-    .map((space, place) => ({ space, expected: expected[place] ?? 0, found: found.of(space) }))
+  const mismatches = replicatedSpaces
+    .map((space, position) => ({ space, expected: expected[position] ?? 0, found: found.of(space) }))
     .filter((row) => row.expected !== row.found)
     .map((row) => `${row.space}: ${row.expected} rows written, ${row.found} found`)
-  if (wrong.length === 0) return
-  const text = `the state in ${directory} is incomplete (${wrong.join('; ')}). ${rebuildAdvice(directory)}`
+  if (mismatches.length === 0) return
+  const text = `the state in ${directory} is incomplete (${mismatches.join('; ')}). ${rebuildAdvice(directory)}`
   throw new StorageError('RowsLost', directory, text)
 }
 

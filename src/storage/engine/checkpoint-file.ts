@@ -72,13 +72,13 @@ export class CheckpointFile implements CheckpointStorage {
   async write(blocks: Iterable<Buffer>): Promise<void> {
     await this.#unlink(unfinishedName)
     const file = await this.#files.open(join(this.#directory, unfinishedName), { mode: 'create' })
-    let isWhole = false
+    let isComplete = false
     try {
       await writeAll(file, { owner: this.#options.owner, blocks, sync: () => this.#synced(file.sync()) })
-      isWhole = true
+      isComplete = true
     } finally {
       await file.close()
-      if (!isWhole) await this.#unlink(unfinishedName)
+      if (!isComplete) await this.#unlink(unfinishedName)
     }
     await this.#files.rename(join(this.#directory, unfinishedName), join(this.#directory, checkpointFileName))
     await this.#synced(this.#files.syncDirectory(this.#directory))
@@ -89,15 +89,15 @@ export class CheckpointFile implements CheckpointStorage {
     const found = await this.#files.stat(path)
     if (found === undefined) return 'missing'
     const file = await this.#files.open(path, { mode: 'read' })
-    const pieces = new ReadAheadFile(file, found.bytes)
+    const reader = new ReadAheadFile(file, found.bytes)
     try {
-      const useless = await readAll(pieces, this.#options.owner, take)
+      const useless = await readAll(reader, this.#options.owner, take)
       return useless === undefined ? 'whole' : { useless }
     } catch (error) {
       if (errorCode(error) === undefined) throw error
       return { useless: `it cannot be read: ${errorMessage(error)}` }
     } finally {
-      await pieces.end()
+      await reader.end()
       await file.close()
     }
   }
@@ -150,19 +150,19 @@ async function writeAll(
 
 /** Returns the reason why the file is unusable, or undefined. */
 async function readAll(
-  pieces: ReadAheadFile,
+  reader: ReadAheadFile,
   owner: Buffer,
   take: (block: Buffer) => string | undefined,
 ): Promise<string | undefined> {
-  const first = await pieces.take(fileHeader.length)
+  const first = await reader.take(fileHeader.length)
   if (!first?.equals(fileHeader)) return 'its header is invalid'
   let crc = crc32c(fileHeader)
   for (let blocks = 0; ; blocks++) {
-    const begin = await pieces.take(lengthBytes)
+    const begin = await reader.take(lengthBytes)
     if (begin === undefined) return 'it is truncated'
     crc = crc32c(begin, crc)
     const length = begin.readUInt32LE()
-    const rest = await pieces.take(length + crcBytes)
+    const rest = await reader.take(length + crcBytes)
     if (rest === undefined) return 'it is truncated'
     crc = crc32c(rest, crc, 0, length)
     if (rest.readUInt32LE(length) !== crc) return 'wrong checksum'
@@ -197,10 +197,10 @@ class ReadAheadFile {
   async take(length: number): Promise<Buffer | undefined> {
     if (length > this.#left) return undefined
     while (this.#bytes.length - this.#at < length) {
-      const piece = await this.#next
-      if (piece.length === 0) return undefined
+      const chunk = await this.#next
+      if (chunk.length === 0) return undefined
       this.#next = this.#read()
-      this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), piece])
+      this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), chunk])
       this.#at = 0
     }
     this.#at += length
@@ -214,8 +214,8 @@ class ReadAheadFile {
   }
 
   #read(): Promise<Buffer> {
-    const piece = Buffer.allocUnsafeSlow(pieceBytes)
-    const next = this.#file.read(piece, this.#position).then((bytes) => piece.subarray(0, bytes))
+    const chunk = Buffer.allocUnsafeSlow(pieceBytes)
+    const next = this.#file.read(chunk, this.#position).then((bytes) => chunk.subarray(0, bytes))
     next.catch(() => undefined) // rethrown when `take` reaches this chunk
     this.#position += pieceBytes
     return next

@@ -30,12 +30,12 @@ const dumpPath = (directory: string) => join(directory, dumpName)
 const unfinishedPath = (directory: string) => join(directory, `${dumpName}.unfinished`)
 
 /** Resolves once the file and its directory entry are durable. */
-export async function writeDump(files: Files, directory: string, picture: RowsSnapshot): Promise<void> {
+export async function writeDump(files: Files, directory: string, snapshot: RowsSnapshot): Promise<void> {
   await removeUnfinished(files, directory)
   const file = await files.open(unfinishedPath(directory), { mode: 'create' })
   try {
     let position = 0
-    for (const slice of encodeDumpSlices(picture)) {
+    for (const slice of encodeDumpSlices(snapshot)) {
       await file.write(slice, position)
       for (const piece of slice) position += piece.length
     }
@@ -47,7 +47,7 @@ export async function writeDump(files: Files, directory: string, picture: RowsSn
   await files.syncDirectory(directory)
 }
 
-function* encodeDumpSlices(picture: RowsSnapshot): Generator<readonly Buffer[], void, undefined> {
+function* encodeDumpSlices(snapshot: RowsSnapshot): Generator<readonly Buffer[], void, undefined> {
   let slice: Buffer[] = [fileHeader]
   let bytes = fileHeader.length
   let crc = crc32c(fileHeader)
@@ -67,7 +67,7 @@ function* encodeDumpSlices(picture: RowsSnapshot): Generator<readonly Buffer[], 
     slice.push(trailer)
     bytes += crcBytes
   }
-  for (const [key, value] of iterateSnapshot(picture)) {
+  for (const [key, value] of iterateSnapshot(snapshot)) {
     add(key.length, value.length, [Buffer.from(key, 'latin1'), value])
     rows++
     if (bytes < sliceBytes) continue

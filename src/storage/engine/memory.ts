@@ -178,8 +178,8 @@ class MemoryView implements EngineView {
   #scanning = false
   #closed = false
 
-  constructor(picture: RowsSnapshot, range: KeyRange | undefined, engineMustBeOpen: () => void) {
-    this.#snapshot = picture
+  constructor(snapshot: RowsSnapshot, range: KeyRange | undefined, engineMustBeOpen: () => void) {
+    this.#snapshot = snapshot
     this.#from = range === undefined ? '' : latin1(range.from)
     this.#to = range === undefined ? undefined : latin1(range.to)
     this.#engineMustBeOpen = engineMustBeOpen
@@ -225,29 +225,29 @@ class MemoryView implements EngineView {
 }
 
 async function* scanChunks(
-  picture: RowsSnapshot,
+  snapshot: RowsSnapshot,
   { from, to, reverse, keysOnly, chunkEntries = maxChunkEntries }: ScanOptions,
   mustBeOpen: () => void,
 ): AsyncGenerator<readonly Row[], void, undefined> {
   assert(chunkEntries > 0, 'a chunk holds at least one row', chunkEntries)
-  const most = Math.min(chunkEntries, maxChunkEntries)
+  const maxRows = Math.min(chunkEntries, maxChunkEntries)
   let chunk: Row[] = []
   let bytes = 0
-  const sinceTurn = { rows: 0, bytes: 0 }
-  for (const [key, value] of iterateSnapshot(picture, latin1(from), latin1(to), reverse)) {
+  const sinceYield = { rows: 0, bytes: 0 }
+  for (const [key, value] of iterateSnapshot(snapshot, latin1(from), latin1(to), reverse)) {
     const row = { key: Buffer.from(key, 'latin1'), value: keysOnly ? noValue : Buffer.from(value) }
     chunk.push(row)
     bytes += row.key.length + row.value.length
-    if (chunk.length < most && bytes < chunkBytes) continue
+    if (chunk.length < maxRows && bytes < chunkBytes) continue
     yield chunk
-    sinceTurn.rows += chunk.length
-    sinceTurn.bytes += bytes
+    sinceYield.rows += chunk.length
+    sinceYield.bytes += bytes
     chunk = []
     bytes = 0
-    if (sinceTurn.rows >= maxChunkEntries || sinceTurn.bytes >= chunkBytes) {
-      await eventLoopTurn()
-      sinceTurn.rows = 0
-      sinceTurn.bytes = 0
+    if (sinceYield.rows >= maxChunkEntries || sinceYield.bytes >= chunkBytes) {
+      await yieldToLoop()
+      sinceYield.rows = 0
+      sinceYield.bytes = 0
     }
     mustBeOpen()
   }
@@ -255,7 +255,7 @@ async function* scanChunks(
   if (chunk.length > 0) yield chunk
 }
 
-function eventLoopTurn(): Promise<void> {
+function yieldToLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 

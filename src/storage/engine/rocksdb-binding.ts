@@ -7,18 +7,18 @@
  * `rocksdb-handle.ts` may call them.
  */
 
-declare const databaseMark: unique symbol
-declare const iteratorMark: unique symbol
-declare const batchMark: unique symbol
+declare const databaseBrand: unique symbol
+declare const iteratorBrand: unique symbol
+declare const batchBrand: unique symbol
 
 export interface DatabaseContext {
-  readonly [databaseMark]: true
+  readonly [databaseBrand]: true
 }
 export interface IteratorContext {
-  readonly [iteratorMark]: true
+  readonly [iteratorBrand]: true
 }
 export interface BatchContext {
-  readonly [batchMark]: true
+  readonly [batchBrand]: true
 }
 
 export interface OpenOptions {

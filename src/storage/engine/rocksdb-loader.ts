@@ -1,4 +1,6 @@
-/** Loads the native module of the `rocksdb` package from `dist/native`, which `deploy/rocksdb/native-modules.mjs` fills. */
+/**
+ * Loads the native module of the `rocksdb` package from `dist/native`, which `deploy/rocksdb/native-modules.mjs` fills.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -170,8 +170,8 @@ function verifyRow(sealed: Buffer, before: Buffer | undefined, directory: string
   const row = openRow(sealed)
   if (row !== undefined) return row
   // The key was not fetched separately, and the copy inside the corrupt row cannot be trusted.
-  const place = before === undefined ? 'the first row of a scan' : `the row after the key ${before.toString('hex')}`
-  throw damaged(directory, `${place} (${sealed.length} bytes) fails its checksum`)
+  const location = before === undefined ? 'the first row of a scan' : `the row after the key ${before.toString('hex')}`
+  throw damaged(directory, `${location} (${sealed.length} bytes) fails its checksum`)
 }
 
 function* slices(rows: readonly Row[], chunkEntries = rows.length): Generator<readonly Row[], void, undefined> {

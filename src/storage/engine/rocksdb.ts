@@ -229,8 +229,8 @@ class RocksDbEngine implements Engine {
    * `docs/internals/storage.md`).
    */
   sync(): Promise<void> {
-    const mark = this.#keyAfterLastRow
-    const op = mark === undefined ? { key: syncMarkerKey, value: Buffer.alloc(0) } : { key: mark, value: undefined }
+    const key = this.#keyAfterLastRow
+    const op = key === undefined ? { key: syncMarkerKey, value: Buffer.alloc(0) } : { key, value: undefined }
     return this.write([op], { sync: true })
   }
 
@@ -302,9 +302,9 @@ class RocksDbEngine implements Engine {
     try {
       await this.#raceWithFailure(write)
     } catch (error) {
-      const explained = translateWriteError(error, this.directory)
-      if (explained instanceof StorageError && explained.failure === 'WriteFailed') this.#fail(explained)
-      throw explained
+      const translated = translateWriteError(error, this.directory)
+      if (translated instanceof StorageError && translated.failure === 'WriteFailed') this.#fail(translated)
+      throw translated
     }
     if (this.failure !== undefined) throw this.failure
   }

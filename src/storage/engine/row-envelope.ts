@@ -88,8 +88,9 @@ export function sealPackedRow(packed: Buffer): void {
 }
 
 /**
- * A class, because V8 pretenures object literals: once a collection has found a whole chunk of rows alive, it allocates all later
- * ones in the old generation. Their Buffers then live until a full collection, and each long scan causes several of those.
+ * A class, because V8 pretenures object literals: once a collection has found a whole chunk of rows alive, it allocates
+ * all later ones in the old generation. Their Buffers then live until a full collection, and each long scan causes
+ * several of those.
  */
 class OpenedRow implements Row {
   readonly key: Buffer

@@ -2,15 +2,15 @@
  * A copy-on-write sorted map with constant-time snapshots.
  *
  * It has two levels: a list of leaves, each with at most `leafMax` sorted keys. A snapshot is a reference to the list.
- * After a snapshot, the first change copies the list, and each modified leaf is copied once. A leaf's age shows whether
- * it is shared: leaves created before the last snapshot are.
+ * After a snapshot, the first change copies the list, and each modified leaf is copied once. A leaf is shared if its
+ * generation is from before the last snapshot.
  */
 import { assert, defined } from '../../base/assert.ts'
 
 const leafMax = 256
 
 interface Leaf {
-  readonly age: number
+  readonly generation: number
   readonly keys: string[]
   readonly values: Buffer[]
 }
@@ -21,8 +21,8 @@ export type RowsSnapshot = readonly Leaf[]
 export class SortedRows {
   #leaves: Leaf[] = []
   /** The number of snapshots taken. */
-  #age = 0
-  #listAge = 0
+  #generation = 0
+  #listGeneration = 0
   #size = 0
   #bytes = 0
 
@@ -37,7 +37,7 @@ export class SortedRows {
 
   /** Returns an immutable snapshot of all rows. */
   takeSnapshot(): RowsSnapshot {
-    this.#age++
+    this.#generation++
     return this.#leaves
   }
 
@@ -77,13 +77,13 @@ export class SortedRows {
 
   /** Returns the leaf at `index`, copying it first if a snapshot shares it. */
   #getWritableLeaf(index: number): Leaf {
-    if (this.#listAge !== this.#age) {
+    if (this.#listGeneration !== this.#generation) {
       this.#leaves = this.#leaves.slice()
-      this.#listAge = this.#age
+      this.#listGeneration = this.#generation
     }
     const leaf = this.#leaves[index]
-    if (leaf !== undefined && leaf.age === this.#age) return leaf
-    const own = { age: this.#age, keys: leaf?.keys.slice() ?? [], values: leaf?.values.slice() ?? [] }
+    if (leaf !== undefined && leaf.generation === this.#generation) return leaf
+    const own = { generation: this.#generation, keys: leaf?.keys.slice() ?? [], values: leaf?.values.slice() ?? [] }
     this.#leaves[index] = own
     return own
   }
@@ -92,13 +92,13 @@ export class SortedRows {
     // With ascending keys such as revisions, keep the left leaf full instead of half empty.
     const atEnd = insertedAt === leaf.keys.length - 1 && index === this.#leaves.length - 1
     const middle = atEnd ? leaf.keys.length - 1 : leaf.keys.length >> 1
-    const right = { age: this.#age, keys: leaf.keys.splice(middle), values: leaf.values.splice(middle) }
+    const right = { generation: this.#generation, keys: leaf.keys.splice(middle), values: leaf.values.splice(middle) }
     this.#leaves.splice(index + 1, 0, right)
   }
 }
 
-export function getFromSnapshot(takeSnapshot: RowsSnapshot, key: string): Buffer | undefined {
-  const leaf = takeSnapshot[leafFor(takeSnapshot, key)]
+export function getFromSnapshot(snapshot: RowsSnapshot, key: string): Buffer | undefined {
+  const leaf = snapshot[leafFor(snapshot, key)]
   if (leaf === undefined) return undefined
   const at = lowerBound(leaf.keys, key)
   return leaf.keys[at] === key ? leaf.values[at] : undefined
@@ -106,19 +106,15 @@ export function getFromSnapshot(takeSnapshot: RowsSnapshot, key: string): Buffer
 
 /** Yields the rows with keys in [from, to), in ascending or descending order. Unbounded if `to` is omitted. */
 export function* iterateSnapshot(
-  takeSnapshot: RowsSnapshot,
+  snapshot: RowsSnapshot,
   from = '',
   to?: string,
   reverse = false,
 ): Generator<readonly [string, Buffer], void, undefined> {
   const step = reverse ? -1 : 1
-  const first = !reverse
-    ? leafFor(takeSnapshot, from)
-    : to === undefined
-      ? takeSnapshot.length - 1
-      : leafFor(takeSnapshot, to)
+  const first = !reverse ? leafFor(snapshot, from) : to === undefined ? snapshot.length - 1 : leafFor(snapshot, to)
   for (let i = Math.max(0, first); ; i += step) {
-    const leaf = takeSnapshot[i]
+    const leaf = snapshot[i]
     if (leaf === undefined) return
     const start = lowerBound(leaf.keys, from)
     const end = to === undefined ? leaf.keys.length : lowerBound(leaf.keys, to)

@@ -53,11 +53,11 @@ export interface WriteBehindOptions {
    */
   readonly yieldToLoop?: () => Promise<void>
   /**
-   * Called for each small write. Must run `go` once the write has waited long enough for more ops. The write starts
+   * Called for each small write. Must call `start` once the write has waited long enough for more ops. The write starts
    * earlier if enough ops accumulate, the buffer is full, or a caller is waiting for it. By default writes are not
    * delayed.
    */
-  readonly afterPause?: (go: () => void) => { cancel(): void }
+  readonly afterPause?: (start: () => void) => { cancel(): void }
 }
 
 /** A write with this many ops or bytes starts without delay. */
@@ -214,8 +214,8 @@ export class WriteBehind implements AsyncDisposable {
 
   /** True if the queued ops may wait for more. */
   get #mayWait(): boolean {
-    const isLittle = this.#queuedOps < immediateWriteOps && this.#pendingBytes < immediateWriteBytes
-    return isLittle && this.#waiters.length === 0 && !this.full
+    const isSmall = this.#queuedOps < immediateWriteOps && this.#pendingBytes < immediateWriteBytes
+    return isSmall && this.#waiters.length === 0 && !this.full
   }
 
   async #pause(afterPause: NonNullable<WriteBehindOptions['afterPause']>): Promise<void> {

@@ -61,7 +61,7 @@ export class Batch {
 
   /** Resolves when the batch is durable. All callers share one promise. */
   written(): Promise<void> {
-    this.#waiting ??= waiting()
+    this.#waiting ??= newWaiter()
     return this.#waiting.promise
   }
 
@@ -157,7 +157,7 @@ export class Batch {
   }
 }
 
-function waiting(): { promise: Promise<void>; resolve: () => void; reject: (error: Error) => void } {
+function newWaiter(): { promise: Promise<void>; resolve: () => void; reject: (error: Error) => void } {
   let resolve: () => void = () => {}
   let reject: (error: Error) => void = () => {}
   const promise = new Promise<void>((onResolve, onReject) => {

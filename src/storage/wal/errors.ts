@@ -3,7 +3,7 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { errorCode } from '../../platform/io/files.ts'
 
-const rejoin =
+const rejoinAdvice =
   'Nothing was changed. Restore the file from a copy taken while the member was stopped; or, while a quorum of the ' +
   'other members is healthy, remove this member from the cluster, empty its data directory and add it again'
 
@@ -19,7 +19,7 @@ export class WalCorruptError extends Error {
     file,
     offset,
     what,
-    advice = rejoin,
+    advice = rejoinAdvice,
   }: { file: string; offset: number; what: string; advice?: string }) {
     super(`${file} is damaged at byte ${offset}: ${what}. ${advice}.`)
     this.file = file

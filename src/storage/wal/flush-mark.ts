@@ -27,7 +27,7 @@ export const flushAlignment = 32
 export const flushMarkBytes = 32
 /** The smallest unit that a disk writes atomically. With 4096-byte sectors, eight of these change together. */
 export const sectorBytes = 512
-const closing = Buffer.from('FLSH')
+const markerSuffix = Buffer.from('FLSH')
 
 assert(sectorBytes % flushAlignment === 0 && flushMarkBytes <= flushAlignment, 'a flush marker fits in one sector')
 
@@ -55,7 +55,7 @@ export function putFlushMark(
   flush.writeUInt32LE(recordKinds.flush, 8)
   flush.writeUInt32LE(offset, 12)
   flush.writeUInt32LE(flush.length, 16)
-  closing.copy(flush, 28)
+  markerSuffix.copy(flush, 28)
   // "FLSH" terminates any zero tail, so the fields before it that are still unwritten do not affect the total.
   flush.writeUInt32LE(zeroTails(flush, { start: 0, end: flush.length, position: offset }), 20)
   flush.writeUInt32LE(ownCrc(flush, 0, sequence), 24)
@@ -71,7 +71,7 @@ export function tryReadMark(
 ): FlushMark | undefined {
   if (at + flushMarkBytes > bytes.length) return undefined
   if (
-    bytes.compare(closing, 0, 4, at + 28, at + 32) !== 0 ||
+    bytes.compare(markerSuffix, 0, 4, at + 28, at + 32) !== 0 ||
     bytes.readUInt32LE(at) !== flushMarkBytes - recordHeadBytes
   ) {
     return undefined

@@ -85,7 +85,7 @@ interface ReadPosition {
 
 interface FlushesRead {
   readonly segment: Segment
-  readonly place: ReadPosition
+  readonly position: ReadPosition
   readonly cut: TornTail | undefined
 }
 
@@ -101,7 +101,7 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
   const segments: RecoveredSegment[] = []
   let replay: Replay | undefined
   let metadata: Buffer = Buffer.alloc(0)
-  let place: ReadPosition = { offset: 0, chain: 0 }
+  let position: ReadPosition = { offset: 0, chain: 0 }
   let tornTail: TornTail | undefined
   let lastBytes: Buffer = Buffer.alloc(0)
   const fastPath = { anywhere: false, lastHeader: false }
@@ -114,15 +114,16 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
       replay = new Replay(header)
       metadata = header.metadata
     } else {
-      checkSegmentContinuity({ path, header, directory, metadata, place, last: segments.at(-1), state: replay.state })
+      const last = segments.at(-1)
+      checkSegmentContinuity({ path, header, directory, metadata, position, last, state: replay.state })
     }
     const segment = { file: path, bytes, sequence: header.sequence, isLast: name === names.at(-1) }
     const read = readFlushes(segment, { offset: end, chain: header.chain }, replay)
-    place = read.place
+    position = read.position
     tornTail = read.cut
     fastPath.lastHeader = header.fastPath
     fastPath.anywhere ||= header.fastPath || replay.sawFastPath
-    lastBytes = read.segment.bytes.subarray(0, place.offset)
+    lastBytes = read.segment.bytes.subarray(0, position.offset)
     segments.push({ path, sequence: header.sequence, highestIndex: replay.takeHighestIndex() })
   }
 
@@ -142,7 +143,7 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
     fastPath,
     segments,
     lastBytes,
-    chain: place.chain,
+    chain: position.chain,
     cut: tornTail,
   }
 }
@@ -176,11 +177,11 @@ function checkSegmentContinuity(found: {
   header: SegmentHeader
   directory: string
   metadata: Buffer
-  place: ReadPosition
+  position: ReadPosition
   last: RecoveredSegment | undefined
   state: LogState
 }): void {
-  const { path, header, metadata, place, last, state } = found
+  const { path, header, metadata, position, last, state } = found
   assert(last !== undefined, 'a previous segment exists', path)
   const reject = (what: string): never => {
     throw new WalCorruptError({ file: path, offset: 0, what })
@@ -188,9 +189,9 @@ function checkSegmentContinuity(found: {
   if (header.sequence !== last.sequence + 1)
     reject(`the segment before it, with sequence ${header.sequence - 1}, is missing`)
   if (!header.metadata.equals(metadata)) reject('it belongs to another log')
-  if (header.previousBytes !== place.offset || header.chain !== place.chain) {
+  if (header.previousBytes !== position.offset || header.chain !== position.chain) {
     const what = `it ends here, but the next segment, ${segmentName(header)}, records its length as ${header.previousBytes} bytes`
-    throw new WalCorruptError({ file: last.path, offset: place.offset, what })
+    throw new WalCorruptError({ file: last.path, offset: position.offset, what })
   }
   const agrees =
     header.firstIndex === state.lastIndex + 1 &&
@@ -202,17 +203,17 @@ function checkSegmentContinuity(found: {
 
 function readFlushes(found: Segment, start: ReadPosition, replay: Replay): FlushesRead {
   let segment = found
-  let place = start
-  while (!isZero(segment.bytes, place.offset, segment.bytes.length)) {
-    const mark = tryReadMark(segment.bytes, place.offset, segment.sequence, place.chain)
-    if (mark === undefined) return { segment, place, cut: classifyBadMarker(segment, place.offset) }
+  let position = start
+  while (!isZero(segment.bytes, position.offset, segment.bytes.length)) {
+    const mark = tryReadMark(segment.bytes, position.offset, segment.sequence, position.chain)
+    if (mark === undefined) return { segment, position, cut: classifyBadMarker(segment, position.offset) }
     segment = padWithZeros(segment, mark.offset + mark.bytes)
-    const { records, bad } = readRecords(segment.bytes, mark, place.chain)
-    if (bad !== undefined) return { segment, place, cut: classifyBadFlush(segment, mark, bad) }
+    const { records, bad } = readRecords(segment.bytes, mark, position.chain)
+    if (bad !== undefined) return { segment, position, cut: classifyBadFlush(segment, mark, bad) }
     for (const record of records) replayRecord(segment, record, replay)
-    place = { offset: place.offset + mark.bytes, chain: records.at(-1)?.crc ?? place.chain }
+    position = { offset: position.offset + mark.bytes, chain: records.at(-1)?.crc ?? position.chain }
   }
-  return { segment, place, cut: undefined }
+  return { segment, position, cut: undefined }
 }
 
 /**

@@ -5,7 +5,8 @@
  * is then persisted in one durable write (group commit). Only one write is in flight at a time, so after a crash every
  * flush except the last is known to be complete. flush-mark.ts relies on this.
  *
- * The first failed write or sync fails the log permanently: all pending and later calls are rejected with `WalWriteError`.
+ * The first failed write or sync fails the log permanently: all pending and later calls are rejected with
+ * `WalWriteError`.
  */
 import { join } from 'node:path'
 import { assert, BrokenInvariant, defined } from '../../base/assert.ts'
@@ -121,7 +122,7 @@ interface OpenSegment {
   /** The offset of the next flush. */
   end: number
   /** The end of the preallocated space. */
-  preparedEnd: number
+  preallocatedEnd: number
 }
 
 /** The initial state of a `Wal`. */
@@ -351,10 +352,10 @@ export class Wal {
 
     const bytes = batch.seal({ offset: segment.end, sequence: segment.sequence, chain: this.#durable.chain })
     const end = segment.end + bytes.length
-    const prepares =
-      end > segment.preparedEnd && bytes.length <= maxPreallocatingFlushBytes && this.#preallocationZeros.length > 0
+    const preallocates =
+      end > segment.preallocatedEnd && bytes.length <= maxPreallocatingFlushBytes && this.#preallocationZeros.length > 0
     const startMs = clock.monotonicMs()
-    await segment.file.write(prepares ? [bytes, this.#preallocationZeros] : [bytes], segment.end)
+    await segment.file.write(preallocates ? [bytes, this.#preallocationZeros] : [bytes], segment.end)
     const endMs = clock.monotonicMs()
     const seconds = (endMs - startMs) / 1000
     this.#lastFlush = { segment: segment.sequence, bytes: bytes.length, records: batch.entries, startMs, endMs }
@@ -367,7 +368,8 @@ export class Wal {
     this.#counters.bytesWritten += bytes.length
     this.#counters.entriesWritten += batch.entries
     segment.end = end
-    segment.preparedEnd = Math.max(segment.preparedEnd, prepares ? end + this.#preallocationZeros.length : end)
+    const writtenEnd = preallocates ? end + this.#preallocationZeros.length : end
+    segment.preallocatedEnd = Math.max(segment.preallocatedEnd, writtenEnd)
     const written = defined(this.#segments.at(-1), 'a log has a segment')
     written.highestIndex = Math.max(written.highestIndex, batch.highestIndex)
     this.#durable = { state, chain }
@@ -482,7 +484,7 @@ async function createSegment(
     await file.close()
     throw error
   }
-  return { file, path, sequence: header.sequence, end: bytes.length, preparedEnd: bytes.length }
+  return { file, path, sequence: header.sequence, end: bytes.length, preallocatedEnd: bytes.length }
 }
 
 /**
@@ -509,7 +511,7 @@ async function continueSegment(
   }
   if (!unsafeNoFsync) await files.syncDirectory(directory)
   const file = await files.open(path, { mode: 'write', durable: !unsafeNoFsync })
-  return { file, path, sequence, end: lastBytes.length, preparedEnd: lastBytes.length }
+  return { file, path, sequence, end: lastBytes.length, preallocatedEnd: lastBytes.length }
 }
 
 /** Removes segments that a crash left under their temporary name. They contain no records. */

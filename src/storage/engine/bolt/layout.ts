@@ -18,7 +18,7 @@ export const elementBytes = 16
 export const bucketValueBytes = 16
 /** Leaf element flag: the value is a bucket. */
 export const bucketFlag = 1
-/** The page size that we write. Other files may use another size, which their meta page records. */
+/** The page size that Keelson writes. Other files may use another size, which their meta page records. */
 export const defaultPageBytes = 4096
 
 export const pageKind = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const
