@@ -68,42 +68,44 @@ export class AuthStore {
 
   // --- Permission checks ---
 
-  /** Returns the reason if `who` may not read or write (key, rangeEnd). An undefined `who` is an anonymous caller. */
+  /**
+   * Returns the reason if `caller` may not read or write (key, rangeEnd). An undefined `caller` is an anonymous caller.
+   */
   checkRangeAccess(
-    who: Caller | undefined,
+    caller: Caller | undefined,
     access: 'read' | 'write',
     key: string,
     rangeEnd: string = '',
   ): Reason | undefined {
-    const grants = this.grantsFor(who)
+    const grants = this.grantsFor(caller)
     if (typeof grants !== 'object') return grants
     return grants.allow(access, key, rangeEnd) ? undefined : 'PermissionDenied'
   }
 
   /** The caller's permissions; undefined if the caller may access every key; a reason if the caller may access none. */
-  grantsFor(who: Caller | undefined): Grants | Reason | undefined {
+  grantsFor(caller: Caller | undefined): Grants | Reason | undefined {
     if (!this.#enabled) return undefined
-    if (who === undefined || who.revision === 0) return 'UserEmpty'
-    if (who.revision < this.#revision) return 'AuthOldRevision'
-    const user = this.#users.get(who.username)
+    if (caller === undefined || caller.revision === 0) return 'UserEmpty'
+    if (caller.revision < this.#revision) return 'AuthOldRevision'
+    const user = this.#users.get(caller.username)
     if (user === undefined) return 'PermissionDenied'
-    return user.roles.includes(rootName) ? undefined : this.#cachedGrants(user, who.username)
+    return user.roles.includes(rootName) ? undefined : this.#cachedGrants(user, caller.username)
   }
 
-  /** Returns the sorted ranges that `who` may read, or the reason why the request is denied. */
-  readable(who: Caller | undefined): readonly Range[] | Reason {
-    const rejection = this.checkRangeAccess(who, 'read', openEnd, openEnd)
+  /** Returns the sorted ranges that `caller` may read, or the reason why the request is denied. */
+  readable(caller: Caller | undefined): readonly Range[] | Reason {
+    const rejection = this.checkRangeAccess(caller, 'read', openEnd, openEnd)
     if (rejection === undefined) return [{ from: openEnd, to: undefined }]
-    if (rejection !== 'PermissionDenied' || who === undefined) return rejection
-    const user = this.#users.get(who.username)
-    return user === undefined ? rejection : this.#cachedGrants(user, who.username).readable
+    if (rejection !== 'PermissionDenied' || caller === undefined) return rejection
+    const user = this.#users.get(caller.username)
+    return user === undefined ? rejection : this.#cachedGrants(user, caller.username).readable
   }
 
-  /** Returns the reason if `who` is not an admin. As in etcd, an old auth revision is accepted. */
-  checkAdmin(who: Caller | undefined): Reason | undefined {
+  /** Returns the reason if `caller` is not an admin. As in etcd, an old auth revision is accepted. */
+  checkAdmin(caller: Caller | undefined): Reason | undefined {
     if (!this.#enabled) return undefined
-    if (who === undefined || who.username === '') return 'UserEmpty'
-    const user = this.#users.get(who.username)
+    if (caller === undefined || caller.username === '') return 'UserEmpty'
+    const user = this.#users.get(caller.username)
     if (user === undefined) return 'UserNotFound'
     return user.roles.includes(rootName) ? undefined : 'PermissionDenied'
   }
@@ -241,15 +243,15 @@ export class AuthStore {
   }
 
   /**
-   * @param several whether a role may have several permissions for the same range. False while an early 0.1 build is a
-   * member.
+   * @param allowSameRange whether a role may have several permissions for the same range. False while an early 0.1
+   * build is a member.
    */
-  grantPermission(name: string, permission: Permission | undefined, several = true): Reason | undefined {
+  grantPermission(name: string, permission: Permission | undefined, allowSameRange = true): Reason | undefined {
     if (permission === undefined) return 'PermissionNotGiven'
     if (!isGrantable(permission)) return 'InvalidAuthManagement'
     const role = this.#roles.get(name)
     if (role === undefined) return 'RoleNotFound'
-    this.#putRole(name, (several ? withPermission : withOnlyPermission)(role.keyPermission, permission))
+    this.#putRole(name, (allowSameRange ? withPermission : withOnlyPermission)(role.keyPermission, permission))
     this.#changed()
     return undefined
   }
@@ -262,7 +264,7 @@ export class AuthStore {
     if (!role.keyPermission.some(isSame)) return 'PermissionNotGranted'
     this.#putRole(
       name,
-      role.keyPermission.filter((one) => !isSame(one)),
+      role.keyPermission.filter((each) => !isSame(each)),
     )
     this.#changed()
     return undefined
@@ -396,11 +398,11 @@ function withPermission(held: readonly Permission[], permission: Permission): Pe
 /** Replaces every permission for the same range. Data imported from etcd may contain several. */
 function withOnlyPermission(held: readonly Permission[], permission: Permission): Permission[] {
   const isSame = sameRange(permission)
-  if (held.some(isSame)) return held.map((one) => (isSame(one) ? permission : one))
+  if (held.some(isSame)) return held.map((each) => (isSame(each) ? permission : each))
   const next = held.findIndex(({ key }) => key > permission.key)
   return held.toSpliced(next < 0 ? held.length : next, 0, permission)
 }
 
-function sameRange(range: Pick<Permission, 'key' | 'rangeEnd'>): (one: Permission) => boolean {
+function sameRange(range: Pick<Permission, 'key' | 'rangeEnd'>): (each: Permission) => boolean {
   return ({ key, rangeEnd }) => key === range.key && rangeEnd === range.rangeEnd
 }

@@ -34,7 +34,7 @@ interface Signer {
 }
 
 interface Claims {
-  readonly who: Caller
+  readonly caller: Caller
   /** Unix milliseconds. Undefined if the token never expires. */
   readonly expMs: number | undefined
 }
@@ -83,7 +83,7 @@ export class JwtTokens implements TokenProvider {
       if (this.#verified.size >= maxVerifiedTokens && oldest !== undefined) this.#verified.delete(oldest)
       this.#verified.set(token, claims)
     }
-    return claims.expMs === undefined || wallMs < claims.expMs ? claims.who : undefined
+    return claims.expMs === undefined || wallMs < claims.expMs ? claims.caller : undefined
   }
 
   isAhead(): boolean {
@@ -103,9 +103,9 @@ export class JwtTokens implements TokenProvider {
   #check(token: string, wallMs: number): Claims | undefined {
     const [header, payload, signature, ...more] = token.split('.')
     if (header === undefined || payload === undefined || signature === undefined || more.length > 0) return undefined
-    const about = decodeJson(header)
+    const headerFields = decodeJson(header)
     // A token must not choose its algorithm, and no critical extensions are supported.
-    if (about?.['alg'] !== this.#method || 'crit' in about) return undefined
+    if (headerFields?.['alg'] !== this.#method || 'crit' in headerFields) return undefined
     const signed = Buffer.from(`${header}.${payload}`)
     if (!this.#signer.verify(signed, Buffer.from(signature, 'base64url'))) return undefined
     const { username, revision, exp, nbf } = decodeJson(payload) ?? {}
@@ -113,7 +113,7 @@ export class JwtTokens implements TokenProvider {
     if ((exp !== undefined && !isTime(exp)) || (nbf !== undefined && !isTime(nbf))) return undefined
     if (nbf !== undefined && wallMs < nbf * 1000) return undefined
     return {
-      who: { username, revision: Math.floor(revision) },
+      caller: { username, revision: Math.floor(revision) },
       expMs: exp === undefined ? undefined : exp * 1000,
     }
   }
@@ -227,7 +227,7 @@ function openKeys(
     if (pub === undefined) throw new Error('auth: missing key data')
     return { public: pub, private: undefined }
   }
-  const own = createPublicKey(priv)
-  if (pub !== undefined && !pub.equals(own)) throw new Error("auth: public and private keys don't match")
-  return { public: own, private: priv }
+  const derived = createPublicKey(priv)
+  if (pub !== undefined && !pub.equals(derived)) throw new Error("auth: public and private keys don't match")
+  return { public: derived, private: priv }
 }

@@ -1,4 +1,6 @@
-/** A map of named records that keeps an estimate of their heap size. A record must not change while it is in the map. */
+/**
+ * A map of named records that keeps an estimate of their heap size. A record must not change while it is in the map.
+ */
 export class MeasuredMap<Value> extends Map<string, Value> {
   heapBytes = 0
   readonly #stringsOf: (value: Value) => readonly string[]

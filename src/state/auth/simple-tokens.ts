@@ -47,14 +47,14 @@ export class SimpleTokens implements TokenProvider {
   }
 
   identify(token: string, { monotonicMs }: Now, revision: number): Caller | undefined {
-    const held = this.#tokens.get(token)
-    if (held === undefined) return undefined
-    if (held.untilMs < monotonicMs) {
+    const stored = this.#tokens.get(token)
+    if (stored === undefined) return undefined
+    if (stored.untilMs < monotonicMs) {
       this.#tokens.delete(token)
       return undefined
     }
-    held.untilMs = monotonicMs + this.#ttlMs
-    return { username: held.user, revision }
+    stored.untilMs = monotonicMs + this.#ttlMs
+    return { username: stored.user, revision }
   }
 
   isAhead(token: string, appliedIndex: number): boolean {
@@ -64,7 +64,7 @@ export class SimpleTokens implements TokenProvider {
   }
 
   forget(user: string): void {
-    for (const [token, held] of this.#tokens) if (held.user === user) this.#tokens.delete(token)
+    for (const [token, stored] of this.#tokens) if (stored.user === user) this.#tokens.delete(token)
   }
 
   forgetAll(): void {

@@ -111,10 +111,10 @@ export function checkStrictReconfig(
 /** @param newcomersStarted 1 if the new voter is already running, as a learner */
 function checkStartedQuorum(voters: readonly Member[], newcomersStarted: 0 | 1): Reason | undefined {
   const started = voters.filter(isStarted).length + newcomersStarted
-  const grown = voters.length + 1
+  const votersAfter = voters.length + 1
   // A single-member cluster must be able to grow, although its second voter cannot have started yet.
-  if (newcomersStarted === 0 && started === 1 && grown === 2) return undefined
-  return started >= majoritySize(grown) ? undefined : 'MemberNotEnoughStarted'
+  if (newcomersStarted === 0 && started === 1 && votersAfter === 2) return undefined
+  return started >= majoritySize(votersAfter) ? undefined : 'MemberNotEnoughStarted'
 }
 
 function checkHealthyQuorum(voters: number, steady: number): Reason | undefined {

@@ -212,7 +212,8 @@ export class Membership implements Members {
   /** Sets the cluster version. `version` is encoded with its protocol level. */
   setVersion(version: string): { readonly from: string | undefined; readonly to: string } {
     const from = this.version
-    // A leader that has not applied the real version yet proposes the lowest one. Early 0.1 builds accept it, so the initial level must too.
+    // A leader that has not applied the real version yet proposes the lowest one. Early 0.1 builds accept it, so the
+    // initial level must too.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)
@@ -296,11 +297,11 @@ const downgradeKey = spaceKey('cluster', 'downgrade')
 
 /** `members` must be sorted by ascending id. */
 function computeMembershipDigest(members: readonly MemberRow[]): string {
-  const texts = members.map(
+  const encoded = members.map(
     ({ id, isLearner, peerUrls, volumeId, placement }) =>
       JSON.stringify([id.toString(16), isLearner, peerUrls, volumeId]) + placement.toString('hex'),
   )
-  return createHash('sha256').update(texts.join()).digest('hex').slice(0, 16)
+  return createHash('sha256').update(encoded.join()).digest('hex').slice(0, 16)
 }
 
 /** The number of rows that store a downgrade to `target`. */

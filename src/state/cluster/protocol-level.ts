@@ -1,8 +1,9 @@
 /**
  * Protocol levels: changes to the effect of a log entry, which all members must adopt at the same log index.
  *
- * The cluster version carries the highest level that every member supports. The leader raises the level when the last member is upgraded,
- * and from then on a server that does not support it cannot take part. A downgrade resets the level to `Initial`.
+ * The cluster version carries the highest level that every member supports. The leader raises the level when the last
+ * member is upgraded, and from then on a server that does not support it cannot take part. A downgrade resets the level
+ * to `Initial`.
  */
 
 /** Each level includes the lower ones. Two changes that were released together share a level. */
@@ -22,8 +23,9 @@ export const supportedLevel: number = Math.max(...Object.values(ProtocolLevel))
 const levelSuffix = / of a later release \(rules (\d{1,9})\)$/
 
 /**
- * Adds a level to a version, for the log and for storage. The suffix must not change: older members parse it, and early 0.1 builds, which
- * have no levels, fail to parse it, show it to the operator and exit instead of applying entries differently.
+ * Adds a level to a version, for the log and for storage. The suffix must not change: older members parse it, and early
+ * 0.1 builds, which have no levels, fail to parse it, show it to the operator and exit instead of applying entries
+ * differently.
  */
 export function encodeVersion(version: string, level: number): string {
   const plain = stripLevel(version)

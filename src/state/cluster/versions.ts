@@ -1,10 +1,10 @@
 /**
  * The cluster version, and how it changes.
  *
- * Each member has a server version, such as `3.7.1`. The cluster version, `X.Y.0`, is replicated state. It is the lowest
- * version among the members, so no member receives a log entry that it does not understand. The leader raises it once
- * the last old member is gone. Only a downgrade that an operator requests lowers it, by one minor version. A member
- * older than the cluster version may not serve.
+ * Each member has a server version, such as `3.7.1`. The cluster version, `X.Y.0`, is replicated state. It is the
+ * lowest version among the members, so no member receives a log entry that it does not understand. The leader raises it
+ * once the last old member is gone. Only a downgrade that an operator requests lowers it, by one minor version. A
+ * member older than the cluster version may not serve.
  */
 import type { Reason } from '../../base/errors.ts'
 import { decodeLevel, encodeVersion, ProtocolLevel, stripLevel } from './protocol-level.ts'
@@ -51,7 +51,9 @@ export interface KnownVersions {
   readonly downgradeTarget: string
 }
 
-/** The cluster version that the leader should set, encoded with its protocol level. Undefined if it should not change. */
+/**
+ * The cluster version that the leader should set, encoded with its protocol level. Undefined if it should not change.
+ */
 export function decideClusterVersion(known: KnownVersions): string | undefined {
   const { cluster, members, downgradeTarget } = known
   const plain = (text: string | undefined): string | undefined => (text === undefined ? undefined : stripLevel(text))

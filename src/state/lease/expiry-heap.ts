@@ -10,7 +10,7 @@ export interface ExpiryHeapEntry {
   /** When to check this entry, in milliseconds. Only the heap may change it while the entry is queued. */
   at: number
   /** The entry's position in the heap, or -1 if it is not queued. */
-  slot: number
+  position: number
 }
 
 export class ExpiryHeap<T extends ExpiryHeapEntry> {
@@ -26,39 +26,39 @@ export class ExpiryHeap<T extends ExpiryHeapEntry> {
   }
 
   push(entry: T): void {
-    assert(entry.slot === -1, 'an entry is queued only once', entry.slot)
-    entry.slot = this.#entries.length
+    assert(entry.position === -1, 'an entry is queued only once', entry.position)
+    entry.position = this.#entries.length
     this.#entries.push(entry)
     this.#siftUp(entry)
   }
 
   remove(entry: T): void {
-    const { slot } = entry
-    assert(this.#entries[slot] === entry, 'the entry is at its recorded heap position', slot)
-    entry.slot = -1
+    const { position } = entry
+    assert(this.#entries[position] === entry, 'the entry is at its recorded heap position', position)
+    entry.position = -1
     const last = this.#entries.pop()
     if (last === undefined || last === entry) return
-    this.#place(last, slot)
+    this.#place(last, position)
     this.#siftUp(last)
     this.#siftDown(last)
   }
 
   /** Reschedules an entry that is already queued. */
   move(entry: T, at: number): void {
-    assert(this.#entries[entry.slot] === entry, 'the entry is at its recorded heap position', entry.slot)
+    assert(this.#entries[entry.position] === entry, 'the entry is at its recorded heap position', entry.position)
     entry.at = at
     this.#siftUp(entry)
     this.#siftDown(entry)
   }
 
   clear(): void {
-    for (const entry of this.#entries) entry.slot = -1
+    for (const entry of this.#entries) entry.position = -1
     this.#entries.length = 0
   }
 
   #siftUp(entry: T): void {
-    while (entry.slot > 0) {
-      const parent = this.#entries[(entry.slot - 1) >> 1]
+    while (entry.position > 0) {
+      const parent = this.#entries[(entry.position - 1) >> 1]
       if (parent === undefined || parent.at <= entry.at) return
       this.#swap(entry, parent)
     }
@@ -66,8 +66,8 @@ export class ExpiryHeap<T extends ExpiryHeapEntry> {
 
   #siftDown(entry: T): void {
     for (;;) {
-      const left = this.#entries[2 * entry.slot + 1]
-      const right = this.#entries[2 * entry.slot + 2]
+      const left = this.#entries[2 * entry.position + 1]
+      const right = this.#entries[2 * entry.position + 2]
       const child = right !== undefined && left !== undefined && right.at < left.at ? right : left
       if (child === undefined || child.at >= entry.at) return
       this.#swap(entry, child)
@@ -75,13 +75,13 @@ export class ExpiryHeap<T extends ExpiryHeapEntry> {
   }
 
   #swap(a: T, b: T): void {
-    const { slot } = a
-    this.#place(a, b.slot)
-    this.#place(b, slot)
+    const { position } = a
+    this.#place(a, b.position)
+    this.#place(b, position)
   }
 
-  #place(entry: T, slot: number): void {
-    entry.slot = slot
-    this.#entries[slot] = entry
+  #place(entry: T, position: number): void {
+    entry.position = position
+    this.#entries[position] = entry
   }
 }

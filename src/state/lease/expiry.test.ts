@@ -219,7 +219,7 @@ test('the heap stays ordered by time across pushes, moves and removals', () => {
       for (const { kind, pick, at } of steps) {
         const chosen = entries[pick % Math.max(entries.length, 1)]
         if (kind === 'push' || chosen === undefined) {
-          const entry = { at, slot: -1 }
+          const entry = { at, position: -1 }
           heap.push(entry)
           entries.push(entry)
         } else if (kind === 'move') heap.move(chosen, at)

@@ -38,7 +38,7 @@ interface InheritedLeases {
 }
 
 export class LeaseClock {
-  #running = new Map<bigint, TrackedLease>()
+  #tracked = new Map<bigint, TrackedLease>()
   #heap = new ExpiryHeap<TrackedLease>()
   #inherited: InheritedLeases | undefined = undefined
   #primary = false
@@ -69,15 +69,15 @@ export class LeaseClock {
    * false if more remain.
    */
   loadInherited(max: number): boolean {
-    const others = this.#inherited
-    if (others === undefined) return true
+    const inherited = this.#inherited
+    if (inherited === undefined) return true
     for (let i = 0; i < max; i++) {
-      const next = others.rest.next()
+      const next = inherited.rest.next()
       if (next.done === true) {
         this.#inherited = undefined
         return true
       }
-      if (!this.#running.has(next.value.id)) this.#loadInheritedLease(next.value, others)
+      if (!this.#tracked.has(next.value.id)) this.#loadInheritedLease(next.value, inherited)
     }
     return false
   }
@@ -86,13 +86,13 @@ export class LeaseClock {
   demote(): void {
     this.#primary = false
     this.#inherited = undefined
-    this.#running = new Map()
+    this.#tracked = new Map()
     this.#heap = new ExpiryHeap()
   }
 
   /** Starts the TTL of a newly granted lease. */
   granted(lease: Lease, nowMs: number): void {
-    if (this.#primary) this.#add(running(lease, nowMs + lease.ttlSeconds * 1000))
+    if (this.#primary) this.#add(newTrackedLease(lease, nowMs + lease.ttlSeconds * 1000))
   }
 
   /**
@@ -100,16 +100,16 @@ export class LeaseClock {
    * time that `promote` would have given it.
    */
   inherit(lease: Lease, nowMs: number): void {
-    const entry = this.#running.get(lease.id)
+    const entry = this.#tracked.get(lease.id)
     if (entry === undefined || entry.expiresMs <= nowMs) return
     entry.expiresMs = Math.max(entry.expiresMs, this.#overlapEndMs + leftMs(lease))
   }
 
   /** Stops tracking a revoked lease. */
   revoked(id: bigint): void {
-    const entry = this.#running.get(id)
+    const entry = this.#tracked.get(id)
     if (entry === undefined) return
-    this.#running.delete(id)
+    this.#tracked.delete(id)
     this.#heap.remove(entry)
   }
 
@@ -139,11 +139,11 @@ export class LeaseClock {
 
   /** The ids of all leases, earliest expiry first. */
   listByExpiry(): bigint[] {
-    const all: Pick<TrackedLease, 'id' | 'expiresMs'>[] = [...this.#running.values()]
+    const all: Pick<TrackedLease, 'id' | 'expiresMs'>[] = [...this.#tracked.values()]
     if (this.#inherited !== undefined) {
       const { leases, fromMs } = this.#inherited
       for (const lease of leases.list()) {
-        if (!this.#running.has(lease.id)) all.push({ id: lease.id, expiresMs: fromMs + leftMs(lease) })
+        if (!this.#tracked.has(lease.id)) all.push({ id: lease.id, expiresMs: fromMs + leftMs(lease) })
       }
     }
     return all.sort((a, b) => a.expiresMs - b.expiresMs).map(({ id }) => id)
@@ -170,7 +170,7 @@ export class LeaseClock {
    */
   findCheckpointCandidates(nowMs: number): bigint[] {
     const ids: bigint[] = []
-    for (const { id, ttlSeconds, expiresMs } of this.#running.values()) {
+    for (const { id, ttlSeconds, expiresMs } of this.#tracked.values()) {
       const leftMs = expiresMs - nowMs
       if (leftMs > checkpointLeftMs && ttlSeconds * 1000 - leftMs >= checkpointLeftMs) ids.push(id)
     }
@@ -178,20 +178,20 @@ export class LeaseClock {
   }
 
   #find(id: bigint): TrackedLease | undefined {
-    const entry = this.#running.get(id)
+    const entry = this.#tracked.get(id)
     if (entry !== undefined || this.#inherited === undefined) return entry
     const lease = this.#inherited.leases.get(id)
     return lease === undefined ? undefined : this.#loadInheritedLease(lease, this.#inherited)
   }
 
   #loadInheritedLease(lease: Lease, { fromMs, spread }: InheritedLeases): TrackedLease {
-    const entry = running(lease, spread.place(fromMs + leftMs(lease)))
+    const entry = newTrackedLease(lease, spread.place(fromMs + leftMs(lease)))
     this.#add(entry)
     return entry
   }
 
   #add(entry: TrackedLease): void {
-    this.#running.set(entry.id, entry)
+    this.#tracked.set(entry.id, entry)
     this.#heap.push(entry)
   }
 }
@@ -201,6 +201,6 @@ function leftMs({ ttlSeconds, remainingTtlSeconds }: Lease): number {
   return 1000 * (remainingTtlSeconds > 0 ? remainingTtlSeconds : ttlSeconds)
 }
 
-function running({ id, ttlSeconds }: Lease, expiresMs: number): TrackedLease {
-  return { id, ttlSeconds, expiresMs, at: expiresMs, slot: -1 }
+function newTrackedLease({ id, ttlSeconds }: Lease, expiresMs: number): TrackedLease {
+  return { id, ttlSeconds, expiresMs, at: expiresMs, position: -1 }
 }

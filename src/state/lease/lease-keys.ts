@@ -11,8 +11,8 @@ const predicatesMax = 64
 /**
  * The keys attached to one lease.
  *
- * Authorization asks, for every put and renewal, whether the user may write all of them. For large leases the number of keys that
- * fail each recent predicate is kept up to date, so that a check does not need a scan.
+ * Authorization checks, for every put and renewal, whether the user may write all of them. For large leases the number
+ * of keys that fail each recent predicate is kept up to date, so that a check does not need a scan.
  */
 export class LeaseKeys implements Iterable<string> {
   readonly #keys = new LargeSet<string>()

@@ -82,22 +82,22 @@ export class Leases {
 
   /** Removes a lease. The caller must delete its keys first (see `keysOf`). Fails with `LeaseNotFound`. */
   revoke(id: bigint): Outcome<Lease> {
-    const held = this.#entriesById.get(id)
-    if (held === undefined) return { failed: 'LeaseNotFound' }
+    const entry = this.#entriesById.get(id)
+    if (entry === undefined) return { failed: 'LeaseNotFound' }
     this.#entriesById.delete(id)
-    this.#countKeys(held, -1)
+    this.#countKeys(entry, -1)
     this.#counts.add('leases', -1)
     this.#ops.push({ key: idKey('leases', id), value: undefined })
-    return { ok: held.lease }
+    return { ok: entry.lease }
   }
 
   /** Records the remaining TTL, so that a new primary does not restart the full TTL. Fails with `LeaseNotFound`. */
   checkpoint(id: bigint, remainingTtlSeconds: number): Outcome<Lease> {
-    const held = this.#entriesById.get(id)
-    if (held === undefined) return { failed: 'LeaseNotFound' }
-    held.lease = { ...held.lease, remainingTtlSeconds }
-    this.#write(held.lease)
-    return { ok: held.lease }
+    const entry = this.#entriesById.get(id)
+    if (entry === undefined) return { failed: 'LeaseNotFound' }
+    entry.lease = { ...entry.lease, remainingTtlSeconds }
+    this.#write(entry.lease)
+    return { ok: entry.lease }
   }
 
   exists(id: bigint): boolean {
@@ -106,24 +106,24 @@ export class Leases {
 
   /** Attaches `key` to an existing lease. The caller must detach the key from its previous lease. */
   attach(id: bigint, key: string): void {
-    const held = this.#entriesById.get(id)
-    assert(held !== undefined, 'a key is attached only to an existing lease', id)
-    const { keys } = held
-    this.#countKeys(held, -1)
-    if (keys === undefined || keys === key) held.keys = key
-    else if (typeof keys === 'string') held.keys = new LeaseKeys([keys, key])
+    const entry = this.#entriesById.get(id)
+    assert(entry !== undefined, 'a key is attached only to an existing lease', id)
+    const { keys } = entry
+    this.#countKeys(entry, -1)
+    if (keys === undefined || keys === key) entry.keys = key
+    else if (typeof keys === 'string') entry.keys = new LeaseKeys([keys, key])
     else keys.add(key)
-    this.#countKeys(held, 1)
+    this.#countKeys(entry, 1)
   }
 
   /** Detaches `key`. Does nothing if the lease does not exist or the key is not attached to it. */
   detach(id: bigint, key: string): void {
-    const held = this.#entriesById.get(id)
-    if (held === undefined) return
-    this.#countKeys(held, -1)
-    if (held.keys === key) held.keys = undefined
-    else if (held.keys instanceof LeaseKeys) held.keys.delete(key)
-    this.#countKeys(held, 1)
+    const entry = this.#entriesById.get(id)
+    if (entry === undefined) return
+    this.#countKeys(entry, -1)
+    if (entry.keys === key) entry.keys = undefined
+    else if (entry.keys instanceof LeaseKeys) entry.keys.delete(key)
+    this.#countKeys(entry, 1)
   }
 
   /** Estimated heap usage of all leases, including the leader's expiry tracking. */
@@ -143,7 +143,10 @@ export class Leases {
     return typeof keys === 'string' ? [keys] : (keys ?? [])
   }
 
-  /** True if `predicate` holds for all keys of the lease, or the lease does not exist. See `LeaseKeys.every` for the cost. */
+  /**
+   * True if `predicate` holds for all keys of the lease, or the lease does not exist. See `LeaseKeys.every` for the
+   * cost.
+   */
   everyKey(id: bigint, predicate: KeyPredicate): boolean {
     const keys = this.#entriesById.get(id)?.keys
     return typeof keys === 'string' ? predicate(keys) : (keys?.every(predicate) ?? true)

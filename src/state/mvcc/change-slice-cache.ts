@@ -42,7 +42,7 @@ export class ChangeSliceCache {
   async addPrevious(slice: ChangeSlice, changes: readonly Change[]): Promise<number> {
     if (!changes.some(({ previousOnDisk }) => previousOnDisk)) return slice.upTo
     const upTo = await addPrevious(this.#state, changes)
-    this.#cached = this.#cached.filter((one) => one.slice !== slice)
+    this.#cached = this.#cached.filter((each) => each.slice !== slice)
     this.#keep(upTo === undefined ? [slice] : slice.splitAfter(upTo))
     return upTo ?? slice.upTo
   }
@@ -53,10 +53,10 @@ export class ChangeSliceCache {
 
   #keep(slices: readonly ChangeSlice[]): void {
     const kept = [...this.#cached, ...slices.map((slice) => ({ slice, bytes: slice.bytes }))].slice(-maxCachedSlices)
-    let bytes = kept.reduce((sum, one) => sum + one.bytes, 0)
-    const from = kept.findIndex((one) => {
+    let bytes = kept.reduce((sum, each) => sum + each.bytes, 0)
+    const from = kept.findIndex((each) => {
       if (bytes <= maxCachedBytes) return true
-      bytes -= one.bytes
+      bytes -= each.bytes
       return false
     })
     this.#cached = from < 0 ? [] : kept.slice(from)

@@ -92,7 +92,7 @@ export class Compactor {
     const { pace, flush, signal, onCompacted, onBegin } = this.#options
     const { observer } = pace
     const nowMs = (): number => observer?.nowMs() ?? 0
-    const beganMs = nowMs()
+    const startMs = nowMs()
     if (previous !== undefined) await onBegin(revision, previous)
     let next: CompactionCursor | undefined = compactStart
     let batch = 0
@@ -124,7 +124,7 @@ export class Compactor {
     log.mark(finishedCompactionKey, revision)
     await flush()
     this.#finishedRevision = revision
-    observer?.onFinished(nowMs() - beganMs)
+    observer?.onFinished(nowMs() - startMs)
     onCompacted()
   }
 }

@@ -28,7 +28,7 @@ export function tryEvaluateCompare(
 
 /** Evaluates any compare, yielding and loading rows as needed. */
 export function* evaluateCompareInSteps(
-  { state, loaded, turns }: OperationContext,
+  { state, loaded, budget }: OperationContext,
   compare: Compare,
   at: number,
 ): Steps<boolean> {
@@ -52,8 +52,8 @@ export function* evaluateCompareInSteps(
       yield refs
       for (const ref of refs) if (!evaluateForRow(compare, loaded.take(ref))) return false
     }
-    turns.chargeKeys(slots.length)
-    if (turns.shouldYield()) yield yieldOnly
+    budget.chargeKeys(slots.length)
+    if (budget.shouldYield()) yield yieldOnly
   }
   return exists || evaluateForMissingKey(compare)
 }

@@ -27,17 +27,17 @@ export function deleteNow(
 
 /** Deletes the live keys of a range. */
 export function* deleteRange(
-  work: OperationContext,
+  context: OperationContext,
   writer: Writer,
   request: DeleteRangeRequest,
 ): Steps<DeleteRangeResult> {
-  const { index, steps } = work.state
+  const { index, steps } = context.state
   let prevKvs: readonly KeyValue[] = []
   if (request.prevKv) {
-    const run = new RangeExecution(work.state, rangeToDelete(request), writer.revision)
-    prevKvs = (run.tryNow(work.loaded) ?? (yield* run.steps(work.loaded))).kvs
-    work.turns.chargeKeys(run.looked)
-    if (work.turns.shouldYield()) yield yieldOnly
+    const run = new RangeExecution(context.state, rangeToDelete(request), writer.revision)
+    prevKvs = (run.tryNow(context.loaded) ?? (yield* run.steps(context.loaded))).kvs
+    context.budget.chargeKeys(run.keysVisited)
+    if (context.budget.shouldYield()) yield yieldOnly
   }
   const range = keyRange(request.key, request.rangeEnd)
   const to = range.one ? `${range.from}\0` : range.to
@@ -45,22 +45,22 @@ export function* deleteRange(
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []
     next = index.collect({ from: next, to }, steps.writes, slots)
-    deleted += deleteSlots(work, writer, slots)
-    if (work.turns.shouldYield(slots.length)) yield yieldOnly
+    deleted += deleteSlots(context, writer, slots)
+    if (context.budget.shouldYield(slots.length)) yield yieldOnly
   }
   return { revision: writer.revision, deleted, prevKvs }
 }
 
 /** Deletes the given keys in key order, skipping those that do not exist. Returns the number deleted. */
-export function* deleteKeys(work: OperationContext, writer: Writer, keys: Iterable<string>): Steps<number> {
-  const { index, steps } = work.state
+export function* deleteKeys(context: OperationContext, writer: Writer, keys: Iterable<string>): Steps<number> {
+  const { index, steps } = context.state
   const inOrder = [...keys]
   yield* sortInSteps(inOrder, (a, b) => a < b, steps)
   let deleted = 0
   for (let start = 0; start < inOrder.length; start += steps.writes) {
     const slots = inOrder.slice(start, start + steps.writes).map((key) => index.find(key))
-    deleted += deleteSlots(work, writer, slots)
-    if (work.turns.shouldYield(slots.length)) yield yieldOnly
+    deleted += deleteSlots(context, writer, slots)
+    if (context.budget.shouldYield(slots.length)) yield yieldOnly
   }
   return deleted
 }

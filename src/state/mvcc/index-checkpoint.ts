@@ -71,15 +71,15 @@ export function* writeIndex({
   yield block.bytes
   // A key with a revision to write keeps its slot until the end. Any slot allocated in the meantime belongs to a new
   // key.
-  const places = new Int32Array(index.slots.used).fill(-1)
+  const positions = new Int32Array(index.slots.used).fill(-1)
   let keys = 0
   let revisions = 0
   let newestSeen = revision
   block.begin(keysTag)
-  for (let slot = 0; slot < places.length; slot++) {
+  for (let slot = 0; slot < positions.length; slot++) {
     const count = countRevisionsAt(index, slot, revision)
     if (count === 0) continue
-    places[slot] = keys++
+    positions[slot] = keys++
     revisions += count
     for (let written = 0; written < count; ) {
       if (block.isFull) {
@@ -99,7 +99,7 @@ export function* writeIndex({
       block.begin(leavesTag)
     }
     const part = index.partFrom(next)
-    block.leaf(part, places)
+    block.leaf(part, positions)
     next = part.next
   }
   yield block.bytes
@@ -125,8 +125,8 @@ class BlockWriter {
   /** The number of revisions, or leaf keys, in this block. */
   #written = 0
   /** The last key written, possibly in an earlier block. */
-  #before = ''
-  #placeExpected = 0
+  #previousKey = ''
+  #expectedPosition = 0
 
   constructor(index: KeyIndex) {
     this.#index = index
@@ -162,8 +162,8 @@ class BlockWriter {
     const until = Math.min(count, from + blockRevisions - this.#written)
     this.#written += until - from
     this.#reserve(key.length + (3 + (until - from) * revisionNumbers) * varintBytesMax + leaseBytes)
-    const shared = commonPrefixLength(this.#before, key)
-    this.#before = key
+    const shared = commonPrefixLength(this.#previousKey, key)
+    this.#previousKey = key
     this.#number(shared)
     this.#number(key.length - shared)
     for (let i = shared; i < key.length; i++) this.#buffer[this.#at++] = key.charCodeAt(i)
@@ -176,9 +176,9 @@ class BlockWriter {
     return until
   }
 
-  /** @param places the position of each written key, indexed by slot; other keys are omitted */
-  leaf({ from, skip, slots, heads }: LeafPart, places: Int32Array): void {
-    const written = slots.reduce((count, slot) => count + (placeOf(places, slot) < 0 ? 0 : 1), 0)
+  /** @param positions the position of each written key, indexed by slot; other keys are omitted */
+  leaf({ from, skip, slots, heads }: LeafPart, positions: Int32Array): void {
+    const written = slots.reduce((count, slot) => count + (getPosition(positions, slot) < 0 ? 0 : 1), 0)
     if (written === 0) return
     this.#written += written
     this.#reserve(from.length + 3 * varintBytesMax + written * (varintBytesMax + headBytes))
@@ -187,11 +187,11 @@ class BlockWriter {
     this.#number(skip)
     this.#number(written)
     for (let i = 0; i < slots.length; i++) {
-      const place = placeOf(places, slots[i] as number)
-      if (place < 0) continue
-      const moved = place - this.#placeExpected
-      this.#number(moved < 0 ? -2 * moved - 1 : 2 * moved)
-      this.#placeExpected = place + 1
+      const position = getPosition(positions, slots[i] as number)
+      if (position < 0) continue
+      const delta = position - this.#expectedPosition
+      this.#number(delta < 0 ? -2 * delta - 1 : 2 * delta)
+      this.#expectedPosition = position + 1
       this.#at = this.#buffer.writeUInt32LE(heads[i] as number, this.#at)
     }
   }
@@ -219,8 +219,8 @@ class BlockWriter {
   }
 }
 
-function placeOf(places: Int32Array, slot: number): number {
-  return slot < places.length ? (places[slot] as number) : -1
+function getPosition(positions: Int32Array, slot: number): number {
+  return slot < positions.length ? (positions[slot] as number) : -1
 }
 
 /** Loads the blocks of a checkpoint into an empty index. The caller must then call `finishRestore`. */
@@ -230,8 +230,8 @@ export class IndexCheckpointReader extends VarintReader {
   #key = Buffer.allocUnsafeSlow(1 << 10)
   #keyBytes = 0
   #slot = -1
-  #placeExpected = 0
-  #inParts = 0
+  #expectedPosition = 0
+  #keysInParts = 0
   keys = 0
   /** Undefined if the keys were written in sorted order. */
   parts: LeafPart[] | undefined
@@ -266,8 +266,8 @@ export class IndexCheckpointReader extends VarintReader {
         const revisions = this.varint(block)
         this.requiredRevision = this.varint(block)
         if (revisions !== this.revisions) return `it has ${this.revisions} revisions, expected ${revisions}`
-        if (this.parts === undefined || this.#inParts === this.keys) return undefined
-        return `it has ${this.keys} keys, but its leaves have ${this.#inParts}`
+        if (this.parts === undefined || this.#keysInParts === this.keys) return undefined
+        return `it has ${this.keys} keys, but its leaves have ${this.#keysInParts}`
       }
       default:
         return 'another version of this program wrote it'
@@ -312,14 +312,14 @@ export class IndexCheckpointReader extends VarintReader {
     const slots = new Int32Array(size)
     const heads = new Uint32Array(size)
     for (let i = 0; i < size; i++) {
-      const moved = this.varint(block)
-      const place = this.#placeExpected + (moved % 2 === 0 ? moved / 2 : -(moved + 1) / 2)
-      slots[i] = place
-      this.#placeExpected = place + 1
+      const delta = this.varint(block)
+      const position = this.#expectedPosition + (delta % 2 === 0 ? delta / 2 : -(delta + 1) / 2)
+      slots[i] = position
+      this.#expectedPosition = position + 1
       heads[i] = block.readUInt32LE(this.at)
       this.at += headBytes
     }
-    this.#inParts += size
+    this.#keysInParts += size
     return { from, skip, slots, heads }
   }
 }

@@ -53,8 +53,13 @@ export class IndexCheckpointer {
   }
 
   /** Records the checkpoint found at startup. `rowsBehind` rows are newer than it. */
-  found(copy: { readonly revision: number; readonly compactRevision: number; readonly rowsBehind: number }): void {
-    this.#last = { revision: copy.revision, compactRevision: copy.compactRevision, rowsAdded: -copy.rowsBehind }
+  found(checkpoint: {
+    readonly revision: number
+    readonly compactRevision: number
+    readonly rowsBehind: number
+  }): void {
+    const { revision, compactRevision, rowsBehind } = checkpoint
+    this.#last = { revision, compactRevision, rowsAdded: -rowsBehind }
   }
 
   /** Starts a checkpoint if one is due. Call it periodically. */
@@ -101,25 +106,25 @@ export class IndexCheckpointer {
     const { kept } = engine
     // Skip while a compaction has deleted only some of its rows. The next startup has to scan them.
     if (kept === undefined || compactRevision !== this.#options.finishedCompactRevision()) return
-    let useful = true
-    const copy: IndexCheckpointSource = {
+    let usable = true
+    const checkpoint: IndexCheckpointSource = {
       index,
       revision: log.flushedRevision,
       compactRevision,
       revisionNow: () => {
-        const { indexRevision, revision, mayRollBack: mayTakeBack } = state
-        useful &&= !(mayTakeBack && indexRevision > revision)
-        return useful ? indexRevision : unreachableRevision
+        const { indexRevision, revision, mayRollBack } = state
+        usable &&= !(mayRollBack && indexRevision > revision)
+        return usable ? indexRevision : unreachableRevision
       },
     }
     // Record the attempt even if it fails, so that a full disk is not retried immediately.
-    this.#last = { revision: copy.revision, compactRevision, rowsAdded: log.rowsAdded - log.unflushed.length }
+    this.#last = { revision: checkpoint.revision, compactRevision, rowsAdded: log.rowsAdded - log.unflushed.length }
     const unpin = pins.pin(0) // keep compaction from deleting rows in the meantime
     this.#running = engine
       .sync()
-      .then(() => kept.write(this.#withDeadline(writeIndex(copy))))
+      .then(() => kept.write(this.#withDeadline(writeIndex(checkpoint))))
       .then(() => {
-        if (!useful) this.#last = this.#noCheckpoint()
+        if (!usable) this.#last = this.#noCheckpoint()
       })
       .catch((error: Error) => {
         if (engine.failure !== undefined) this.#options.onFailure(engine.failure)

@@ -18,11 +18,11 @@ interface Shard {
    * Two numbers per bucket: the slot (or `empty` or `removed`) and the key's hash, which avoids reading non-matching
    * keys.
    */
-  places: Int32Array
+  buckets: Int32Array
   /** The number of non-empty buckets, including removed ones. */
   filled: number
   /** Overflow for keys that found no bucket. */
-  homeless: Map<string, number> | undefined
+  overflow: Map<string, number> | undefined
 }
 
 export class KeyHash {
@@ -31,69 +31,71 @@ export class KeyHash {
 
   constructor(slots: KeySlots) {
     this.#slots = slots
-    for (let i = 0; i < shardCount; i++) this.#shards.push({ places: emptyBuckets(64), filled: 0, homeless: undefined })
+    for (let i = 0; i < shardCount; i++) {
+      this.#shards.push({ buckets: emptyBuckets(64), filled: 0, overflow: undefined })
+    }
   }
 
   /** The slot of `key`, or -1. */
   find(key: string): number {
     const hash = hashKey(key)
     const shard = this.#shards[hash & (shardCount - 1)] as Shard
-    const place = this.#findBucket(shard, hash, key)
-    if (place >= 0) return shard.places[place] as number
-    return shard.homeless === undefined ? -1 : (shard.homeless.get(key) ?? -1)
+    const bucket = this.#findBucket(shard, hash, key)
+    if (bucket >= 0) return shard.buckets[bucket] as number
+    return shard.overflow === undefined ? -1 : (shard.overflow.get(key) ?? -1)
   }
 
   /** Adds a key that is not yet in the table. */
   add(key: string, slot: number): void {
     const hash = hashKey(key)
     const shard = this.#shards[hash & (shardCount - 1)] as Shard
-    if (shard.filled * 8 >= shard.places.length * 3) rebuild(shard, this.#slots) // load factor 3/4
+    if (shard.filled * 8 >= shard.buckets.length * 3) rebuild(shard, this.#slots) // load factor 3/4
     put(shard, hash, key, slot)
   }
 
   remove(key: string): void {
     const hash = hashKey(key)
     const shard = this.#shards[hash & (shardCount - 1)] as Shard
-    const place = this.#findBucket(shard, hash, key)
-    if (place < 0) {
-      assert(shard.homeless?.delete(key) === true, 'a removed key is in the table', key)
+    const bucket = this.#findBucket(shard, hash, key)
+    if (bucket < 0) {
+      assert(shard.overflow?.delete(key) === true, 'a removed key is in the table', key)
       return
     }
-    const next = shard.places[(place + 2) & (shard.places.length - 1)]
-    shard.places[place] = next === empty ? empty : removed
+    const next = shard.buckets[(bucket + 2) & (shard.buckets.length - 1)]
+    shard.buckets[bucket] = next === empty ? empty : removed
     if (next === empty) shard.filled--
   }
 
   #findBucket(shard: Shard, hash: number, key: string): number {
-    const places = shard.places
-    const mask = places.length - 1
-    let place = firstBucket(hash, mask)
+    const buckets = shard.buckets
+    const mask = buckets.length - 1
+    let bucket = firstBucket(hash, mask)
     for (let probes = 0; probes < probesMax; probes++) {
-      const slot = places[place] as number
+      const slot = buckets[bucket] as number
       if (slot === empty) return -1
-      if (slot !== removed && places[place + 1] === hash && this.#slots.keyOf(slot) === key) return place
-      place = (place + 2) & mask
+      if (slot !== removed && buckets[bucket + 1] === hash && this.#slots.keyOf(slot) === key) return bucket
+      bucket = (bucket + 2) & mask
     }
     return -1
   }
 }
 
 function put(shard: Shard, hash: number, key: string, slot: number): void {
-  const places = shard.places
-  const mask = places.length - 1
-  let place = firstBucket(hash, mask)
+  const buckets = shard.buckets
+  const mask = buckets.length - 1
+  let bucket = firstBucket(hash, mask)
   for (let probes = 0; probes < probesMax; probes++) {
-    const there = places[place] as number
-    if (there < 0) {
-      if (there === empty) shard.filled++
-      places[place] = slot
-      places[place + 1] = hash
+    const occupant = buckets[bucket] as number
+    if (occupant < 0) {
+      if (occupant === empty) shard.filled++
+      buckets[bucket] = slot
+      buckets[bucket + 1] = hash
       return
     }
-    place = (place + 2) & mask
+    bucket = (bucket + 2) & mask
   }
-  shard.homeless ??= new Map()
-  shard.homeless.set(key, slot)
+  shard.overflow ??= new Map()
+  shard.overflow.set(key, slot)
 }
 
 /**
@@ -101,29 +103,29 @@ function put(shard: Shard, hash: number, key: string, slot: number): void {
  * they are.
  */
 function rebuild(shard: Shard, slots: KeySlots): void {
-  const before = shard.places
+  const before = shard.buckets
   let keys = 0
-  for (let place = 0; place < before.length; place += 2) if ((before[place] as number) >= 0) keys++
-  shard.places = emptyBuckets(keys * 4 >= before.length ? before.length : before.length / 2)
+  for (let bucket = 0; bucket < before.length; bucket += 2) if ((before[bucket] as number) >= 0) keys++
+  shard.buckets = emptyBuckets(keys * 4 >= before.length ? before.length : before.length / 2)
   shard.filled = 0
-  const { places } = shard
-  const mask = places.length - 1
+  const { buckets } = shard
+  const mask = buckets.length - 1
   for (let at = 0; at < before.length; at += 2) {
     const slot = before[at] as number
     if (slot < 0) continue
     const hash = before[at + 1] as number
-    let place = firstBucket(hash, mask)
+    let bucket = firstBucket(hash, mask)
     let probes = 1
-    while (places[place] !== empty && probes < probesMax) {
-      place = (place + 2) & mask
+    while (buckets[bucket] !== empty && probes < probesMax) {
+      bucket = (bucket + 2) & mask
       probes++
     }
-    if (places[place] !== empty) {
+    if (buckets[bucket] !== empty) {
       put(shard, hash, slots.keyOf(slot), slot) // also finds no bucket, so the key goes into the overflow map
       continue
     }
-    places[place] = slot
-    places[place + 1] = hash
+    buckets[bucket] = slot
+    buckets[bucket + 1] = hash
     shard.filled++
   }
 }

@@ -1,8 +1,8 @@
 /**
  * The older revisions of one key, as a flat list of numbers (see `key-index.ts`).
  *
- * A short history is a plain array. V8 aborts the process when an array grows beyond about 112 million elements, and copies the array
- * each time it grows, so a long history moves into chunks outside the heap.
+ * A short history is a plain array. V8 aborts the process when an array grows beyond about 112 million elements, and
+ * copies the array each time it grows, so a long history moves into chunks outside the heap.
  */
 export type History = number[] | LongHistory
 
@@ -51,7 +51,7 @@ export class LongHistory {
 }
 
 /** The same numbers in a `LongHistory` if `history` is an array that has become too long; otherwise undefined. */
-export function outgrown(history: History): LongHistory | undefined {
+export function toLongHistoryIfNeeded(history: History): LongHistory | undefined {
   if (history.length < chunkNumbers || history instanceof LongHistory) return undefined
   const long = new LongHistory()
   for (const value of history) long.push(value)

@@ -249,8 +249,8 @@ export class KeyIndex {
     for (const slot of batch) {
       const key = this.slots.keyOf(slot)
       const before = key === from.key ? from.dropped : 0
-      const room = rowsMax - dropped.mains.length
-      const after = room <= 0 ? before : this.#compactKey(slot, { revision, before, room, dropped })
+      const budget = rowsMax - dropped.mains.length
+      const after = budget <= 0 ? before : this.#compactKey(slot, { revision, before, budget, dropped })
       if (after !== undefined) return { key, dropped: after }
     }
     if (next !== undefined) return { key: next, dropped: 0 }
@@ -384,23 +384,23 @@ export class KeyIndex {
   }
 
   /**
-   * Drops up to `room` more revisions of a key. Returns undefined if the key is finished, or else the total dropped so
-   * far.
+   * Drops up to `budget` more revisions of a key. Returns undefined if the key is finished, or else the total dropped
+   * so far.
    */
   #compactKey(
     slot: number,
-    { revision, before, room, dropped }: { revision: number; before: number; room: number; dropped: DroppedRows },
+    { revision, before, budget, dropped }: { revision: number; before: number; budget: number; dropped: DroppedRows },
   ): number | undefined {
     const record = this.recordAt(slot, revision)
     if (record === none) return undefined
     const older = record === newest ? (this.slots.historyOf(slot)?.length ?? 0) : record
-    const end = Math.min(older, (before + room) * recordNumbers)
+    const end = Math.min(older, (before + budget) * recordNumbers)
     for (let at = before * recordNumbers; at < end; at += recordNumbers) this.#drop(slot, at, dropped)
-    if (end < older) return before + room
-    const deadAndOld = this.versionOf(slot, record) === 0 && this.mainOf(slot, record) < revision
-    if (deadAndOld) this.#drop(slot, record, dropped)
-    if (deadAndOld && record === newest) this.#remove(slot)
-    else this.#truncateHistory(slot, deadAndOld ? record + recordNumbers : older)
+    if (end < older) return before + budget
+    const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainOf(slot, record) < revision
+    if (isOldTombstone) this.#drop(slot, record, dropped)
+    if (isOldTombstone && record === newest) this.#remove(slot)
+    else this.#truncateHistory(slot, isOldTombstone ? record + recordNumbers : older)
     return undefined
   }
 

@@ -9,7 +9,7 @@
  * where some key needs them. The tree adds about 12 bytes and the hash table 11 to 21.
  */
 import { defined } from '../../base/assert.ts'
-import { type History, historyHeapBytes, historyOffHeapBytes, outgrown } from './key-history.ts'
+import { type History, historyHeapBytes, historyOffHeapBytes, toLongHistoryIfNeeded } from './key-history.ts'
 
 const pageBits = 12
 export const pageSlots = 1 << pageBits
@@ -146,7 +146,7 @@ export class KeySlots {
     this.#countHistory(history, -1)
     history.push(main, sub, create, version, rowBytes)
     this.#countHistory(history, 1)
-    const long = outgrown(history)
+    const long = toLongHistoryIfNeeded(history)
     if (long !== undefined) this.setHistory(slot, long)
   }
 

@@ -67,11 +67,11 @@ export class KeyTree {
   insert(key: string, slot: number, live: boolean): void {
     let at = this.#findLeaf(key)
     let leaf = this.#leaf(at)
-    let place = this.#lowerBound(leaf, key)
+    let position = this.#lowerBound(leaf, key)
     if (leaf.size === leafSlots) {
       const right = new Leaf()
       // When appending at the end, keep the left leaf full, so that sequential inserts waste no space.
-      const keep = place === leafSlots && at === this.#leaves.length - 1 ? leafSlots : leafSlots / 2
+      const keep = position === leafSlots && at === this.#leaves.length - 1 ? leafSlots : leafSlots / 2
       right.slots.set(leaf.slots.subarray(keep))
       right.size = leafSlots - keep
       leaf.size = keep
@@ -81,16 +81,16 @@ export class KeyTree {
       this.#firsts.splice(at + 1, 0, right.size === 0 ? key : this.#table.keyOf(right.at(0)))
       this.#recomputeHeads(at)
       this.#recomputeHeads(at + 1)
-      if (place > keep || (place === keep && right.size === 0)) {
+      if (position > keep || (position === keep && right.size === 0)) {
         at++
         leaf = right
-        place -= keep
+        position -= keep
       }
     }
-    leaf.slots.copyWithin(place + 1, place, leaf.size)
-    leaf.slots[place] = slot
-    leaf.heads.copyWithin(place + 1, place, leaf.size)
-    leaf.heads[place] = packKeyHead(key, leaf.skip)
+    leaf.slots.copyWithin(position + 1, position, leaf.size)
+    leaf.slots[position] = slot
+    leaf.heads.copyWithin(position + 1, position, leaf.size)
+    leaf.heads[position] = packKeyHead(key, leaf.skip)
     leaf.size++
     if (live) leaf.live++
     this.#size++
@@ -99,10 +99,10 @@ export class KeyTree {
   remove(key: string, live: boolean): void {
     const at = this.#findLeaf(key)
     const leaf = this.#leaf(at)
-    const place = this.#lowerBound(leaf, key)
-    assert(place < leaf.size && this.#table.keyOf(leaf.at(place)) === key, 'a removed key is in the tree', key)
-    leaf.slots.copyWithin(place, place + 1, leaf.size)
-    leaf.heads.copyWithin(place, place + 1, leaf.size)
+    const position = this.#lowerBound(leaf, key)
+    assert(position < leaf.size && this.#table.keyOf(leaf.at(position)) === key, 'a removed key is in the tree', key)
+    leaf.slots.copyWithin(position, position + 1, leaf.size)
+    leaf.heads.copyWithin(position, position + 1, leaf.size)
     leaf.size--
     if (live) leaf.live--
     this.#size--
@@ -124,15 +124,15 @@ export class KeyTree {
    */
   collect(span: Span, limit: number, out: number[]): string | undefined {
     let at = this.#findLeaf(span.from)
-    let place = this.#lowerBound(this.#leaf(at), span.from)
+    let position = this.#lowerBound(this.#leaf(at), span.from)
     const maxLength = out.length + limit
-    for (; at < this.#leaves.length; at++, place = 0) {
+    for (; at < this.#leaves.length; at++, position = 0) {
       if (span.to !== undefined && at > 0 && defined(this.#firsts[at], 'each leaf has a first key') >= span.to) break
       if (out.length >= maxLength) return this.#firsts[at]
       const leaf = this.#leaf(at)
       const end = this.#endIn(at, span.to)
-      const stop = Math.min(end, place + maxLength - out.length)
-      for (; place < stop; place++) out.push(leaf.at(place))
+      const stop = Math.min(end, position + maxLength - out.length)
+      for (; position < stop; position++) out.push(leaf.at(position))
       if (stop < end) return this.#table.keyOf(leaf.at(stop))
       if (end < leaf.size) break
     }
@@ -152,7 +152,7 @@ export class KeyTree {
       const start = at === lowest ? this.#lowerBound(leaf, span.from) : 0
       const end = this.#endIn(at, span.to)
       const stop = Math.max(start, end - (maxLength - out.length))
-      for (let place = end - 1; place >= stop; place--) out.push(leaf.at(place))
+      for (let position = end - 1; position >= stop; position--) out.push(leaf.at(position))
       if (stop > start) return this.#table.keyOf(leaf.at(stop))
       if (at > lowest && out.length >= maxLength) return this.#firsts[at]
     }
@@ -171,14 +171,14 @@ export class KeyTree {
 
   #count(span: Span, withDeleted: boolean): number {
     let at = this.#findLeaf(span.from)
-    let place = this.#lowerBound(this.#leaf(at), span.from)
+    let position = this.#lowerBound(this.#leaf(at), span.from)
     let count = 0
-    for (; at < this.#leaves.length; at++, place = 0) {
+    for (; at < this.#leaves.length; at++, position = 0) {
       const leaf = this.#leaf(at)
       const end = this.#endIn(at, span.to)
-      if (withDeleted) count += Math.max(0, end - place)
-      else if (place === 0 && end === leaf.size) count += leaf.live
-      else for (; place < end; place++) if (this.#isLive(leaf.at(place))) count++
+      if (withDeleted) count += Math.max(0, end - position)
+      else if (position === 0 && end === leaf.size) count += leaf.live
+      else for (; position < end; position++) if (this.#isLive(leaf.at(position))) count++
       if (end < leaf.size) break
       if (span.to !== undefined && at + 1 < this.#leaves.length && this.#first(at + 1) >= span.to) break
     }
@@ -192,12 +192,12 @@ export class KeyTree {
   partFrom(from: string): LeafPart & { readonly next: string | undefined } {
     const at = this.#findLeaf(from)
     const leaf = this.#leaf(at)
-    const place = this.#lowerBound(leaf, from)
+    const position = this.#lowerBound(leaf, from)
     return {
       from,
       skip: leaf.skip,
-      slots: leaf.slots.subarray(place, leaf.size),
-      heads: leaf.heads.subarray(place, leaf.size),
+      slots: leaf.slots.subarray(position, leaf.size),
+      heads: leaf.heads.subarray(position, leaf.size),
       next: this.#firsts[at + 1],
     }
   }
@@ -280,8 +280,8 @@ export class KeyTree {
     let high = leaf.size
     while (low < high) {
       const middle = (low + high) >>> 1
-      const there = leaf.heads[middle] as number
-      const below = there === head ? this.#table.keyOf(leaf.at(middle)) < key : there < head
+      const middleHead = leaf.heads[middle] as number
+      const below = middleHead === head ? this.#table.keyOf(leaf.at(middle)) < key : middleHead < head
       if (below) low = middle + 1
       else high = middle
     }
@@ -325,9 +325,9 @@ export function packKeyHead(key: string, skip: number): number {
   return head >>> 0
 }
 
-/** The length of the common prefix of two keys, up to `most`. The first `from` characters are known to match. */
-export function commonPrefixLength(a: string, b: string, from = 0, most = a.length): number {
-  const length = Math.min(most, b.length)
+/** The length of the common prefix of two keys, up to `maxLength`. The first `from` characters are known to match. */
+export function commonPrefixLength(a: string, b: string, from = 0, maxLength = a.length): number {
+  const length = Math.min(maxLength, b.length)
   let i = from
   while (i < length && a.charCodeAt(i) === b.charCodeAt(i)) i++
   return i

@@ -95,7 +95,7 @@ export class RangeExecution {
   #count = 0
   #collected = false
   /** The number of index keys visited. */
-  looked = 0
+  keysVisited = 0
 
   /**
    * @param current the revision for the header, and for reading unless the request specifies another
@@ -206,7 +206,7 @@ export class RangeExecution {
       const slots: number[] = []
       const span = { from: this.#from, to: this.#to }
       const next = this.#descending ? index.collectDown(span, wanted, slots) : index.collect(span, wanted, slots)
-      this.looked += slots.length
+      this.keysVisited += slots.length
       for (const slot of slots) {
         const record = index.visibleRecordAt(slot, this.at)
         if (record === none) continue
@@ -240,8 +240,8 @@ export class RangeExecution {
 export function collectLimit(request: RangeRequest): number {
   const { limit, countOnly, sortTarget, sortOrder } = request
   // If the sort order is NONE, etcd truncates to limit + 1 in key order, even if it then sorts by another field.
-  const cutsFirst = !hasFilter(request) && (sortTarget === SortTarget.Key || sortOrder === SortOrder.None)
-  return countOnly ? 0 : cutsFirst && limit > 0 ? limit + 1 : Number.MAX_SAFE_INTEGER
+  const limitsBeforeSort = !hasFilter(request) && (sortTarget === SortTarget.Key || sortOrder === SortOrder.None)
+  return countOnly ? 0 : limitsBeforeSort && limit > 0 ? limit + 1 : Number.MAX_SAFE_INTEGER
 }
 
 export function hasFilter(request: RangeRequest): boolean {

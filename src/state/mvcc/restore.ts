@@ -31,7 +31,7 @@ export interface RestoredIndex {
   readonly scheduled: number
   readonly finished: number
   /** The keys of the markers that exist. */
-  readonly marks: readonly Buffer[]
+  readonly markers: readonly Buffer[]
 }
 
 /** The result of loading the index checkpoint at startup. */
@@ -52,20 +52,20 @@ export async function restore(
   engine: Engine,
   counts: Counts,
   yieldToLoop: StoreState['yieldToLoop'],
-): Promise<RestoredIndex & { readonly index: KeyIndex; readonly copy: CheckpointLoadResult }> {
+): Promise<RestoredIndex & { readonly index: KeyIndex; readonly checkpoint: CheckpointLoadResult }> {
   const { kept } = engine
-  let copy: CheckpointLoadResult
+  let checkpoint: CheckpointLoadResult
   if (kept !== undefined) {
     const index = new KeyIndex()
     const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, kept, counts)
-    if (found !== undefined && 'copy' in found) return { ...found, index }
+    if (found !== undefined && 'checkpoint' in found) return { ...found, index }
     // Remove the checkpoint before any write: although it does not match the current state, it could appear to match a
     // later one.
     if (found !== undefined) await kept.remove()
-    copy = found
+    checkpoint = found
   }
   const index = new KeyIndex()
-  return { ...(await restoreIndex({ index, yieldToLoop }, await withReadAhead(engine), counts)), index, copy }
+  return { ...(await restoreIndex({ index, yieldToLoop }, await withReadAhead(engine), counts)), index, checkpoint }
 }
 
 /**
@@ -77,13 +77,13 @@ export async function restoreIndex(
   source: RevisionSource,
   counts: Counts,
 ): Promise<RestoredIndex> {
-  const marks = await readCompactionMarkers(source)
-  counts.add('history', marks.marks.length)
+  const compaction = await readCompactionMarkers(source)
+  counts.add('history', compaction.markers.length)
   const { last, rows } = await readRows(restoring, source.scan(spaceRange('revisions')))
   counts.add('revisions', rows)
   restoring.index.finishRestore()
   // Compaction may have deleted the newest rows, but the revision must never go backwards.
-  return { ...marks, revision: Math.max(last, marks.scheduled, marks.finished) }
+  return { ...compaction, revision: Math.max(last, compaction.scheduled, compaction.finished) }
 }
 
 /**
@@ -95,16 +95,16 @@ async function restoreFromCheckpoint(
   engine: Engine,
   kept: CheckpointStorage,
   counts: Counts,
-): Promise<(RestoredIndex & { readonly copy: CheckpointLoadResult }) | { readonly useless: string } | undefined> {
-  const marks = await readCompactionMarkers(engine)
-  const { scheduled, finished } = marks
-  const copy = new IndexCheckpointReader(index)
+): Promise<(RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly useless: string } | undefined> {
+  const compaction = await readCompactionMarkers(engine)
+  const { scheduled, finished } = compaction
+  const reader = new IndexCheckpointReader(index)
   let counting: Promise<number> | undefined
   const read = await kept.read((block) => {
-    const useless = copy.take(block)
+    const useless = reader.take(block)
     if (useless !== undefined) return useless
     if (scheduled !== finished) return 'a compaction was interrupted'
-    if (finished > copy.revision || finished < copy.compactRevision) return 'it is older than the last compaction'
+    if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
     // Count rows on the thread pool while this thread fills the index.
     counting ??= engine.count(spaceRange('revisions'))
     counting.catch(() => undefined) // rethrown below if the checkpoint is intact
@@ -113,22 +113,22 @@ async function restoreFromCheckpoint(
   if (read === 'missing') return undefined
   if (read !== 'whole') return read
   const count = defined(await counting, 'an intact checkpoint has at least one block')
-  const newer = revisionRange(copy.revision + 1)
-  const source = await withReadAhead(engine, newer, Math.max(0, count - copy.revisions))
+  const newer = revisionRange(reader.revision + 1)
+  const source = await withReadAhead(engine, newer, Math.max(0, count - reader.revisions))
   const { last, rows } = await readRows({ index, yieldToLoop }, source.scan(newer))
-  index.finishRestore(copy.keys, copy.parts)
-  const dropped = finished > copy.compactRevision ? await replayCompaction(index, finished, yieldToLoop) : 0
-  const revision = Math.max(last, copy.revision)
-  if (copy.revisions + rows - dropped !== count || revision < copy.requiredRevision)
+  index.finishRestore(reader.keys, reader.parts)
+  const dropped = finished > reader.compactRevision ? await replayCompaction(index, finished, yieldToLoop) : 0
+  const revision = Math.max(last, reader.revision)
+  if (reader.revisions + rows - dropped !== count || revision < reader.requiredRevision)
     return { useless: 'rows are missing' }
-  counts.add('history', marks.marks.length)
+  counts.add('history', compaction.markers.length)
   counts.add('revisions', count)
-  const found = { revision: copy.revision, compactRevision: copy.compactRevision, rowsBehind: rows }
-  return { ...marks, revision, copy: found }
+  const found = { revision: reader.revision, compactRevision: reader.compactRevision, rowsBehind: rows }
+  return { ...compaction, revision, checkpoint: found }
 }
 
 async function readCompactionMarkers(source: RevisionSource): Promise<Omit<RestoredIndex, 'revision'>> {
-  const marks: Buffer[] = []
+  const markers: Buffer[] = []
   let scheduled = -1
   let finished = -1
   for await (const rows of source.scan(spaceRange('history'))) {
@@ -136,14 +136,14 @@ async function readCompactionMarkers(source: RevisionSource): Promise<Omit<Resto
       const revision = Number(value.readBigUInt64BE())
       if (key.equals(scheduledCompactionKey)) {
         scheduled = revision
-        marks.push(scheduledCompactionKey)
+        markers.push(scheduledCompactionKey)
       } else if (key.equals(finishedCompactionKey)) {
         finished = revision
-        marks.push(finishedCompactionKey)
+        markers.push(finishedCompactionKey)
       } else throw new Error(`unknown compaction marker in the history key space: ${key.toString('latin1')}`)
     }
   }
-  return { scheduled, finished, marks }
+  return { scheduled, finished, markers }
 }
 
 /** Adds rows to an index. Returns the last revision (1 if there are no rows) and the row count. */

@@ -26,9 +26,9 @@ export class RevisionPins {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting
     this.#waiting = []
-    for (const one of waiting) {
-      if (this.#pinnedBelow(one.below)) this.#waiting.push(one)
-      else one.resume()
+    for (const waiter of waiting) {
+      if (this.#pinnedBelow(waiter.below)) this.#waiting.push(waiter)
+      else waiter.resume()
     }
   }
 

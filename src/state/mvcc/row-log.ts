@@ -34,12 +34,12 @@ export class RowLog {
 
   /**
    * @param flushedRevision the newest revision in the storage engine
-   * @param marks the keys of the compaction markers that exist
+   * @param markers the keys of the compaction markers that exist
    */
-  constructor(counts: Counts, flushedRevision: number, marks: readonly Buffer[]) {
+  constructor(counts: Counts, flushedRevision: number, markers: readonly Buffer[]) {
     this.#counts = counts
     this.#flushedRevision = flushedRevision
-    for (const mark of marks) this.#existingMarkers.add(mark)
+    for (const marker of markers) this.#existingMarkers.add(marker)
   }
 
   /** The storage engine holds all rows up to this revision. Newer rows are in `unflushed`. */
@@ -82,12 +82,12 @@ export class RowLog {
     this.#counts.add('revisions', -1)
   }
 
-  mark(mark: Buffer, revision: number): void {
+  mark(marker: Buffer, revision: number): void {
     const value = Buffer.alloc(8)
     value.writeBigUInt64BE(BigInt(revision))
-    this.#ops.push({ key: mark, value })
-    if (this.#existingMarkers.has(mark)) return
-    this.#existingMarkers.add(mark)
+    this.#ops.push({ key: marker, value })
+    if (this.#existingMarkers.has(marker)) return
+    this.#existingMarkers.add(marker)
     this.#counts.add('history', 1)
   }
 

@@ -5,23 +5,23 @@
  * value would then retain its neighbours' memory, including rows that were flushed long ago.
  */
 
-const pieceBytes = 64 << 10
+const blockBytes = 64 << 10
 /** Larger Buffers get their own allocation. */
-const sharedMax = pieceBytes >> 3
+const sharedMax = blockBytes >> 3
 
 export class Slab {
-  #piece: Buffer = Buffer.allocUnsafeSlow(pieceBytes)
+  #block: Buffer = Buffer.allocUnsafeSlow(blockBytes)
   #used = 0
 
   /** Returns an uninitialized Buffer of `size` bytes. */
   take(size: number): Buffer {
     if (size > sharedMax) return Buffer.allocUnsafeSlow(size)
-    if (this.#used + size > pieceBytes) {
-      this.#piece = Buffer.allocUnsafeSlow(pieceBytes)
+    if (this.#used + size > blockBytes) {
+      this.#block = Buffer.allocUnsafeSlow(blockBytes)
       this.#used = 0
     }
     const start = this.#used
     this.#used += size
-    return this.#piece.subarray(start, start + size)
+    return this.#block.subarray(start, start + size)
   }
 }

@@ -66,7 +66,7 @@ export class LoadedRows {
 export interface OperationContext {
   readonly state: StoreState
   readonly loaded: LoadedRows
-  readonly turns: StepBudget
+  readonly budget: StepBudget
 }
 
 /** Rows fetched in one round trip. */

@@ -101,10 +101,10 @@ export class Store {
   #onSettled: (() => void)[] = []
 
   private constructor(options: StoreOptions, restored: Awaited<ReturnType<typeof restore>>) {
-    const { revision, scheduled, finished, marks, index, copy } = restored
+    const { revision, scheduled, finished, markers, index, checkpoint } = restored
     this.#options = options
-    this.checkpointLoadResult = copy
-    this.#state = new StoreState({ ...options, index, log: new RowLog(options.counts, revision, marks) })
+    this.checkpointLoadResult = checkpoint
+    this.#state = new StoreState({ ...options, index, log: new RowLog(options.counts, revision, markers) })
     this.#state.revision = this.#state.indexRevision = revision
     this.#state.compactRevision = Math.max(scheduled, finished)
     this.#state.attachLeases()
@@ -122,7 +122,7 @@ export class Store {
       onNotKept: options.onIndexNotKept,
       onFailure: options.onFailure,
     })
-    if (copy !== undefined && 'revision' in copy) this.#checkpointer.found(copy)
+    if (checkpoint !== undefined && 'revision' in checkpoint) this.#checkpointer.found(checkpoint)
   }
 
   /**
@@ -242,9 +242,9 @@ export class Store {
   applyDeleteRange(request: DeleteRangeRequest): Outcome<DeleteRangeResult> {
     const writer = this.#writer
     writer.begin(false)
-    const work = this.#newContext()
-    const result = deleteNow(work, writer, request)
-    if (result === undefined) return this.#runStep(this.#deleteRange(work, request))
+    const context = this.#newContext()
+    const result = deleteNow(context, writer, request)
+    if (result === undefined) return this.#runStep(this.#deleteRange(context, request))
     this.#state.stats.deletes++
     return { ok: { ...result, revision: writer.commit() } }
   }
@@ -299,8 +299,8 @@ export class Store {
    * @throws RequestError RangeStreamSort, RangeStreamFilter, Compacted, FutureRevision
    */
   rangeStream(request: RangeRequest, options: { readonly targetBytes: number }): AsyncIterable<RangeResult> {
-    const byKeyUpwards = request.sortTarget === SortTarget.Key && request.sortOrder === SortOrder.Ascend
-    if (request.sortOrder !== SortOrder.None && !byKeyUpwards) throw new RequestError('RangeStreamSort')
+    const byKeyAscending = request.sortTarget === SortTarget.Key && request.sortOrder === SortOrder.Ascend
+    if (request.sortOrder !== SortOrder.None && !byKeyAscending) throw new RequestError('RangeStreamSort')
     if (hasFilter(request)) throw new RequestError('RangeStreamFilter')
     this.#checkReadable(request.revision)
     const stream = request.sortTarget === SortTarget.Key ? streamRange : streamSortedRange
@@ -397,9 +397,9 @@ export class Store {
     if (revision > 0 && revision < this.#state.compactRevision) throw new RequestError('Compacted')
   }
 
-  *#deleteRange(work: OperationContext, request: DeleteRangeRequest): Steps<Outcome<DeleteRangeResult>> {
+  *#deleteRange(context: OperationContext, request: DeleteRangeRequest): Steps<Outcome<DeleteRangeResult>> {
     const writer = this.#writer
-    const result = yield* deleteRange(work, writer, request)
+    const result = yield* deleteRange(context, writer, request)
     this.#state.stats.deletes++
     if (writer.hasManyLeases) yield* writer.settleLeases()
     return { ok: { ...result, revision: writer.commit() } }
@@ -415,7 +415,7 @@ export class Store {
   }
 
   #newContext(loaded = this.#loaded): OperationContext {
-    return { state: this.#state, loaded, turns: new StepBudget(this.#state.steps) }
+    return { state: this.#state, loaded, budget: new StepBudget(this.#state.steps) }
   }
 
   /** Runs the next step of an apply. */

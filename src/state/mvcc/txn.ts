@@ -41,7 +41,7 @@ const notNested: readonly Decision[] = []
 /** The execution of one transaction. */
 export class TxnExecution {
   readonly #request: TxnRequest
-  readonly #work: OperationContext
+  readonly #context: OperationContext
   readonly #writer: Writer | undefined
   /** The store's revision before the first operation. */
   readonly #revision: number
@@ -57,11 +57,11 @@ export class TxnExecution {
   #ranges = 0
 
   /** @param writer undefined for a read-only transaction */
-  constructor(request: TxnRequest, work: OperationContext, writer: Writer | undefined) {
+  constructor(request: TxnRequest, context: OperationContext, writer: Writer | undefined) {
     this.#request = request
-    this.#work = work
+    this.#context = context
     this.#writer = writer
-    this.#revision = work.state.revision
+    this.#revision = context.state.revision
   }
 
   /** Returns the outcome if it takes one step and everything needed is in memory. Otherwise continue with `steps`. */
@@ -77,7 +77,7 @@ export class TxnExecution {
         this.#responses.push(response)
       }
       this.#done++
-      if (this.#failed !== undefined || this.#work.turns.shouldYield(1)) return undefined
+      if (this.#failed !== undefined || this.#context.budget.shouldYield(1)) return undefined
     }
     return this.#writer?.hasManyLeases === true ? undefined : this.#commit(decision)
   }
@@ -106,8 +106,8 @@ export class TxnExecution {
     const { compare, success, failure } = this.#request
     let succeeded = true
     for (const condition of compare) {
-      const holds = tryEvaluateCompare(this.#work, condition, this.#revision)
-      if (holds === undefined || this.#work.turns.shouldYield(1)) return undefined
+      const holds = tryEvaluateCompare(this.#context, condition, this.#revision)
+      if (holds === undefined || this.#context.budget.shouldYield(1)) return undefined
       succeeded = holds
       if (!holds) break
     }
@@ -120,9 +120,9 @@ export class TxnExecution {
     let succeeded = true
     for (const condition of compare) {
       succeeded =
-        tryEvaluateCompare(this.#work, condition, this.#revision) ??
-        (yield* evaluateCompareInSteps(this.#work, condition, this.#revision))
-      if (this.#work.turns.shouldYield(1)) yield yieldOnly
+        tryEvaluateCompare(this.#context, condition, this.#revision) ??
+        (yield* evaluateCompareInSteps(this.#context, condition, this.#revision))
+      if (this.#context.budget.shouldYield(1)) yield yieldOnly
       if (!succeeded) break
     }
     const ops = succeeded ? success : failure
@@ -151,7 +151,7 @@ export class TxnExecution {
         case 'requestPut':
           this.#puts++
           this.#mayFail ||= request.value.ignoreValue || request.value.ignoreLease
-          failed = checkPut(this.#work.state, request.value)
+          failed = checkPut(this.#context.state, request.value)
           break
         case 'requestRange':
           this.#ranges++
@@ -175,7 +175,7 @@ export class TxnExecution {
    * Unlike a standalone Range, a range in a transaction rejects a negative revision once the store has been compacted.
    */
   #checkRange({ revision }: RangeRequest): Reason | undefined {
-    const { state } = this.#work
+    const { state } = this.#context
     if (revision === 0) return undefined
     if (revision > state.revision) return 'FutureRevision'
     return revision < state.compactRevision ? 'Compacted' : undefined
@@ -188,40 +188,40 @@ export class TxnExecution {
       if (this.#failed !== undefined) return
       if (request?.case === 'requestTxn') {
         const inner = nested[nestedAt++] as Decision
-        const answers: OpResult[] = []
-        yield* this.#execute(inner, answers, 0)
+        const innerResponses: OpResult[] = []
+        yield* this.#execute(inner, innerResponses, 0)
         responses.push({
           case: 'responseTxn',
-          value: { revision: 0, succeeded: inner.succeeded, responses: answers },
+          value: { revision: 0, succeeded: inner.succeeded, responses: innerResponses },
         })
       } else if (request !== undefined)
         responses.push(this.#tryExecuteOp(request) ?? (yield* this.#executeOpInSteps(request)))
-      if (this.#work.turns.shouldYield(1)) yield yieldOnly
+      if (this.#context.budget.shouldYield(1)) yield yieldOnly
     }
   }
 
   /** Returns undefined, with no effect, if the operation exceeds one step or needs values from disk. */
   #tryExecuteOp(request: Operation): OpResult | undefined {
-    const { state, loaded, turns } = this.#work
+    const { state, loaded, budget } = this.#context
     switch (request.case) {
       case 'requestRange': {
         const run = this.#range(request.value)
         const value = run.tryNow(loaded)
-        turns.chargeKeys(run.looked)
+        budget.chargeKeys(run.keysVisited)
         return value === undefined ? undefined : { case: 'responseRange', value }
       }
       case 'requestPut':
         if (findRowToLoadForPut(state, request.value, loaded) !== undefined) return undefined
         return { case: 'responsePut', value: this.#put(request.value) }
       case 'requestDeleteRange': {
-        const value = deleteNow(this.#work, this.#requireWriter(), request.value)
+        const value = deleteNow(this.#context, this.#requireWriter(), request.value)
         return value === undefined ? undefined : { case: 'responseDeleteRange', value }
       }
     }
   }
 
   *#executeOpInSteps(request: Operation): Steps<OpResult> {
-    const { state, loaded } = this.#work
+    const { state, loaded } = this.#context
     switch (request.case) {
       case 'requestRange':
         return { case: 'responseRange', value: yield* this.#range(request.value).steps(loaded) }
@@ -233,17 +233,17 @@ export class TxnExecution {
       case 'requestDeleteRange':
         return {
           case: 'responseDeleteRange',
-          value: yield* deleteRange(this.#work, this.#requireWriter(), request.value),
+          value: yield* deleteRange(this.#context, this.#requireWriter(), request.value),
         }
     }
   }
 
   #range(request: RangeRequest): RangeExecution {
-    return new RangeExecution(this.#work.state, request, this.#writer?.revision ?? this.#revision)
+    return new RangeExecution(this.#context.state, request, this.#writer?.revision ?? this.#revision)
   }
 
   #put(request: PutRequest): PutResult {
-    const { state, loaded } = this.#work
+    const { state, loaded } = this.#context
     const writer = this.#requireWriter()
     const put = preparePut(state, request, loaded)
     if (put === undefined) {
@@ -256,7 +256,7 @@ export class TxnExecution {
   }
 
   #commit({ succeeded }: Decision): Outcome<TxnResult> {
-    const { stats } = this.#work.state
+    const { stats } = this.#context.state
     stats.puts += this.#puts
     stats.deletes += this.#deletes
     stats.ranges += this.#ranges

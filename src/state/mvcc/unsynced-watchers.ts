@@ -101,14 +101,14 @@ export class UnsyncedWatchers {
       const slice = await this.#slices.at(revision)
       const lacks = ({ next }: Watcher): boolean => revision <= next && next <= slice.upTo
       const lacking = [...this.#queue].filter(lacks)
-      const concerned =
+      const deliveries =
         slice.changes.length > changesPerYield
           ? await this.#planDeliveriesIncrementally(slice.changes, lacking)
           : this.#planDeliveries(slice.changes, lacks)
-      const upTo = await this.#slices.addPrevious(slice, findChangesNeedingPrevious(slice, revision, concerned))
+      const upTo = await this.#slices.addPrevious(slice, findChangesNeedingPrevious(slice, revision, deliveries))
       this.#resetBudget()
       const notified = new Set<Watcher>()
-      for (const { watchers, changes } of concerned) {
+      for (const { watchers, changes } of deliveries) {
         const lists = new EventLists(changes.filter(({ kv }) => kv.modRevision <= upTo))
         for (const watcher of watchers) {
           notified.add(watcher)
@@ -197,9 +197,9 @@ export class UnsyncedWatchers {
 function findChangesNeedingPrevious(
   slice: ChangeSlice,
   revision: number,
-  concerned: readonly GroupDelivery[],
+  deliveries: readonly GroupDelivery[],
 ): readonly Change[] {
-  const asking = concerned.filter(({ watchers }) => watchers.some(({ prevKv }) => prevKv))
-  const wanted = new Set(asking.flatMap(({ changes }) => changes))
+  const needingPrevious = deliveries.filter(({ watchers }) => watchers.some(({ prevKv }) => prevKv))
+  const wanted = new Set(needingPrevious.flatMap(({ changes }) => changes))
   return slice.changes.filter((change) => change.kv.modRevision >= revision && wanted.has(change))
 }

@@ -191,7 +191,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#blocked += change
   }
 
-  get hasRoomForWatcher(): boolean {
+  get hasCapacityForWatcher(): boolean {
     return this.watcherBytes < (this.#options.watcherBytesMax ?? Number.POSITIVE_INFINITY)
   }
 

@@ -58,7 +58,7 @@ export interface WatchStreamHost {
   place(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
   displace(watcher: Watcher): void
-  readonly hasRoomForWatcher: boolean
+  readonly hasCapacityForWatcher: boolean
   countWatcher(watcher: Watcher, change: 1 | -1): void
   /** Adjusts the number of watchers that are blocked on a full stream. */
   countBlocked(change: number): void
@@ -77,8 +77,8 @@ export class HubStream implements WatchStream {
   #nextId = 0
   #full = false
 
-  constructor(home: WatchStreamHost, sink: WatchSink) {
-    this.#host = home
+  constructor(host: WatchStreamHost, sink: WatchSink) {
+    this.#host = host
     this.#sink = sink
   }
 
@@ -87,7 +87,7 @@ export class HubStream implements WatchStream {
   }
 
   create(request: WatchRequest): void {
-    const home = this.#host
+    const host = this.#host
     const { key, rangeEnd, startRevision } = request
     if (startRevision < 0) {
       this.#rejectCreate(errorTable.Compacted.text)
@@ -101,19 +101,19 @@ export class HubStream implements WatchStream {
       this.#rejectCreate('mvcc: duplicate watch ID provided on the WatchStream')
       return
     }
-    if (!home.hasRoomForWatcher) {
+    if (!host.hasCapacityForWatcher) {
       this.#rejectCreate(
         'keelson: too many watchers for the memory of this member: cancel some, or give it more memory',
       )
       return
     }
     const id = request.watchId === 0 ? this.#assignId() : request.watchId
-    const watcher = new Watcher(this, id, home.revision, request)
+    const watcher = new Watcher(this, id, host.revision, request)
     this.#watchers.set(id, watcher)
-    home.countWatcher(watcher, 1)
-    this.#send({ ...blank, watchId: id, revision: home.revision, created: true })
-    if (watcher.next < home.compactRevision) this.cancelAsCompacted(watcher)
-    else home.place(watcher)
+    host.countWatcher(watcher, 1)
+    this.#send({ ...blank, watchId: id, revision: host.revision, created: true })
+    if (watcher.next < host.compactRevision) this.cancelAsCompacted(watcher)
+    else host.place(watcher)
   }
 
   cancel(watchId: number): void {
@@ -155,16 +155,16 @@ export class HubStream implements WatchStream {
   }
 
   /** Moves this stream to another hub, whose store is at the same or a later revision. The old hub must be closed. */
-  moveTo(home: WatchStreamHost): void {
+  moveTo(host: WatchStreamHost): void {
     const { publishedRevision } = this.#host
-    this.#host = home
+    this.#host = host
     this.#blocked.clear()
     for (const watcher of [...this.#watchers.values()]) {
-      home.countWatcher(watcher, 1)
+      host.countWatcher(watcher, 1)
       // `next` of a synced watcher advances only with its own events, but the watcher has missed nothing since.
       if (watcher.place === 'synced') watcher.next = Math.max(watcher.next, publishedRevision + 1)
       // The new hub cancels a watcher whose next revision is compacted.
-      if (watcher.place !== 'compacted') home.place(watcher)
+      if (watcher.place !== 'compacted') host.place(watcher)
     }
   }
 

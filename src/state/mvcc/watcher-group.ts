@@ -15,39 +15,39 @@ export class WatcherGroup implements Interval {
   readonly from: string
   readonly to: string | undefined
   /** Most groups have one watcher, and a one-element set would use more memory than the watcher itself. */
-  #held: Watcher | Set<Watcher> | undefined
+  #watcherOrSet: Watcher | Set<Watcher> | undefined
   #changes: Change[] | undefined = undefined
 
   constructor(first: Watcher) {
     const { from, to } = keyRange(first.key, first.rangeEnd)
     this.from = from
     this.to = to
-    this.#held = first
+    this.#watcherOrSet = first
   }
 
   /** Watchers may be added or removed during iteration. */
   forEach(visit: (watcher: Watcher) => void): void {
-    if (this.#held instanceof Set) this.#held.forEach(visit)
-    else if (this.#held !== undefined) visit(this.#held)
+    if (this.#watcherOrSet instanceof Set) this.#watcherOrSet.forEach(visit)
+    else if (this.#watcherOrSet !== undefined) visit(this.#watcherOrSet)
   }
 
   get watchers(): readonly Watcher[] {
-    if (this.#held instanceof Set) return [...this.#held]
-    return this.#held === undefined ? [] : [this.#held]
+    if (this.#watcherOrSet instanceof Set) return [...this.#watcherOrSet]
+    return this.#watcherOrSet === undefined ? [] : [this.#watcherOrSet]
   }
 
   add(watcher: Watcher): void {
-    if (this.#held instanceof Set) this.#held.add(watcher)
-    else this.#held = new Set(this.#held === undefined ? [watcher] : [this.#held, watcher])
+    if (this.#watcherOrSet instanceof Set) this.#watcherOrSet.add(watcher)
+    else this.#watcherOrSet = new Set(this.#watcherOrSet === undefined ? [watcher] : [this.#watcherOrSet, watcher])
   }
 
   /** @returns true if the group still has watchers */
   remove(watcher: Watcher): boolean {
-    if (this.#held instanceof Set) {
-      this.#held.delete(watcher)
-      return this.#held.size > 0
+    if (this.#watcherOrSet instanceof Set) {
+      this.#watcherOrSet.delete(watcher)
+      return this.#watcherOrSet.size > 0
     }
-    this.#held = undefined
+    this.#watcherOrSet = undefined
     return false
   }
 
@@ -137,11 +137,11 @@ export class WatcherGroups {
    */
   async routeChangesIncrementally(
     changes: readonly Change[],
-    nextTurn: () => Promise<void>,
+    yieldToLoop: () => Promise<void>,
   ): Promise<readonly WatcherGroup[]> {
     const touched: WatcherGroup[] = []
     for (let at = 0; at < changes.length; at += changesPerYield) {
-      await nextTurn()
+      await yieldToLoop()
       for (const group of this.routeChanges(changes.slice(at, at + changesPerYield))) touched.push(group)
     }
     return touched
@@ -171,8 +171,8 @@ export class EventLists {
   }
 
   for(watcher: Watcher): readonly Event[] {
-    const made = this.#lists[watcher.eventKind]
-    if (made !== undefined) return made
+    const cached = this.#lists[watcher.eventKind]
+    if (cached !== undefined) return cached
     const events: Event[] = []
     for (const change of this.#changes) if (watcher.wants(change)) events.push(change.event(watcher.prevKv))
     this.#lists[watcher.eventKind] = events
