@@ -1,8 +1,8 @@
 /**
- * Finds out when a disk that failed a write accepts writes again.
+ * Detects when a disk accepts writes again after a failed write.
  *
- * The probe uses a new file each time. The file whose write or sync failed is never tried again: the kernel may have dropped its
- * pages and would then report success.
+ * The probe uses a new file each time. The file whose write or sync failed is never tried again: the kernel may have
+ * dropped its pages and would then report success.
  */
 import { join } from 'node:path'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
@@ -12,7 +12,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 
 const intervalMs = 2_000
 const chunkBytes = 1024 * 1024
-/** What a start may write at once: both of RocksDB's write buffers. */
+/** The probe writes as much as a starting member may write at once: both of RocksDB's write buffers. */
 const chunks = 32
 const probeName = 'disk-probe.tmp'
 
@@ -25,7 +25,7 @@ export interface DiskRecoveryOptions {
   readonly isCancelled: () => boolean
 }
 
-/** Resolves with true once every directory has taken a durable write, or with false if cancelled. */
+/** Resolves with true once every directory has accepted a durable write, or with false if cancelled. */
 export async function waitForWritableDisk(options: DiskRecoveryOptions): Promise<boolean> {
   const { files, clock, entropy, logger, directories, isCancelled } = options
   // Random, so that a compressing file system has to find space for it.

@@ -8,13 +8,13 @@ const workMsMax = 250
 
 export class WorkThrottle {
   readonly #clock: Clock
-  readonly #perWork: number
+  readonly #pausePerWork: number
   #resumedMs: number
 
-  /** @param perWork the ratio of pause time to work time */
-  constructor(clock: Clock, perWork: number) {
+  /** @param pausePerWork the ratio of pause time to work time */
+  constructor(clock: Clock, pausePerWork: number) {
     this.#clock = clock
-    this.#perWork = perWork
+    this.#pausePerWork = pausePerWork
     this.#resumedMs = clock.monotonicMs()
   }
 
@@ -25,14 +25,14 @@ export class WorkThrottle {
 
   /** @param options.signal ends the pause early */
   async pause({
-    leastMs = 0,
+    minMs = 0,
     signal,
   }: {
-    readonly leastMs?: number
+    readonly minMs?: number
     readonly signal?: AbortSignal
   } = {}): Promise<void> {
     const workedMs = Math.min(this.#clock.monotonicMs() - this.#resumedMs, workMsMax)
-    await sleep(this.#clock, Math.max(leastMs, this.#perWork * workedMs), signal)
+    await sleep(this.#clock, Math.max(minMs, this.#pausePerWork * workedMs), signal)
     this.skip()
   }
 }

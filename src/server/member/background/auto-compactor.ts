@@ -53,9 +53,9 @@ export class AutoCompactor {
       const { periodMs } = policy
       const intervalMs = Math.min(periodMs, hourMs)
       const sampleMs = intervalMs / samplesPerInterval
-      const notesMax = Math.floor(periodMs / sampleMs) + 1
+      const maxSamples = Math.floor(periodMs / sampleMs) + 1
       this.#samples.push(revision())
-      this.#timer = clock.every(sampleMs, () => this.#onSample({ periodMs, intervalMs, notesMax }))
+      this.#timer = clock.every(sampleMs, () => this.#onSample({ periodMs, intervalMs, maxSamples }))
     } else if (policy.mode === 'revision') {
       this.#timer = clock.every(revisionCheckMs, () => {
         if (this.#leading) this.#compactTo(revision() - policy.revisions)
@@ -71,7 +71,7 @@ export class AutoCompactor {
     this.#leading = isLeader
   }
 
-  #onSample({ periodMs, intervalMs, notesMax }: { periodMs: number; intervalMs: number; notesMax: number }): void {
+  #onSample({ periodMs, intervalMs, maxSamples }: { periodMs: number; intervalMs: number; maxSamples: number }): void {
     const { clock, revision } = this.#options
     const [oldest] = this.#samples
     // Allow half a sample interval of slack, so that a slightly early timer does not cause a delay of a whole sample.
@@ -79,27 +79,27 @@ export class AutoCompactor {
     const due = sinceMs >= (this.#hasCompacted ? intervalMs : periodMs)
     if (this.#leading && due && oldest !== undefined) this.#compactTo(oldest)
     this.#samples.push(revision())
-    if (this.#samples.length > notesMax) this.#samples.shift()
+    if (this.#samples.length > maxSamples) this.#samples.shift()
   }
 
   #compactTo(revision: number): void {
     if (this.#running || revision <= 0 || revision === this.#lastRevision) return
     const { logger, clock, policy, compact } = this.#options
-    const about = { revision, ...retentionLogFields(policy) }
-    logger.info(`starting auto ${policy.mode} compaction`, about)
+    const logFields = { revision, ...retentionLogFields(policy) }
+    logger.info(`starting auto ${policy.mode} compaction`, logFields)
     const startedMs = clock.monotonicMs()
     this.#running = true
     compact(revision, (error) => {
       this.#running = false
       if (error !== undefined && error.reason !== 'Compacted') {
-        logger.warn(`failed auto ${policy.mode} compaction`, { ...about, error })
+        logger.warn(`failed auto ${policy.mode} compaction`, { ...logFields, error })
         return
       }
       this.#lastRevision = revision
       this.#lastMs = clock.monotonicMs()
       this.#hasCompacted = true
       const took = `${Math.round(this.#lastMs - startedMs)}ms`
-      logger.info(`completed auto ${policy.mode} compaction`, { ...about, took })
+      logger.info(`completed auto ${policy.mode} compaction`, { ...logFields, took })
     })
   }
 }

@@ -15,7 +15,7 @@ export class BackgroundTasks {
   readonly space: SpaceQuota
   readonly memory: MemoryGuard
   readonly corruption: CorruptionCheck
-  readonly #reclaim: SpaceReclaimer
+  readonly #reclaimer: SpaceReclaimer
   readonly #compactor: AutoCompactor
   readonly #parts: MemberParts
   #engineSizes: Sizes
@@ -26,8 +26,8 @@ export class BackgroundTasks {
     this.#engineSizes = machine.engine.sizes()
     this.wholeState = new FullScanOperations({ machine, clock, logger, observe })
     this.memory = new MemoryGuard(createMemoryBudget(parts.config), machine)
-    this.space = createSpace(parts, isLeader, this.memory)
-    this.#reclaim = createReclaim(parts)
+    this.space = createSpaceQuota(parts, isLeader, this.memory)
+    this.#reclaimer = createSpaceReclaimer(parts)
     this.#compactor = createCompactor(parts)
     this.corruption = createCorruptionCheck(parts, isLeader, this.wholeState)
   }
@@ -46,7 +46,7 @@ export class BackgroundTasks {
 
   /** Resolves once no background task uses the engine. */
   close(): Promise<void> {
-    return this.#reclaim.stop()
+    return this.#reclaimer.stop()
   }
 
   onLeader(isLeader: boolean): void {
@@ -86,11 +86,11 @@ export class BackgroundTasks {
       'current-db-size-in-use-bytes': liveBytes,
     })
     this.space.onCompacted()
-    this.#reclaim.onCompacted()
+    this.#reclaimer.onCompacted()
   }
 }
 
-function createSpace(parts: MemberParts, isLeader: () => boolean, memory: MemoryGuard): SpaceQuota {
+function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: MemoryGuard): SpaceQuota {
   const { config, clock, machine, consensus } = parts
   const isMember = (id: bigint): boolean => machine.membership.member(id) !== undefined
   return new SpaceQuota({
@@ -104,12 +104,12 @@ function createSpace(parts: MemberParts, isLeader: () => boolean, memory: Memory
     memoryUsage: () => memory.usage,
     isLeader,
     isMember,
-    isAway: (id) => (isMember(id) ? !parts.peers.reach.isConnected(id) : machine.membership.isRemoved(id)),
+    isAbsent: (id) => (isMember(id) ? !parts.peers.reach.isConnected(id) : machine.membership.isRemoved(id)),
     propose: (request, finish) => consensus.propose(request, finish),
   })
 }
 
-function createReclaim({ machine, consensus, logger }: MemberParts): SpaceReclaimer {
+function createSpaceReclaimer({ machine, consensus, logger }: MemberParts): SpaceReclaimer {
   return new SpaceReclaimer({
     engine: machine.engine,
     logger,
@@ -145,7 +145,7 @@ function createCorruptionCheck(
     others: () => machine.membership.members().flatMap(({ id }) => (id === parts.memberId ? [] : [id])),
     isLeader,
     hashKv: (revision) => wholeState.hashKv(revision),
-    hashAlike: () => machine.membership.protocolLevel >= ProtocolLevel.UniformEmptyHash,
+    hashesAreComparable: () => machine.membership.protocolLevel >= ProtocolLevel.UniformEmptyHash,
     raiseCorrupt: (id) => raiseCorrupt(parts, id),
     callTimeoutMs: memberRequestTimeoutMs(parts),
     everyMs: config.corruptCheckMs,

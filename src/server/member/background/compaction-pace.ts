@@ -24,7 +24,7 @@ export function compactionPace(
   },
 ): CompactionPace {
   const pauses = new WorkThrottle(clock, pausePerWork)
-  const pause = (signal: AbortSignal): Promise<void> => pauses.pause({ leastMs: pauseMs, signal })
+  const pause = (signal: AbortSignal): Promise<void> => pauses.pause({ minMs: pauseMs, signal })
   if (observe === undefined) return { batchRows, pause }
   const observer: CompactionPace['observer'] = {
     nowMs: () => clock.monotonicMs(),

@@ -9,7 +9,7 @@ const own = { hash: 77, compactRevision: 5, hashRevision: 9, revision: 9 }
 
 interface SetUp {
   readonly isLeader?: boolean
-  readonly hashAlike?: boolean
+  readonly hashesAreComparable?: boolean
   /** This member's compaction hashes. */
   readonly compactions?: readonly (typeof own)[]
 }
@@ -17,7 +17,7 @@ interface SetUp {
 /** Members 2, 3, ... respond with the entries of `answers`. Undefined means unreachable. */
 function setUp(
   answers: readonly (Partial<typeof own> | undefined)[],
-  { isLeader = true, hashAlike = true, compactions = [] }: SetUp = {},
+  { isLeader = true, hashesAreComparable = true, compactions = [] }: SetUp = {},
 ) {
   const clock = new SimulatedClock()
   const raised: bigint[] = []
@@ -29,7 +29,7 @@ function setUp(
     others: () => answers.map((_, i) => BigInt(i + 2)),
     isLeader: () => isLeader,
     hashKv: async () => own,
-    hashAlike: () => hashAlike,
+    hashesAreComparable: () => hashesAreComparable,
     raiseCorrupt: (id) => raised.push(id),
     callTimeoutMs: 1,
     everyMs: compactions.length > 0 ? 0 : 1_000,
@@ -127,7 +127,10 @@ test('a compaction that was compared with all members is not compared again', as
 
 test('no hashes are compared or served while members use different hash algorithms', async () => {
   for (const compactions of [[], [compaction(7)]]) {
-    const { clock, check, raised, asked } = setUp([{ hash: 1 }, { hash: 1 }], { hashAlike: false, compactions })
+    const { clock, check, raised, asked } = setUp([{ hash: 1 }, { hash: 1 }], {
+      hashesAreComparable: false,
+      compactions,
+    })
     check.start()
     clock.advance(1_000)
     await new Promise((resolve) => setImmediate(resolve))

@@ -32,7 +32,7 @@ export interface CorruptionCheckOptions {
   readonly isLeader: () => boolean
   readonly hashKv: (revision: number) => Promise<HashKv>
   /** True if all members use the same hash algorithm. */
-  readonly hashAlike: () => boolean
+  readonly hashesAreComparable: () => boolean
   /** An id of 0n means that the corrupt member is unknown. */
   readonly raiseCorrupt: (id: bigint) => void
   readonly callTimeoutMs: number
@@ -47,7 +47,7 @@ export interface CorruptionCheckOptions {
 interface PeerHash {
   readonly id: bigint
   /** Undefined if the peer was unreachable or returned an error. */
-  readonly theirs: HashKVResponse | undefined
+  readonly response: HashKVResponse | undefined
 }
 
 export class CorruptionCheck {
@@ -89,7 +89,7 @@ export class CorruptionCheck {
    * @throws RequestError NotCapable if the peer may use a different hash algorithm
    */
   async serveHash(revision: number): Promise<HashKv> {
-    if (!this.#options.hashAlike()) throw new RequestError('NotCapable')
+    if (!this.#options.hashesAreComparable()) throw new RequestError('NotCapable')
     return this.#options.hashKv(revision)
   }
 
@@ -113,8 +113,8 @@ export class CorruptionCheck {
     const { hashKv, logger, raiseCorrupt } = this.#options
     const own = await hashKv(0)
     const { byHash, compared } = this.#groupByHash(own, await this.#fetchHashes(own.hashRevision))
-    const sound = this.#quorumHash(byHash) ?? own.hash
-    for (const [hash, ids] of byHash) if (hash !== sound) for (const id of ids) raiseCorrupt(id)
+    const trustedHash = this.#quorumHash(byHash) ?? own.hash
+    for (const [hash, ids] of byHash) if (hash !== trustedHash) for (const id of ids) raiseCorrupt(id)
     logger.info('finished peer corruption check', { 'number-of-peers-checked': compared })
   }
 
@@ -129,7 +129,7 @@ export class CorruptionCheck {
       const responses = await this.#fetchHashes(own.hashRevision)
       const { byHash, compared } = this.#groupByHash(own, responses)
       if (byHash.size > 1) {
-        this.#blame(own, byHash)
+        this.#reportMismatch(own, byHash)
         break
       }
       if (compared === responses.length) {
@@ -140,21 +140,21 @@ export class CorruptionCheck {
     logger.info('finished compaction hash check', { 'number-of-hashes-checked': checked })
   }
 
-  #blame(own: HashKv, byHash: ReadonlyMap<number, readonly bigint[]>): void {
+  #reportMismatch(own: HashKv, byHash: ReadonlyMap<number, readonly bigint[]>): void {
     const { logger, raiseCorrupt } = this.#options
-    const sound = this.#quorumHash(byHash)
-    if (sound === undefined) raiseCorrupt(0n)
+    const trustedHash = this.#quorumHash(byHash)
+    if (trustedHash === undefined) raiseCorrupt(0n)
     for (const [hash, ids] of byHash) {
-      if (hash === sound) continue
+      if (hash === trustedHash) continue
       logger.error('Detected compaction hash mismatch', {
         'leader-revision': own.hashRevision,
         'leader-compact-revision': own.compactRevision,
         'leader-hash': own.hash,
         'peer-hash': hash,
         'peer-ids': ids.map(hexId),
-        'quorum-exist': sound !== undefined,
+        'quorum-exist': trustedHash !== undefined,
       })
-      if (sound !== undefined) for (const id of ids) raiseCorrupt(id)
+      if (trustedHash !== undefined) for (const id of ids) raiseCorrupt(id)
     }
   }
 
@@ -163,18 +163,18 @@ export class CorruptionCheck {
     const { memberId, logger } = this.#options
     const byHash = new Map([[own.hash, [memberId]]])
     let compared = 0
-    for (const { id, theirs } of responses) {
-      if (theirs === undefined) continue
-      if (theirs.compactRevision !== own.compactRevision || theirs.hashRevision !== own.hashRevision) continue
+    for (const { id, response } of responses) {
+      if (response === undefined) continue
+      if (response.compactRevision !== own.compactRevision || response.hashRevision !== own.hashRevision) continue
       compared++
-      byHash.set(theirs.hash, [...(byHash.get(theirs.hash) ?? []), id])
-      if (theirs.hash === own.hash) continue
+      byHash.set(response.hash, [...(byHash.get(response.hash) ?? []), id])
+      if (response.hash === own.hash) continue
       logger.error('found hash mismatch with another member', {
         'local-member-id': hexId(memberId),
         'remote-peer-id': hexId(id),
         revision: own.hashRevision,
         hash: own.hash,
-        'remote-hash': theirs.hash,
+        'remote-hash': response.hash,
       })
     }
     return { byHash, compared }
@@ -191,14 +191,14 @@ export class CorruptionCheck {
   }
 
   async #fetchHash(id: bigint, revision: number): Promise<PeerHash> {
-    const { hashAlike, peers, callTimeoutMs, logger } = this.#options
-    if (!hashAlike()) return { id, theirs: undefined }
+    const { hashesAreComparable, peers, callTimeoutMs, logger } = this.#options
+    if (!hashesAreComparable()) return { id, response: undefined }
     try {
-      const serveHash = await peers.call(id, 'hashKv', HashKVRequest.encode({ revision }), callTimeoutMs)
-      return { id, theirs: HashKVResponse.decode(serveHash) }
+      const body = await peers.call(id, 'hashKv', HashKVRequest.encode({ revision }), callTimeoutMs)
+      return { id, response: HashKVResponse.decode(body) }
     } catch (error) {
       logger.warn('failed hash kv request', { 'remote-peer-id': hexId(id), 'requested-revision': revision, error })
-      return { id, theirs: undefined }
+      return { id, response: undefined }
     }
   }
 }

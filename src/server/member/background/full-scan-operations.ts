@@ -70,27 +70,27 @@ export class FullScanOperations {
     // than the store.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
     const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version, knownBytes)
-    return { bytes, version, pieces: this.#timedPieces(pieces) }
+    return { bytes, version, pieces: this.#timedChunks(pieces) }
   }
 
   /** Measures from the first chunk to the last, at the reader's pace. */
-  async *#timedPieces(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  async *#timedChunks(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     const { clock, observe } = this.#options
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     this.underWay.backup++
     try {
       yield* pieces
     } finally {
       this.underWay.backup--
-      observe?.onWork('backup', (clock.monotonicMs() - beganMs) / 1000)
+      observe?.onWork('backup', (clock.monotonicMs() - startMs) / 1000)
     }
   }
 
   async #timed<T>(work: TimedWork, run: () => Promise<T>): Promise<T> {
     const { clock, observe } = this.#options
-    const beganMs = clock.monotonicMs()
+    const startMs = clock.monotonicMs()
     const result = await run()
-    observe?.onWork(work, (clock.monotonicMs() - beganMs) / 1000)
+    observe?.onWork(work, (clock.monotonicMs() - startMs) / 1000)
     return result
   }
 }

@@ -102,9 +102,9 @@ export class LogTruncator {
     )
     const term = storage.term(synced)
     if (typeof term !== 'number') return
-    const beganMs = nowMs()
+    const startMs = nowMs()
     await log.markSnapshot({ index: synced, term, data: confState })
-    this.#options.onMarked?.((nowMs() - beganMs) / 1000)
+    this.#options.onMarked?.((nowMs() - startMs) / 1000)
     this.#markedIndex = synced
     storage.createSnapshot({ index: synced, confState: decodeConfState(confState), data: Buffer.alloc(0) })
     let releaseTo = Math.max(synced - keepEntries, 0)

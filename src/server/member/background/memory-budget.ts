@@ -1,11 +1,12 @@
 /**
  * Keeps the data that a member holds in memory below the limits of V8 and of its container.
  *
- * The quota counts bytes of rows, but a small key costs more in memory than on disk. All members hold the same data, so they would run
- * out of memory together, and again on every restart. When the budget is used up, the member raises NOSPACE instead (`space-quota.ts`).
+ * The quota counts bytes of rows, but a small key costs more in memory than on disk. All members hold the same data, so
+ * they would run out of memory together, and again on every restart. When the budget is used up, the member raises
+ * NOSPACE instead (`space-quota.ts`).
  *
- * Usage is computed from counts (keys, revisions, leases, users) and not measured. A measurement includes garbage and requests in
- * flight, so it would raise false alarms and would fall only after the next collection.
+ * Usage is computed from counts (keys, revisions, leases, users) and not measured. A measurement includes garbage and
+ * requests in flight, so it would raise false alarms and would fall only after the next collection.
  *
  * The heap beyond a fixed base is divided as follows:
  *
@@ -25,7 +26,7 @@ export const noMemoryLimits: MemoryLimits = {
   processBytes: Number.MAX_SAFE_INTEGER,
 }
 
-/** What the replicated data takes in memory. */
+/** The memory that the replicated data uses. */
 export interface Footprint {
   readonly heapBytes: number
   readonly offHeapBytes: number
@@ -77,7 +78,7 @@ export class MemoryBudget {
 
   /** The heap that one request may take while `usedBytes` are held by data, cached values and watchers. */
   requestHeapBytes(usedBytes: number): number {
-    // A small request is always admitted: deletes are the way out.
+    // A small request is always admitted, so that deletes can free memory.
     return Math.max(0.9 * this.#usableHeapBytes - usedBytes, 0.01 * this.#usableHeapBytes)
   }
 }

@@ -41,9 +41,9 @@ export class MemoryGuard {
   }
 
   /**
-   * A compaction keeps the tombstones of its own revision, as in etcd, and under NOSPACE no put can create a later revision to compact
-   * at. If these tombstones counted in full, deleting all keys and compacting would leave the alarm set permanently. They are therefore
-   * discounted until the next compaction removes them.
+   * A compaction keeps the tombstones of its own revision, as in etcd, and under NOSPACE no put can create a later
+   * revision to compact at. If these tombstones counted in full, deleting all keys and compacting would leave the alarm
+   * set permanently. They are therefore discounted until the next compaction removes them.
    */
   #keptTombstoneUsage(): number {
     const { revision, compactRevision, state } = this.#machine.store
@@ -57,7 +57,10 @@ export class MemoryGuard {
     return this.#budget.usage({ heapBytes: share * heapBytes, offHeapBytes: share * offHeapBytes, keys, leases: 0 })
   }
 
-  /** Rejects a request that needs more heap than is left. Keys are counted only if all keys of the store would be too many. */
+  /**
+   * Rejects a request that needs more heap than is left. Keys are counted only if all keys of the store would be too
+   * many.
+   */
   check<Request>(
     request: Request,
     heapBytes: (request: Request, count: CountKeys) => number,

@@ -26,7 +26,7 @@ function setUp(options: Partial<SpaceQuotaOptions> = {}) {
     memoryUsage: () => 0,
     isLeader: () => state.leads,
     isMember: (id) => id <= 3n,
-    isAway: (id) => id === 3n,
+    isAbsent: (id) => id === 3n,
     propose: (request, finish) => proposed.push({ request, finish }),
     ...options,
   })

@@ -38,7 +38,7 @@ export interface SpaceQuotaOptions {
   readonly isLeader: () => boolean
   readonly isMember: (id: bigint) => boolean
   /** True if the member was removed or is not connected. */
-  readonly isAway: (id: bigint) => boolean
+  readonly isAbsent: (id: bigint) => boolean
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
 }
 
@@ -68,10 +68,10 @@ export class SpaceQuota {
   /** Logs the quota at startup, as etcd does. */
   announce(): void {
     const { logger, quotaBytes } = this.#options
-    const about = { 'quota-size-bytes': quotaBytes }
-    if (quotaBytes <= 0) logger.info('disabled backend quota', about)
-    else if (quotaBytes === defaultQuotaBytes) logger.info('enabled backend quota with default value', about)
-    else logger.info('enabled backend quota', about)
+    const logFields = { 'quota-size-bytes': quotaBytes }
+    if (quotaBytes <= 0) logger.info('disabled backend quota', logFields)
+    else if (quotaBytes === defaultQuotaBytes) logger.info('enabled backend quota with default value', logFields)
+    else logger.info('enabled backend quota', logFields)
   }
 
   /** Returns true and raises the alarm if `costBytes` more would not fit. */
@@ -102,17 +102,17 @@ export class SpaceQuota {
     const { nowMs, autoDisarm, quotaBytes, logicalBytes, memoryUsage, alarms } = this.#options
     const hasFreeSpace =
       (quotaBytes <= 0 || logicalBytes() <= disarmFraction * quotaBytes) && memoryUsage() <= disarmFraction
-    const [own] =
+    const [alarmToDisarm] =
       hasFreeSpace && autoDisarm
         ? alarms.list(AlarmType.NOSPACE).filter(({ memberId }) => this.#mayDisarm(memberId))
         : []
-    if (own === undefined) {
+    if (alarmToDisarm === undefined) {
       // Keep the timestamp while an alarm is active, because this follower may become leader and have to disarm it for
       // an absent member.
       if (!hasFreeSpace || !autoDisarm || !alarms.has(AlarmType.NOSPACE)) this.#spaceFreedMs = undefined
       return
     }
-    if (nowMs() - this.#spaceFreedMs >= disarmAfterMs) this.#disarm(own.memberId)
+    if (nowMs() - this.#spaceFreedMs >= disarmAfterMs) this.#disarm(alarmToDisarm.memberId)
   }
 
   #checkOwnAlarm(): void {
@@ -124,14 +124,14 @@ export class SpaceQuota {
 
   /** A member may have gone down before it could disarm its alarm. */
   #checkOrphanedAlarms(): void {
-    const { alarms, isLeader, isAway, nowMs } = this.#options
-    if (isLeader() && alarms.list(AlarmType.NOSPACE).some(({ memberId }) => isAway(memberId)))
+    const { alarms, isLeader, isAbsent, nowMs } = this.#options
+    if (isLeader() && alarms.list(AlarmType.NOSPACE).some(({ memberId }) => isAbsent(memberId)))
       this.#spaceFreedMs = nowMs()
   }
 
   #mayDisarm(memberId: bigint): boolean {
-    const { isLeader, isMember, isAway } = this.#options
-    return memberId === this.#options.memberId || (isLeader() && (!isMember(memberId) || isAway(memberId)))
+    const { isLeader, isMember, isAbsent } = this.#options
+    return memberId === this.#options.memberId || (isLeader() && (!isMember(memberId) || isAbsent(memberId)))
   }
 
   #disarm(memberId: bigint): void {
@@ -140,13 +140,13 @@ export class SpaceQuota {
     const value = { action: AlarmAction.DEACTIVATE, memberId, alarm: AlarmType.NOSPACE }
     propose({ case: 'alarm', value }, (error) => {
       this.#disarming = false
-      const about = {
+      const logFields = {
         'alarm-member-id': hexId(memberId),
         'quota-size-bytes': quotaBytes,
         'db-size-in-use-bytes': logicalBytes(),
       }
-      if (error === undefined) logger.info('a compaction freed space; disarmed the NOSPACE alarm', about)
-      else logger.warn('failed to disarm the NOSPACE alarm; retrying', { ...about, error })
+      if (error === undefined) logger.info('a compaction freed space; disarmed the NOSPACE alarm', logFields)
+      else logger.warn('failed to disarm the NOSPACE alarm; retrying', { ...logFields, error })
     })
   }
 
@@ -155,11 +155,11 @@ export class SpaceQuota {
     if (this.#raising || alarms.has(AlarmType.NOSPACE)) return
     this.#raising = true
     this.#awaitingAlarm = true
-    const about = { 'quota-size-bytes': quotaBytes, 'db-size-in-use-bytes': logicalBytes() }
-    if (memoryUsage() < 1) logger.warn('message exceeded backend quota; raising alarm', about)
+    const logFields = { 'quota-size-bytes': quotaBytes, 'db-size-in-use-bytes': logicalBytes() }
+    if (memoryUsage() < 1) logger.warn('message exceeded backend quota; raising alarm', logFields)
     else {
       const advice = 'compact, delete keys and compact again, or give the members more memory'
-      logger.warn('keys, revisions and leases have used up the memory budget; raising alarm', { ...about, advice })
+      logger.warn('keys, revisions and leases have used up the memory budget; raising alarm', { ...logFields, advice })
     }
     propose({ case: 'alarm', value: { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.NOSPACE } }, (error) => {
       this.#raising = false

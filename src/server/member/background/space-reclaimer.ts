@@ -29,7 +29,7 @@ const droppedBytesMin = 16 * MiB
 /** The minimum ratio of dropped to remaining bytes. */
 const droppedShareMin = 0.2
 /** The approximate size of one engine compaction call. */
-const pieceBytes = 64 * MiB
+const chunkBytes = 64 * MiB
 
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions
@@ -68,10 +68,10 @@ export class SpaceReclaimer {
     const { engine, logger, compactRevision } = this.#options
     const before = engine.sizes().totalBytes
     const end = compactRevision() + 1
-    const pieces = Math.max(1, Math.ceil(before / pieceBytes))
-    for (let piece = 0; piece < pieces && !this.#stopped; piece++) {
-      const from = Math.floor((end * piece) / pieces)
-      const to = Math.floor((end * (piece + 1)) / pieces)
+    const chunks = Math.max(1, Math.ceil(before / chunkBytes))
+    for (let chunk = 0; chunk < chunks && !this.#stopped; chunk++) {
+      const from = Math.floor((end * chunk) / chunks)
+      const to = Math.floor((end * (chunk + 1)) / chunks)
       if (from < to) await engine.compact(revisionRange(from, to))
     }
     logger.info('reclaimed the disk space of compacted revisions', {

@@ -67,7 +67,7 @@ export async function adoptEtcdData(options: {
   const listed = await database.members()
   const configuration = log.configuration ?? database.configuration
   const members = configuration === undefined ? listed : filterConfiguredMembers(configuration, listed)
-  const instead =
+  const advice =
     "save a snapshot with 'etcdctl snapshot save', and restore it into a data directory with 'keelsonctl snapshot restore'"
   if (!members.some(({ id }) => id === memberId)) {
     throw new Error(`the etcd database ${data.database} does not list its own member ${hexId(memberId)}`)
@@ -75,11 +75,11 @@ export async function adoptEtcdData(options: {
   if (lastIndex > database.appliedIndex) {
     throw new Error(
       `etcd was not shut down cleanly: its log ends at index ${lastIndex}, its database at ${database.appliedIndex}. ` +
-        `Start etcd once more and stop it with SIGTERM; or ${instead}`,
+        `Start etcd once more and stop it with SIGTERM; or ${advice}`,
     )
   }
   if (members.length > 1 && hasHistory) {
-    throw new Error(`this is the data of one of ${members.length} members of a running etcd cluster: ${instead}`)
+    throw new Error(`this is the data of one of ${members.length} members of a running etcd cluster: ${advice}`)
   }
   const counts = new Counts()
   await copyState(database, engine, counts)

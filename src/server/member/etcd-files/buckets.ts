@@ -51,12 +51,12 @@ export async function smallBuckets(
   const leases = new Leases(new Counts())
   await leases.restore(view)
   const settings = await readSpace(view, 'authSettings')
-  const marks = await readSpace(view, 'history')
+  const markers = await readSpace(view, 'history')
   const { version, downgrade } = membership
   const buckets: Readonly<Record<string, readonly Row[]>> = {
     alarm: alarms
       .list()
-      .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: nothing })),
+      .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: emptyValue })),
     auth: [
       row(
         authKeys.enabled,
@@ -83,7 +83,9 @@ export async function smallBuckets(
       row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
       row(metaKeys.confState, encodeConfStateJson(applied.confState)),
       ...(storageVersion === '' ? [] : [row(metaKeys.storageVersion, storageVersion)]),
-      ...marks.map(({ key, value }) => row(markNames.get(key.toString('latin1')) ?? '', encodeCompactionMarker(value))),
+      ...markers.map(({ key, value }) =>
+        row(markerNames.get(key.toString('latin1')) ?? '', encodeCompactionMarker(value)),
+      ),
     ],
   }
   return new Map(
@@ -91,9 +93,9 @@ export async function smallBuckets(
   )
 }
 
-const nothing = Buffer.alloc(0)
+const emptyValue = Buffer.alloc(0)
 
-const markNames: ReadonlyMap<string, string> = new Map([
+const markerNames: ReadonlyMap<string, string> = new Map([
   [scheduledCompactionKey.toString('latin1'), metaKeys.scheduledCompaction],
   [finishedCompactionKey.toString('latin1'), metaKeys.finishedCompaction],
 ])
@@ -141,6 +143,6 @@ function encodeMemberJson(member: ReturnType<Membership['members']>[number]): st
 function encodeConfStateJson(record: Buffer): string {
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = decodeConfState(record)
   const lists = { voters, learners, voters_outgoing: votersOutgoing, learners_next: learnersNext }
-  const texts = Object.entries(lists).flatMap(([name, ids]) => (ids.length === 0 ? [] : [`"${name}":[${ids.join()}]`]))
-  return `{${[...texts, `"auto_leave":${autoLeave}`].join()}}`
+  const fields = Object.entries(lists).flatMap(([name, ids]) => (ids.length === 0 ? [] : [`"${name}":[${ids.join()}]`]))
+  return `{${[...fields, `"auto_leave":${autoLeave}`].join()}}`
 }

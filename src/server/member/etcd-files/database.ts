@@ -90,8 +90,8 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
    */
   async revision(): Promise<number> {
     const last = await this.#bolt.last('key')
-    const marks = this.#compactionMarkers().map(({ value }) => Number(value.readBigUInt64BE()))
-    return Math.max(1, last === undefined ? 0 : Number(last.key.readBigUInt64BE()), ...marks)
+    const markers = this.#compactionMarkers().map(({ value }) => Number(value.readBigUInt64BE()))
+    return Math.max(1, last === undefined ? 0 : Number(last.key.readBigUInt64BE()), ...markers)
   }
 
   /**
@@ -133,13 +133,13 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   }
 
   #compactionMarkers(): Row[] {
-    const mark = (key: Buffer, name: string): Row[] => {
+    const markerRows = (key: Buffer, name: string): Row[] => {
       const value = this.#meta.get(name)
       return value === undefined ? [] : [{ key, value: value.subarray(0, 8) }]
     }
     return [
-      ...mark(finishedCompactionKey, metaKeys.finishedCompaction),
-      ...mark(scheduledCompactionKey, metaKeys.scheduledCompaction),
+      ...markerRows(finishedCompactionKey, metaKeys.finishedCompaction),
+      ...markerRows(scheduledCompactionKey, metaKeys.scheduledCompaction),
     ]
   }
 
@@ -207,15 +207,15 @@ function convertLeaseRow({ value }: Row): Row {
 function parseMember(idHex: string, value: Buffer): Member {
   const record: unknown = JSON.parse(value.toString())
   const fields = (typeof record === 'object' && record !== null ? record : {}) as Record<string, unknown>
-  const texts = (name: string): readonly string[] => {
+  const strings = (name: string): readonly string[] => {
     const list = fields[name]
     return Array.isArray(list) ? list.map(String) : []
   }
   return {
     id: BigInt(`0x${idHex}`),
     name: typeof fields['name'] === 'string' ? fields['name'] : '',
-    peerUrls: texts('peerURLs'),
-    clientUrls: texts('clientURLs'),
+    peerUrls: strings('peerURLs'),
+    clientUrls: strings('clientURLs'),
     isLearner: fields['isLearner'] === true,
   }
 }

@@ -47,10 +47,10 @@ export async function etcdLogFiles(files: Files, directory: string): Promise<rea
 /** Moves etcd's WAL files out of the way of Keelson's WAL. Safe to repeat after a crash. */
 export async function moveEtcdLogAside(files: Files, directory: string): Promise<void> {
   const aside = join(directory, asideName)
-  const left = (await etcdLogFiles(files, directory)).filter((path) => dirname(path) !== aside)
-  if (left.length === 0) return
+  const unmoved = (await etcdLogFiles(files, directory)).filter((path) => dirname(path) !== aside)
+  if (unmoved.length === 0) return
   await files.makeDirectory(aside)
-  for (const path of left) await files.rename(path, join(aside, basename(path)))
+  for (const path of unmoved) await files.rename(path, join(aside, basename(path)))
   await files.syncDirectory(aside)
   await files.syncDirectory(directory)
 }

@@ -57,9 +57,9 @@ async function isUnused(files: Files, database: string, bytes: number): Promise<
 }
 
 async function missingWalHint(files: Files, { member, wal }: DataDirectory): Promise<string> {
-  const usual = join(member, 'wal')
-  if (usual !== wal && (await etcdLogFiles(files, usual)).length > 0)
-    return `It is in ${usual}: start without --wal-dir.`
+  const defaultWal = join(member, 'wal')
+  if (defaultWal !== wal && (await etcdLogFiles(files, defaultWal)).length > 0)
+    return `It is in ${defaultWal}: start without --wal-dir.`
   return 'If etcd ran with --wal-dir, pass the same value. If only the database was copied, copy the wal directory too.'
 }
 

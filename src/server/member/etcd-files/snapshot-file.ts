@@ -57,10 +57,10 @@ export class SnapshotFile {
       )
     }
     const hash = createHash('sha256')
-    const pieces = createReadStream(this.path, { end: this.databaseBytes - 1, highWaterMark: 1 << 20 })
-    for await (const piece of pieces) {
-      hash.update(piece)
-      this.#onRead(piece.length)
+    const chunks = createReadStream(this.path, { end: this.databaseBytes - 1, highWaterMark: 1 << 20 })
+    for await (const chunk of chunks) {
+      hash.update(chunk)
+      this.#onRead(chunk.length)
     }
     const expected = (await this.#digest()).toString('hex')
     const digest = hash.digest('hex')
@@ -78,8 +78,8 @@ export class SnapshotFile {
   }
 
   async #digest(): Promise<Buffer> {
-    const pieces: Buffer[] = []
-    for await (const piece of createReadStream(this.path, { start: this.databaseBytes })) pieces.push(piece)
-    return Buffer.concat(pieces)
+    const chunks: Buffer[] = []
+    for await (const chunk of createReadStream(this.path, { start: this.databaseBytes })) chunks.push(chunk)
+    return Buffer.concat(chunks)
   }
 }

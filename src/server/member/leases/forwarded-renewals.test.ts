@@ -14,7 +14,7 @@ function setUp() {
     []
   const steps: (() => void)[] = []
   const renewals = new ForwardedRenewals({
-    ask: (body) =>
+    callLeader: (body) =>
       new Promise((resolve, reject) => {
         const answer = async () => resolve(await handleRenewalBatch(body, lessor))
         calls.push({ ids: body.length / 8, answer, fail: reject })

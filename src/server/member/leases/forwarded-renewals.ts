@@ -30,8 +30,8 @@ export class ForwardedRenewals {
   #scheduled = false
 
   /** @param soon runs its step after the input that is ready now has been read */
-  constructor(options: { ask: (ids: Buffer) => Promise<Buffer>; soon: (step: () => void) => void }) {
-    this.#callLeader = options.ask
+  constructor(options: { callLeader: (ids: Buffer) => Promise<Buffer>; soon: (step: () => void) => void }) {
+    this.#callLeader = options.callLeader
     this.#soon = options.soon
   }
 
@@ -59,19 +59,19 @@ export class ForwardedRenewals {
     const batch = this.#waiting.splice(0, batchMax)
     this.#inFlight++
     this.#schedule()
-    const settle = (end: (waiting: PendingRenewal, i: number) => void): void => {
+    const settle = (finish: (waiting: PendingRenewal, i: number) => void): void => {
       this.#inFlight--
-      batch.forEach(end)
+      batch.forEach(finish)
       this.#schedule()
     }
     this.#callLeader(encodeNumbers(batch.map(({ id }) => id))).then(
       (response) => {
         const seconds = decodeNumbers(response)
         settle(({ resolve, reject }, i) => {
-          const own = seconds[i]
-          if (own === undefined)
+          const ttl = seconds[i]
+          if (ttl === undefined)
             reject(new Error(`the leader returned ${seconds.length} results for ${batch.length} renewals`))
-          else resolve(Number(own))
+          else resolve(Number(ttl))
         })
       },
       (error: unknown) => settle(({ reject }) => reject(error)),

@@ -19,7 +19,7 @@ import type { Lessor, LessorOptions } from './lessor.ts'
 /**
  * Errors from a member that is no longer the leader. The call is retried on the next leader, after at most `retryMs`.
  */
-const leaderless: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
+const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
 const retryMs = 50
 
 type TimeToLive = Awaited<ReturnType<LeasesPort['timeToLive']>>
@@ -48,7 +48,7 @@ export class LeaseCalls {
   constructor(options: LeaseCallsOptions) {
     this.#options = options
     this.#renewals = new ForwardedRenewals({
-      ask: (ids) => options.leadership.ask('leaseRenewMany', ids),
+      callLeader: (ids) => options.leadership.ask('leaseRenewMany', ids),
       soon: setImmediate,
     })
   }
@@ -76,15 +76,15 @@ export class LeaseCalls {
   }
 
   /** Retries across leader changes until the request timeout. */
-  async #retryOnLeaderChange<T>(ask: () => Promise<T>): Promise<T> {
+  async #retryOnLeaderChange<T>(call: () => Promise<T>): Promise<T> {
     const { clock, leadership, requestTimeoutMs, stopping } = this.#options
     const untilMs = clock.monotonicMs() + requestTimeoutMs
     for (;;) {
       try {
-        return await ask()
+        return await call()
       } catch (error) {
         // The lease may only have the time that the next leader gives it, so retry as soon as there is a leader.
-        if (!(error instanceof RequestError) || !leaderless.has(error.reason)) throw error
+        if (!(error instanceof RequestError) || !leaderChangeReasons.has(error.reason)) throw error
         if (stopping() || clock.monotonicMs() >= untilMs) throw error
         await leadership.waitForChange(Math.min(retryMs, untilMs - clock.monotonicMs()))
       }

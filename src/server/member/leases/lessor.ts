@@ -166,7 +166,7 @@ export class Lessor {
       if (proposed !== undefined || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
         // A new primary would resume from the checkpoint, unaware of this renewal, and expire the lease early.
         await this.#clearCheckpoint(id)
-        if (proposed !== undefined) this.#settle(proposed)
+        if (proposed !== undefined) this.#forgetCheckpoint(proposed)
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
@@ -224,7 +224,7 @@ export class Lessor {
     while (this.#revoking < limits.leaseRevokes.bound) {
       const [id] = this.#due
       if (id === undefined) {
-        this.#endExpiring()
+        this.#endExpirySpan()
         return
       }
       this.#due.delete(id)
@@ -244,7 +244,7 @@ export class Lessor {
     this.#options.onExpired()
   }
 
-  #endExpiring(): void {
+  #endExpirySpan(): void {
     if (this.#expiring === undefined || this.#revoking > 0) return
     const { span, leases } = this.#expiring
     this.#expiring = undefined
@@ -268,12 +268,12 @@ export class Lessor {
     for (const checkpoint of checkpoints) this.#checkpointing.set(checkpoint.id, checkpoint)
     // A lost checkpoint only makes the lease last longer after a leader change.
     this.#options.propose({ case: 'leaseCheckpoint', value: { checkpoints } }, (error) => {
-      if (error === undefined) for (const checkpoint of checkpoints) this.#settle(checkpoint)
+      if (error === undefined) for (const checkpoint of checkpoints) this.#forgetCheckpoint(checkpoint)
     })
   }
 
   /** Forgets a checkpoint that is no longer pending. A later checkpoint for the same lease is kept. */
-  #settle(checkpoint: Checkpoint): void {
+  #forgetCheckpoint(checkpoint: Checkpoint): void {
     if (this.#checkpointing.get(checkpoint.id) === checkpoint) this.#checkpointing.delete(checkpoint.id)
   }
 

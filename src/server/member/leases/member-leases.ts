@@ -70,11 +70,11 @@ export class MemberLeases implements LeasesPort {
   }
 
   async timeToLive(id: bigint, keys: boolean, call: Call): ReturnType<LeasesPort['timeToLive']> {
-    const ask = (): ReturnType<LeasesPort['timeToLive']> => this.calls.timeToLive(id, keys)
-    if (!this.#auth.enabled) return ask()
-    if (keys) return this.#auth.withLease(call, id, 'read', ask)
+    const query = (): ReturnType<LeasesPort['timeToLive']> => this.calls.timeToLive(id, keys)
+    if (!this.#auth.enabled) return query()
+    if (keys) return this.#auth.withLease(call, id, 'read', query)
     await this.#auth.require(call, 'anybody')
-    return ask()
+    return query()
   }
 
   ids(call: Call): readonly bigint[] {

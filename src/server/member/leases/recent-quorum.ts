@@ -44,8 +44,8 @@ export class RecentQuorum {
    */
   async confirmNow(): Promise<void> {
     const { clock, electionTimeoutMs, confirmLeader } = this.#options
-    const askedMs = clock.monotonicMs()
+    const requestedMs = clock.monotonicMs()
     await confirmLeader()
-    this.#coveredUntilMs = Math.max(this.#coveredUntilMs, askedMs + electionTimeoutMs)
+    this.#coveredUntilMs = Math.max(this.#coveredUntilMs, requestedMs + electionTimeoutMs)
   }
 }

@@ -11,7 +11,7 @@ export class CommitTimes {
   }
 
   /** Called after the Raft core accepts a batch. On a leader, the batch is then at the end of the log. */
-  onTaken(work: TimedWork): void {
+  onAccepted(work: TimedWork): void {
     const { node, observe, nowMs } = this.#options
     if (observe === undefined) return
     const { role, lastIndex } = node.basicStatus()

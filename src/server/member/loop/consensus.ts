@@ -77,7 +77,7 @@ export class Consensus {
     this.proposer = new Proposer(options, {
       state: this,
       commitTimes: this.#commitTimes,
-      refusal: () => this.#checkWritable(),
+      checkWritable: () => this.#checkWritable(),
       position: this.#position,
       schedule: () => this.#schedule(),
     })
@@ -136,8 +136,8 @@ export class Consensus {
   }
 
   /** See `Proposer.propose`. */
-  propose(request: CommandRequest, finish: Finish, who?: Caller, parent?: Span): void {
-    this.proposer.propose(request, finish, who, parent)
+  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span): void {
+    this.proposer.propose(request, finish, caller, parent)
   }
 
   /** Calls `finish` once the local state includes everything committed at the time of the call. */
@@ -156,21 +156,21 @@ export class Consensus {
     const { nowMs, requestTimeoutMs } = this.#options
     const sinceMs = nowMs()
     const hadLeader = this.leader !== 0n
-    const end: Finish = (error) => {
-      const wasTaken = hadLeader || this.leader !== 0n
+    const onDone: Finish = (error) => {
+      const wasAccepted = hadLeader || this.leader !== 0n
       finish(
-        error?.reason === 'DeadlineExceeded' ? this.proposer.timeoutError({ sinceMs, wasTaken }) : error,
+        error?.reason === 'DeadlineExceeded' ? this.proposer.timeoutError({ sinceMs, wasAccepted }) : error,
         undefined,
       )
     }
-    this.linearize(end, { deadlineMs: Math.min(deadlineMs, sinceMs + requestTimeoutMs), span })
+    this.linearize(onDone, { deadlineMs: Math.min(deadlineMs, sinceMs + requestTimeoutMs), span })
   }
 
   /** Advances Raft's logical clock by one tick. */
   tick(): void {
     if (this.#stopped) return
     const { reads, nowMs } = this.#options
-    this.#watchDisk()
+    this.#updateDiskStall()
     this.#node.tick()
     const now = nowMs()
     const sinceTickMs = now - this.#lastTickMs
@@ -183,7 +183,7 @@ export class Consensus {
     this.#schedule()
   }
 
-  #watchDisk(): void {
+  #updateDiskStall(): void {
     const { storage, applyProgress } = this.#options
     const { commit } = this.#node.basicStatus()
     this.disk.tick({ commit, durable: storage.lastIndex(), progress: applyProgress() })
@@ -213,8 +213,8 @@ export class Consensus {
   }
 
   /**
-   * True if the leader's snapshot should replace this member's state and log. Otherwise the leader is told how far the
-   * logs match, and continues from there.
+   * True if the leader's snapshot should replace this member's state and log. Otherwise this member reports how far the
+   * logs match, and the leader continues from there.
    */
   shouldInstallSnapshot(message: TracedMessage): boolean {
     if (this.#stopped || this.#early !== undefined) return false
@@ -237,7 +237,7 @@ export class Consensus {
     else if (message.type === 'MsgFastProp') {
       // The core ignores a fast proposal from another term.
       if (message.term !== this.term) return
-      this.#commitTimes.onTaken('fastCommit')
+      this.#commitTimes.onAccepted('fastCommit')
     }
     if (this.role === 'leader' && (message.type === 'MsgProp' || message.type === 'MsgFastProp')) {
       this.#outbox.onProposed(message.from, this.#node.basicStatus().lastIndex)
@@ -323,7 +323,7 @@ export class Consensus {
    * take effect.
    */
   #failPendingRequests(): void {
-    this.proposer.failAll((wasTaken) => new RequestError(wasTaken ? 'TimeoutDueToLeaderFail' : 'DiskStalled'))
+    this.proposer.failAll((wasAccepted) => new RequestError(wasAccepted ? 'TimeoutDueToLeaderFail' : 'DiskStalled'))
     this.#options.reads.failAll('DiskStalled')
   }
 

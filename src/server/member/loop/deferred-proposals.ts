@@ -37,6 +37,6 @@ export class DeferredProposals {
     const deferred = this.#deferred
     this.#deferred = []
     this.#bytes = 0
-    return deferred.filter((one) => one.term === term).map(({ message }) => message)
+    return deferred.filter((each) => each.term === term).map(({ message }) => message)
   }
 }

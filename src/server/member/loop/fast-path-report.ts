@@ -22,13 +22,13 @@ const reasons: Readonly<Record<Exclude<ClosedReason, 'off'>, string>> = {
 
 /**
  * Returns undefined if the flag is off.
- * @param idsInForce whether proposal ids are enabled. Without them no write takes the fast path, even if the core
+ * @param idsEnabled whether proposal ids are enabled. Without them no write takes the fast path, even if the core
  * allows it.
  */
-export function fastPathStatus({ reason, lacking }: FastStatus, idsInForce: boolean): FastPathStatus | undefined {
+export function fastPathStatus({ reason, lacking }: FastStatus, idsEnabled: boolean): FastPathStatus | undefined {
   if (reason === 'off') return undefined
   if (lacking.length > 0) return { open: false, reason: `not enabled on ${lacking.map(hexId).join(' and ')}` }
-  if (!idsInForce) return { open: false, reason: 'the cluster version does not allow it' }
+  if (!idsEnabled) return { open: false, reason: 'the cluster version does not allow it' }
   return reason === undefined ? { open: true, reason: '' } : { open: false, reason: reasons[reason] }
 }
 

@@ -6,7 +6,7 @@
  * - An acknowledgement that repeats the previous one, such as the response to a commit notice.
  *
  * To Raft these are delayed or lost messages, so safety is not affected. Liveness requires that a message that keeps
- * being resent eventually arrives, such as the response that tells a deposed leader about a later term. Two consecutive
+ * being resent eventually arrives, such as the response that notifies a deposed leader of a later term. Two consecutive
  * messages are therefore never both dropped.
  */
 import type { Timer } from '../../../platform/io/clock.ts'
@@ -22,9 +22,9 @@ type OutboxOptions = Pick<ConsensusOptions, 'send' | 'setTimer' | 'nowMs'>
 interface Follower {
   held: { readonly notice: TracedMessage; readonly timer: Timer } | undefined
   /** The commit index in the last append sent. */
-  told: number
+  sentCommit: number
   /** The follower's own clients are waiting for entries up to this index. */
-  awaited: number
+  awaitedIndex: number
   /** When the core produced the last notice. Undefined once entries have followed it. */
   noticeMs: number | undefined
   streak: number
@@ -41,12 +41,12 @@ export class Outbox {
 
   /** Called when this leader accepts a proposal from member `from`. `lastIndex` is the end of the log after that. */
   onProposed(from: bigint, lastIndex: number): void {
-    this.#follower(from).awaited = lastIndex
+    this.#follower(from).awaitedIndex = lastIndex
   }
 
   send(messages: readonly TracedMessage[]): void {
-    const leaving = messages.filter((message) => this.#shouldSendNow(message))
-    if (leaving.length > 0) this.#options.send(leaving)
+    const toSend = messages.filter((message) => this.#shouldSendNow(message))
+    if (toSend.length > 0) this.#options.send(toSend)
   }
 
   /** Sends delayed notices and clears all state. Called on a leader change and on shutdown. */
@@ -83,9 +83,9 @@ export class Outbox {
 
   #onAppend(follower: Follower, append: TracedMessage): boolean {
     const { nowMs, setTimer } = this.#options
-    if (append.entries.length === 0 && append.commit > follower.told) {
+    if (append.entries.length === 0 && append.commit > follower.sentCommit) {
       follower.noticeMs = nowMs()
-      if (follower.streak >= streakMin && follower.told >= follower.awaited) {
+      if (follower.streak >= streakMin && follower.sentCommit >= follower.awaitedIndex) {
         const timer = follower.held?.timer ?? setTimer(noticeWaitMs, () => this.#onNoticeTimeout(follower))
         follower.held = { notice: append, timer }
         return false
@@ -114,7 +114,7 @@ export class Outbox {
   #follower(id: bigint): Follower {
     let follower = this.#followers.get(id)
     if (follower === undefined) {
-      follower = { held: undefined, told: 0, awaited: 0, noticeMs: undefined, streak: 0 }
+      follower = { held: undefined, sentCommit: 0, awaitedIndex: 0, noticeMs: undefined, streak: 0 }
       this.#followers.set(id, follower)
     }
     return follower
@@ -124,5 +124,5 @@ export class Outbox {
 function recordCommitSent(follower: Follower, { commit }: TracedMessage): void {
   follower.held?.timer.cancel()
   follower.held = undefined
-  follower.told = commit
+  follower.sentCommit = commit
 }

@@ -1,9 +1,10 @@
 /**
  * Tracks this member's proposals until they are applied.
  *
- * A request is encoded as a `keelson.raft.Command` with a cluster-wide unique request id, and stays pending until an entry
- * with the same bytes is applied. The request id follows etcd's scheme: the low 16 bits of the member id, then the
- * start time in Unix milliseconds (40 bits) shifted above a counter. It can be read without decoding the whole entry.
+ * A request is encoded as a `keelson.raft.Command` with a cluster-wide unique request id, and stays pending until an
+ * entry with the same bytes is applied. The request id follows etcd's scheme: the low 16 bits of the member id, then
+ * the start time in Unix milliseconds (40 bits) shifted above a counter. It can be read without decoding the whole
+ * entry.
  *
  * A proposal can be lost in transit, so it is resent, and the caller sees only extra latency. The invariant is that a
  * command takes effect at most once, however often it is sent.

@@ -29,7 +29,7 @@ const retryBytes = 256 * 1024
 export interface ProposerLoop {
   readonly state: { readonly leader: bigint; readonly role: Role; readonly applyBacklog: number }
   /** Returns an error if the member currently accepts no writes. */
-  readonly refusal: () => RequestError | undefined
+  readonly checkWritable: () => RequestError | undefined
   readonly commitTimes: CommitTimes
   readonly position: () => LogPosition
   /** Schedules an iteration of the loop. */
@@ -62,18 +62,18 @@ export class Proposer {
 
   /**
    * Replicates one command and calls `finish` with the applied result.
-   * @param who the caller, or undefined if no identity is required
+   * @param caller the caller, or undefined if no identity is required
    * @param parent the request's span, if it is traced
    */
-  propose(request: CommandRequest, finish: Finish, who?: Caller, parent?: Span): void {
+  propose(request: CommandRequest, finish: Finish, caller?: Caller, parent?: Span): void {
     const { proposals, nowMs } = this.#options
     const reason = this.#checkAdmission()
     if (reason !== undefined) {
       this.#options.soon(() => finish(reason, undefined))
       return
     }
-    const data = proposals.encode(request, toCommandHeader(who))
-    if (this.#isTooLarge(data, who)) {
+    const data = proposals.encode(request, toCommandHeader(caller))
+    if (this.#isTooLarge(data, caller)) {
       this.#options.soon(() => finish(new RequestError('RequestTooLarge'), undefined))
       return
     }
@@ -84,19 +84,19 @@ export class Proposer {
   }
 
   /** True if `propose` would reject this command because of its size. */
-  isTooLarge(request: CommandRequest, who: Caller | undefined): boolean {
-    return this.#isTooLarge(this.#options.proposals.encode(request, toCommandHeader(who)), who)
+  isTooLarge(request: CommandRequest, caller: Caller | undefined): boolean {
+    return this.#isTooLarge(this.#options.proposals.encode(request, toCommandHeader(caller)), caller)
   }
 
-  #isTooLarge(data: Buffer, who: Caller | undefined): boolean {
-    return etcdEncodedSize(data, who !== undefined) > this.#options.maxRequestBytes
+  #isTooLarge(data: Buffer, caller: Caller | undefined): boolean {
+    return etcdEncodedSize(data, caller !== undefined) > this.#options.maxRequestBytes
   }
 
   /**
    * Replicates a decision based on this leader's local knowledge, in the current term or not at all. A paused or
    * partitioned leader may have been deposed long ago, and its successors must not apply its decision.
    */
-  proposeInTerm(request: CommandRequest, finish: Finish, who?: Caller): void {
+  proposeInTerm(request: CommandRequest, finish: Finish, caller?: Caller): void {
     const { proposals, nowMs, soon } = this.#options
     const { role, term } = this.#node.basicStatus()
     const reason = this.#checkAdmission() ?? (role === 'leader' ? undefined : new RequestError('NotLeader'))
@@ -104,10 +104,10 @@ export class Proposer {
       soon(() => finish(reason, undefined))
       return
     }
-    const data = proposals.encode(request, toCommandHeader(who), true)
+    const data = proposals.encode(request, toCommandHeader(caller), true)
     const proposed = [proposals.wait(data, nowMs(), finish, true)]
-    const taken = this.#node.propose(proposals.stampForTerm(proposed, term))
-    if (!taken.ok) soon(() => this.#onDropped(proposed, taken.dropped))
+    const result = this.#node.propose(proposals.stampForTerm(proposed, term))
+    if (!result.ok) soon(() => this.#onDropped(proposed, result.dropped))
     this.#loop.schedule()
   }
 
@@ -122,24 +122,24 @@ export class Proposer {
     if (this.#proposed.length > 0) this.#loop.schedule()
     const proposed = proposals.stampForTerm(batch, this.#node.term)
     if (proposed.length === 0) return
-    const taken = this.#node.propose(proposed, { classic: batch.some(({ hasCopies }) => hasCopies) })
-    if (taken.ok) {
-      this.#observeTaken(batch)
-      this.#spans?.onTaken(batch, proposed.length, this.#loop.position)
+    const result = this.#node.propose(proposed, { classic: batch.some(({ hasCopies }) => hasCopies) })
+    if (result.ok) {
+      this.#observeAccepted(batch)
+      this.#spans?.onAccepted(batch, proposed.length, this.#loop.position)
       return
     }
     // During a leadership transfer, keep the proposals for the next leader or the next tick.
-    if (taken.dropped === 'noLeader' || taken.dropped === 'transferring')
+    if (result.dropped === 'noLeader' || result.dropped === 'transferring')
       this.#proposed = [...proposals.markNotAccepted(batch), ...this.#proposed]
-    else this.#onDropped(batch, taken.dropped)
+    else this.#onDropped(batch, result.dropped)
   }
 
-  #observeTaken(taken: readonly Proposal[]): void {
+  #observeAccepted(accepted: readonly Proposal[]): void {
     const { observe, nowMs } = this.#options
-    const [oldest] = taken
+    const [oldest] = accepted
     if (observe === undefined || oldest === undefined) return
     observe.onWork('queue', (nowMs() - oldest.sinceMs) / 1000)
-    this.#loop.commitTimes.onTaken('commit')
+    this.#loop.commitTimes.onAccepted('commit')
   }
 
   /** A proposal whose earlier copy may still take effect cannot be reported as failed, so it stays pending. */
@@ -155,7 +155,8 @@ export class Proposer {
   tick(nowMs: number): void {
     const { proposals, requestTimeoutMs, electionTimeoutMs } = this.#options
     for (const proposal of proposals.takeOlder(nowMs - requestTimeoutMs)) {
-      this.#fail(proposal.finish, this.timeoutError({ sinceMs: proposal.sinceMs, wasTaken: mayTakeEffect(proposal) }))
+      const error = this.timeoutError({ sinceMs: proposal.sinceMs, wasAccepted: mayTakeEffect(proposal) })
+      this.#fail(proposal.finish, error)
     }
     // A leader's accepted proposals are in its log, but a follower's may have been lost with a connection.
     const beforeMs = nowMs - electionTimeoutMs
@@ -190,14 +191,14 @@ export class Proposer {
     this.#leaderLostMs = this.#options.nowMs()
   }
 
-  /** Fails all pending proposals. `wasTaken` is true if the proposal may still take effect. */
-  failAll(errorOf: (wasTaken: boolean) => RequestError): void {
+  /** Fails all pending proposals. `wasAccepted` is true if the proposal may still take effect. */
+  failAll(createError: (wasAccepted: boolean) => RequestError): void {
     for (const proposal of this.#options.proposals.takeAll())
-      this.#fail(proposal.finish, errorOf(mayTakeEffect(proposal)))
+      this.#fail(proposal.finish, createError(mayTakeEffect(proposal)))
   }
 
   #checkAdmission(): RequestError | undefined {
-    const rejection = this.#loop.refusal()
+    const rejection = this.#loop.checkWritable()
     if (rejection !== undefined) return rejection
     const full = this.#fullQueue()
     if (full === undefined) return undefined
@@ -216,12 +217,13 @@ export class Proposer {
    * Chooses etcd's error for a proposal that timed out. There are three cases: no leader accepted it; the leader
    * changed around that time, so it may be lost; or it simply took too long.
    */
-  timeoutError({ sinceMs, wasTaken }: { readonly sinceMs: number; readonly wasTaken: boolean }): RequestError {
-    if (!wasTaken) return new RequestError('DeadlineExceeded')
+  timeoutError({ sinceMs, wasAccepted }: { readonly sinceMs: number; readonly wasAccepted: boolean }): RequestError {
+    if (!wasAccepted) return new RequestError('DeadlineExceeded')
     if (this.#loop.state.leader === 0n) return new RequestError('Timeout')
     const lostAfterMs = this.#leaderLostMs - sinceMs
-    const near = lostAfterMs > -2 * this.#options.electionTimeoutMs && lostAfterMs < this.#options.requestTimeoutMs
-    return new RequestError(near ? 'TimeoutDueToLeaderFail' : 'Timeout')
+    const isNearLeaderLoss =
+      lostAfterMs > -2 * this.#options.electionTimeoutMs && lostAfterMs < this.#options.requestTimeoutMs
+    return new RequestError(isNearLeaderLoss ? 'TimeoutDueToLeaderFail' : 'Timeout')
   }
 
   #fail(finish: Finish, error: RequestError): void {
@@ -240,6 +242,6 @@ function forwardBatchSize(proposed: readonly Proposal[]): number {
   return proposed.length
 }
 
-function toCommandHeader(who: Caller | undefined): CommandHeader | undefined {
-  return who === undefined ? undefined : { username: who.username, authRevision: who.revision }
+function toCommandHeader(caller: Caller | undefined): CommandHeader | undefined {
+  return caller === undefined ? undefined : { username: caller.username, authRevision: caller.revision }
 }

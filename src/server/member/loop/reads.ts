@@ -21,16 +21,16 @@ interface PendingRead {
   readonly finish: Finish
   readonly untilMs: number
   /** The error to report after `untilMs`. */
-  readonly late: 'Timeout' | 'DeadlineExceeded'
+  readonly timeoutReason: 'Timeout' | 'DeadlineExceeded'
   readonly span: Span | undefined
 }
 
 interface Round {
   readonly context: string
   waiting: readonly PendingRead[]
-  askedMs: number
+  sentMs: number
   /** How many times the request was sent to the leader. */
-  times: number
+  attempts: number
 }
 
 /** Reads that have their read index and are waiting for it to be applied. */
@@ -75,8 +75,8 @@ export class LinearReads {
 
   add(finish: Finish, nowMs: number, { deadlineMs = Number.POSITIVE_INFINITY, span }: ReadOptions = {}): void {
     const lastMs = nowMs + this.#timeoutMs
-    const late = deadlineMs < lastMs ? 'DeadlineExceeded' : 'Timeout'
-    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), late, span })
+    const timeoutReason = deadlineMs < lastMs ? 'DeadlineExceeded' : 'Timeout'
+    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span })
   }
 
   /**
@@ -89,8 +89,8 @@ export class LinearReads {
     this.#inFlightRound = {
       context: `${this.#contextPrefix}:${this.#rounds}`,
       waiting: this.#queued,
-      askedMs: nowMs,
-      times: 1,
+      sentMs: nowMs,
+      attempts: 1,
     }
     this.#queued = []
     return this.#inFlightRound.context
@@ -100,11 +100,11 @@ export class LinearReads {
     if (this.#inFlightRound?.context !== state.context) return
     const last = this.#confirmed.at(-1)
     assert(last === undefined || last.index <= state.index, 'the read index never decreases', last?.index, state.index)
-    const { waiting, times } = this.#inFlightRound
+    const { waiting, attempts } = this.#inFlightRound
     for (const { span } of waiting) {
       span?.set('keelson.reads', waiting.length)
       span?.set('keelson.raft.read_index', state.index)
-      span?.set('keelson.rounds', times)
+      span?.set('keelson.rounds', attempts)
     }
     this.#confirmed.push({ index: state.index, waiting })
     this.#inFlightRound = undefined
@@ -142,22 +142,22 @@ export class LinearReads {
 
   /** Fails expired reads. Returns the context to resend if the response seems to be lost. */
   onTick(nowMs: number): string | undefined {
-    const keep = ({ finish, untilMs, late }: PendingRead): boolean => {
+    const keep = ({ finish, untilMs, timeoutReason }: PendingRead): boolean => {
       if (nowMs <= untilMs) return true
       this.failed++
-      finish(new RequestError(late), undefined)
+      finish(new RequestError(timeoutReason), undefined)
       return false
     }
     this.#queued = this.#queued.filter(keep)
-    for (const answered of this.#confirmed) answered.waiting = answered.waiting.filter(keep)
-    const asked = this.#inFlightRound
-    if (asked === undefined) return undefined
-    asked.waiting = asked.waiting.filter(keep)
-    if (nowMs - asked.askedMs < retryMs) return undefined
-    asked.askedMs = nowMs
-    asked.times++
+    for (const confirmed of this.#confirmed) confirmed.waiting = confirmed.waiting.filter(keep)
+    const round = this.#inFlightRound
+    if (round === undefined) return undefined
+    round.waiting = round.waiting.filter(keep)
+    if (nowMs - round.sentMs < retryMs) return undefined
+    round.sentMs = nowMs
+    round.attempts++
     this.slow++
-    return asked.context
+    return round.context
   }
 
   /** Requeues the round in flight for the next leader. It gets a new context, so late responses are ignored. */
@@ -169,8 +169,8 @@ export class LinearReads {
 
   /** Called when this member stops or cannot apply the entries that the reads need. */
   failAll(reason: 'Stopped' | 'DiskStalled'): void {
-    const answered = this.#confirmed.flatMap(({ waiting }) => waiting)
-    const waiting = [...(this.#inFlightRound?.waiting ?? []), ...this.#queued, ...answered]
+    const confirmed = this.#confirmed.flatMap(({ waiting }) => waiting)
+    const waiting = [...(this.#inFlightRound?.waiting ?? []), ...this.#queued, ...confirmed]
     this.#inFlightRound = undefined
     this.#queued = []
     this.#confirmed = []

@@ -1,6 +1,7 @@
 /**
- * Reacts to a stalled disk (`disk-stall-detector.ts`). The stall is logged, and a leader that is held back transfers leadership
- * to a member that is not. Followers would never start an election, because they still receive its heartbeats.
+ * Reacts to a stalled disk (`disk-stall-detector.ts`). The stall is logged, and a leader that is held back transfers
+ * leadership to a member that is not. Followers would never start an election, because they still receive its
+ * heartbeats.
  *
  * If all disks stall in turn, leadership must not circulate forever. The wait therefore doubles after each transfer,
  * and resets after ten minutes without one.
@@ -13,7 +14,10 @@ export interface StalledMemberOptions {
   readonly logger: Logger
   readonly heartbeatIntervalMs: number
   readonly isLeader: () => boolean
-  /** True after a write failed. That write never completes, but the disk did respond, and the failure is logged elsewhere. */
+  /**
+   * True after a write failed. That write never completes, but the disk did respond, and the failure is logged
+   * elsewhere.
+   */
   readonly hasDiskFailed: () => boolean
   /**
    * Transfers leadership to a member that has all committed entries. Resolves on success or failure, and never rejects.
@@ -28,10 +32,10 @@ const backoffResetMs = 600_000
 export class StalledMember {
   readonly #options: StalledMemberOptions
   #backoffFactor = 1
-  #ticksSinceTry = 0
+  #ticksSinceAttempt = 0
   /** The disk's `heldTicks` at the last attempt, or 0 if the disk has responded since. */
-  #triedAt = 0
-  #trying = false
+  #heldTicksAtAttempt = 0
+  #transferring = false
   #wasStalled = false
 
   constructor(options: StalledMemberOptions) {
@@ -42,20 +46,20 @@ export class StalledMember {
   tick(): void {
     const { disk, isLeader, heartbeatIntervalMs } = this.#options
     this.#logStallChange()
-    if (disk.heldTicks < this.#triedAt) this.#triedAt = 0
-    if (++this.#ticksSinceTry * heartbeatIntervalMs >= backoffResetMs) this.#backoffFactor = 1
-    if (!isLeader() || this.#trying) return
-    if (disk.heldTicks - this.#triedAt < this.#backoffFactor * disk.thresholdTicks) return
-    this.#triedAt = disk.heldTicks
-    this.#ticksSinceTry = 0
+    if (disk.heldTicks < this.#heldTicksAtAttempt) this.#heldTicksAtAttempt = 0
+    if (++this.#ticksSinceAttempt * heartbeatIntervalMs >= backoffResetMs) this.#backoffFactor = 1
+    if (!isLeader() || this.#transferring) return
+    if (disk.heldTicks - this.#heldTicksAtAttempt < this.#backoffFactor * disk.thresholdTicks) return
+    this.#heldTicksAtAttempt = disk.heldTicks
+    this.#ticksSinceAttempt = 0
     this.#backoffFactor = Math.min(2 * this.#backoffFactor, maxBackoffFactor)
     void this.#transferLeadership() // never rejects
   }
 
   async #transferLeadership(): Promise<void> {
-    this.#trying = true
+    this.#transferring = true
     await this.#options.handOver()
-    this.#trying = false
+    this.#transferring = false
   }
 
   #logStallChange(): void {

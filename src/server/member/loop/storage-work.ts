@@ -60,13 +60,13 @@ export class StorageWork {
     const mustSync = message.responses.length > 0 || slots.length > 0
     this.#appendsInFlight++
     if (mustSync) this.#loop.disk.began('log')
-    const beganMs = nowMs()
+    const startMs = nowMs()
     const appends = this.#spans?.onAppend(entries)
     log.append({ entries, slots, hardState, mustSync }).then(
       () => {
         this.#appendsInFlight--
         if (mustSync) this.#onDiskCompletion('log')
-        if (entries.length > 0) observe?.onWork('append', (nowMs() - beganMs) / 1000)
+        if (entries.length > 0) observe?.onWork('append', (nowMs() - startMs) / 1000)
         if (appends !== undefined) this.#spans?.onDurable(appends, entries, log.lastFlush)
         this.#loop.resume(() => {
           if (entries.length > 0) storage.append(entries)
@@ -93,12 +93,12 @@ export class StorageWork {
       if (message === undefined) return
       const { apply, observe, nowMs } = this.#options
       observe?.onApplyBatch(message.entries.length)
-      const beganMs = nowMs()
+      const startMs = nowMs()
       this.#spans?.onApply(message.entries)
       const { entries } = message
       const pending = entries.some(isConfChange) ? this.#applyOnceDurable(entries) : apply(entries)
       if (pending === undefined) {
-        observe?.onWork('apply', (nowMs() - beganMs) / 1000)
+        observe?.onWork('apply', (nowMs() - startMs) / 1000)
         this.#spans?.onApplied()
         this.#respond(message)
         continue
@@ -109,7 +109,7 @@ export class StorageWork {
         () => {
           this.#applying = false
           this.#onDiskCompletion('state')
-          observe?.onWork('apply', (nowMs() - beganMs) / 1000)
+          observe?.onWork('apply', (nowMs() - startMs) / 1000)
           this.#spans?.onApplied()
           this.#loop.resume(() => {
             this.#respond(message)

@@ -72,8 +72,8 @@ export class ClusterMembers implements ClusterPort {
     call: Call | undefined,
   ): ReturnType<ClusterPort['addMember']> {
     // As in etcd, invalid URLs are reported before permissions are checked.
-    const wrong = checkPeerUrls(peerUrls.map((url) => url.trim()))
-    if (wrong !== undefined) throw new RequestError(wrong)
+    const problem = checkPeerUrls(peerUrls.map((url) => url.trim()))
+    if (problem !== undefined) throw new RequestError(problem)
     if (call !== undefined) await this.#auth.require(call, 'admin')
     return this.#changer.add(peerUrls, isLearner)
   }
@@ -134,7 +134,7 @@ export class ClusterMembers implements ClusterPort {
     else if (isRemoved) this.#parts.onRemoved()
   }
 
-  /** True if `id` should be told that it was removed, which makes it exit. */
+  /** True if `id` should be notified that it was removed, which makes it exit. */
   shouldRejectAsRemoved(id: bigint): boolean {
     return this.#parts.machine.membership.isRemoved(id) && !this.#lastVoterIsAnother()
   }
@@ -142,8 +142,8 @@ export class ClusterMembers implements ClusterPort {
   /**
    * True if exactly one voter remains and it is another member. Until that voter knows that the removal is committed,
    * it needs the removed member's vote to become leader. The removed member therefore exits, and responds to its
-   * caller, only when that voter tells it to. Two or more remaining voters form a quorum of the old configuration on
-   * their own.
+   * caller, only when that voter reports the removal. Two or more remaining voters form a quorum of the old
+   * configuration on their own.
    */
   #lastVoterIsAnother(): boolean {
     const { machine, memberId, regions } = this.#parts

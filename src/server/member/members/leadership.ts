@@ -41,9 +41,9 @@ export class Leadership {
 
   /** Called when the Raft core reports a leader or role change. */
   onChange(): void {
-    const woken = [...this.#waiters]
+    const waiters = [...this.#waiters]
     this.#waiters.clear()
-    for (const wake of woken) wake()
+    for (const wake of waiters) wake()
   }
 
   /** Resolves on the next leader or role change, or after `waitMs`. */
@@ -80,13 +80,13 @@ export class Leadership {
       .filter((id) => (progress.get(id)?.match ?? 0) >= to)
       .toSorted((a, b) => (managed ? this.#podOrdinal(a) - this.#podOrdinal(b) : since(a) - since(b)))
     if (successor === undefined) return
-    const about = { 'local-member-id': hexId(memberId), 'transferee-member-id': hexId(successor) }
-    logger.info('leadership transfer starting', about)
+    const logFields = { 'local-member-id': hexId(memberId), 'transferee-member-id': hexId(successor) }
+    logger.info('leadership transfer starting', logFields)
     // Stop waiting if the successor disconnects, as happens when all members stop together.
-    const isThere = (): boolean => peers.connectedSinceMs(successor) !== undefined
-    const moved = await this.#transfer(successor, 2 * electionTimeoutMs, isThere)
-    if (moved) logger.info('leadership transfer finished', about)
-    else logger.warn('leadership transfer failed: the others will elect a leader', about)
+    const isConnected = (): boolean => peers.connectedSinceMs(successor) !== undefined
+    const transferred = await this.#transfer(successor, 2 * electionTimeoutMs, isConnected)
+    if (transferred) logger.info('leadership transfer finished', logFields)
+    else logger.warn('leadership transfer failed: the others will elect a leader', logFields)
   }
 
   /**
@@ -99,12 +99,12 @@ export class Leadership {
     const member = membership.member(target)
     if (member === undefined || member.isLearner) throw new RequestError('BadLeaderTransferee')
     if (target === memberId) return
-    const moved = await this.#transfer(target, Math.min(requestTimeoutMs, leftMs))
-    if (!moved) throw new RequestError('LeaderTransferTimeout')
+    const transferred = await this.#transfer(target, Math.min(requestTimeoutMs, leftMs))
+    if (!transferred) throw new RequestError('LeaderTransferTimeout')
   }
 
   /** Waits up to the request timeout for a leader, and returns whether there is one. */
-  async isThere(): Promise<boolean> {
+  async waitForLeader(): Promise<boolean> {
     const { consensus, clock, requestTimeoutMs } = this.#options
     const untilMs = clock.monotonicMs() + requestTimeoutMs
     while (consensus.leader === 0n && clock.monotonicMs() < untilMs)
@@ -120,13 +120,13 @@ export class Leadership {
     const { consensus, memberId, peers, requestTimeoutMs } = this.#options
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
-    let giveUp: () => void = () => undefined
+    let onLeaderChange: () => void = () => undefined
     const deposed = new Promise<never>((_, reject) => {
-      giveUp = () => {
-        if (consensus.leader === leader) this.#waiters.add(giveUp)
+      onLeaderChange = () => {
+        if (consensus.leader === leader) this.#waiters.add(onLeaderChange)
         else reject(new RequestError('LeaderChanged'))
       }
-      this.#waiters.add(giveUp)
+      this.#waiters.add(onLeaderChange)
     })
     try {
       return await Promise.race([peers.call(leader, name, body, requestTimeoutMs), deposed])
@@ -134,19 +134,19 @@ export class Leadership {
       if (error instanceof RequestError) throw error
       throw new RequestError('NoLeader', { cause: error })
     } finally {
-      this.#waiters.delete(giveUp)
+      this.#waiters.delete(onLeaderChange)
     }
   }
 
   /**
    * Returns whether `to` became leader within `timeoutMs`.
-   * @param isThere polled while waiting. The wait ends when it returns false.
+   * @param keepWaiting polled while waiting. The wait ends when it returns false.
    */
-  async #transfer(to: bigint, timeoutMs: number, isThere = () => true): Promise<boolean> {
+  async #transfer(to: bigint, timeoutMs: number, keepWaiting = () => true): Promise<boolean> {
     const { consensus, clock, heartbeatIntervalMs } = this.#options
     consensus.transferLeader(to)
     const untilMs = clock.monotonicMs() + timeoutMs
-    while (consensus.leader !== to && clock.monotonicMs() < untilMs && isThere()) {
+    while (consensus.leader !== to && clock.monotonicMs() < untilMs && keepWaiting()) {
       await this.waitForChange(Math.min(untilMs - clock.monotonicMs(), heartbeatIntervalMs))
     }
     return consensus.leader === to

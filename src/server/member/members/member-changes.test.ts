@@ -10,7 +10,7 @@ import { MemberChanges, type MemberChangesOptions } from './member-changes.ts'
 
 const leading: MemberChangesOptions['leadership'] = {
   isLeader: true,
-  isThere: async () => true,
+  waitForLeader: async () => true,
   handOver: async () => undefined,
   ask: () => assert.fail('a leader forwards nothing'),
 }

@@ -52,7 +52,7 @@ export interface MemberChangesOptions {
   readonly learnersMax: number
   readonly requestTimeoutMs: number
   readonly newId: () => bigint
-  readonly leadership: Pick<Leadership, 'isLeader' | 'isThere' | 'handOver' | 'ask'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'waitForLeader' | 'handOver' | 'ask'>
   /** True if a learner has enough of the log to become a voter. Called only on the leader. */
   readonly isCaughtUp: (id: bigint) => boolean
   readonly propose: (change: ConfChangeV1, span: Span | undefined) => ProposeResult
@@ -88,16 +88,16 @@ export class MemberChanges {
   }
 
   /** @throws RequestError. For `QuorumAtRisk`, the cause holds the guard's reason. */
-  async make(asked: Change): Promise<ChangeResult> {
+  async make(request: Change): Promise<ChangeResult> {
     const { leadership, ownId, guard, membership } = this.#options
     const change = LifecycleChangeRequest.create({
-      ...asked,
-      peerUrls: (asked.peerUrls ?? []).map((url) => url.trim()),
+      ...request,
+      peerUrls: (request.peerUrls ?? []).map((url) => url.trim()),
     })
     const { kind } = change
     // A leader that removes itself transfers leadership first, to avoid an election.
     if (kind === Kind.REMOVE && change.memberId === ownId) await leadership.handOver()
-    if (kind === Kind.PROMOTE && !(await leadership.isThere())) throw new RequestError('NoLeader')
+    if (kind === Kind.PROMOTE && !(await leadership.waitForLeader())) throw new RequestError('NoLeader')
     const needsLeader = kind === Kind.PROMOTE || (guard !== undefined && kind !== Kind.UPDATE)
     if (needsLeader && !leadership.isLeader) return this.#forward(change)
     return this.#serialize(async () => {
@@ -135,8 +135,8 @@ export class MemberChanges {
   }
 
   async #forward(change: Change): Promise<ChangeResult> {
-    const handlePeerRequest = await this.#options.leadership.ask('memberChange', LifecycleChangeRequest.encode(change))
-    const { held, ...changed } = LifecycleChangeResponse.decode(handlePeerRequest)
+    const response = await this.#options.leadership.ask('memberChange', LifecycleChangeRequest.encode(change))
+    const { held, ...changed } = LifecycleChangeResponse.decode(response)
     if (held !== '') throw new RequestError('QuorumAtRisk', { cause: new Error(held) })
     return changed
   }
@@ -235,10 +235,10 @@ export class MemberChanges {
   }
 
   #serialize<T>(change: () => Promise<T>): Promise<T> {
-    const turn = this.#last.then(change)
+    const result = this.#last.then(change)
     // The next change waits for this one even if it fails. The error goes to this change's caller.
-    this.#last = turn.catch(() => undefined)
-    return turn
+    this.#last = result.catch(() => undefined)
+    return result
   }
 
   #requireMember(id: bigint): Member {
@@ -253,13 +253,13 @@ export class MemberChanges {
 
   #checkQuorumRisk(change: Reconfiguration): void {
     const { membership, reach, strict, guard } = this.#options
-    const held = guard?.(change)
+    const blockReason = guard?.(change)
     // The strict check counts a new learner as a voter, so it would never let a cluster grow with one of three members
     // down.
-    if (guard !== undefined && held === undefined) return
+    if (guard !== undefined && blockReason === undefined) return
     // If both checks fail, return the error that etcd clients know.
     if (strict) this.#throwIfFailed(checkStrictReconfig(membership, change, reach))
-    if (held !== undefined) throw new RequestError('QuorumAtRisk', { cause: new Error(held) })
+    if (blockReason !== undefined) throw new RequestError('QuorumAtRisk', { cause: new Error(blockReason) })
   }
 
   /** Resolves with the change's span once it is applied. */
@@ -271,7 +271,7 @@ export class MemberChanges {
     const { propose, newId, clock, requestTimeoutMs, leadership } = this.#options
     const { expected, volumeId, traceparent } = change
     const promote = change.kind === Kind.PROMOTE
-    if (!(await leadership.isThere())) throw new RequestError('DeadlineExceeded')
+    if (!(await leadership.waitForLeader())) throw new RequestError('DeadlineExceeded')
     const id = newId()
     const span = this.#startSpan(promote ? 'promote' : type, member, traceparent || undefined)
     const failed = await new Promise<Reason | undefined>((finish) => {
@@ -289,11 +289,11 @@ export class MemberChanges {
 
   /** Membership changes are rare, so each one is traced. */
   #startSpan(type: string, { id, peerUrls }: Member, traceparent: string | undefined): Span | undefined {
-    const slot = podFromPeerUrl(peerUrls[0] ?? '')
+    const pod = podFromPeerUrl(peerUrls[0] ?? '')
     const attributes = {
       'keelson.change.type': type,
       'keelson.member.id': hexId(id),
-      ...(slot === undefined ? {} : { 'keelson.slot': slot.ordinal }),
+      ...(pod === undefined ? {} : { 'keelson.slot': pod.ordinal }),
     }
     return this.#options.tracer?.start('raft.conf_change', { always: true, traceparent, attributes })
   }

@@ -56,7 +56,7 @@ export class VersionMonitor {
     const { clock, downgradeCheckMs, isLeader } = this.#options
     if (downgradeCheckMs <= 0) return
     this.#downgradeTimer = clock.every(downgradeCheckMs, () => {
-      if (isLeader() && this.#options.membership.downgrade.enabled) void this.#endDowngrade() // never rejects
+      if (isLeader() && this.#options.membership.downgrade.enabled) void this.#finishDowngrade() // never rejects
     })
   }
 
@@ -135,7 +135,7 @@ export class VersionMonitor {
     })
   }
 
-  async #endDowngrade(): Promise<void> {
+  async #finishDowngrade(): Promise<void> {
     const { membership, logger } = this.#options
     const members = await this.#fetchMemberVersions()
     const { targetVersion } = membership.downgrade

@@ -6,19 +6,19 @@ import { peerCodec } from './peer-codec.ts'
 export type PeerStreamMessage = TracedMessage | { readonly type: 'parcel'; readonly bytes: Buffer }
 
 /** No protobuf message starts with this byte. */
-const parcelMark = 0
+const parcelTag = 0
 
 export const parcelCodec: MessageCodec<PeerStreamMessage> = {
-  size: (carried) => (carried.type === 'parcel' ? carried.bytes.length : peerCodec.size(carried)),
-  encode(carried, headroom) {
-    if (carried.type !== 'parcel') return peerCodec.encode(carried, headroom)
-    const frame = Buffer.allocUnsafe(headroom + 1 + carried.bytes.length)
-    frame[headroom] = parcelMark
-    carried.bytes.copy(frame, headroom + 1)
+  size: (message) => (message.type === 'parcel' ? message.bytes.length : peerCodec.size(message)),
+  encode(message, headroom) {
+    if (message.type !== 'parcel') return peerCodec.encode(message, headroom)
+    const frame = Buffer.allocUnsafe(headroom + 1 + message.bytes.length)
+    frame[headroom] = parcelTag
+    message.bytes.copy(frame, headroom + 1)
     return frame
   },
   decode(buffer, start, end) {
-    if (start === end || buffer[start] !== parcelMark) return peerCodec.decode(buffer, start, end)
+    if (start === end || buffer[start] !== parcelTag) return peerCodec.decode(buffer, start, end)
     return { type: 'parcel', bytes: buffer.subarray(start + 1, end) }
   },
 }

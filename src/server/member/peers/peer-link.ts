@@ -14,7 +14,10 @@ export interface PeerLink {
   setMembers(members: readonly Member[]): void
   /** Sends a small request to another member. Rejects with that member's error, or if it is unreachable. */
   call(to: bigint, name: PeerCall, body: Buffer, timeoutMs: number): Promise<Buffer>
-  /** The version that another member reports at `/version`, encoded with its protocol level. Rejects if the request fails. */
+  /**
+   * The version that another member reports at `/version`, encoded with its protocol level. Rejects if the request
+   * fails.
+   */
   versionOf(id: bigint): Promise<string>
   /** Returns when the member connected, in monotonic milliseconds, or undefined if it is not connected. */
   connectedSinceMs(id: bigint): number | undefined

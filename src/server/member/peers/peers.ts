@@ -159,10 +159,10 @@ export class Peers implements PeerLink {
   }
 
   setMembers(members: readonly MemberRow[]): void {
-    const now = new Set(members.map(({ id }) => id))
-    for (const id of this.#known) if (!now.has(id)) this.#removeSoon(id)
+    const current = new Set(members.map(({ id }) => id))
+    for (const id of this.#known) if (!current.has(id)) this.#removeSoon(id)
     for (const { id, peerUrls } of members) if (!this.#isSelf(id)) this.transport.setPeer(id, peerUrls)
-    this.#known = now
+    this.#known = current
   }
 
   /** Keeps the connection briefly, so that a removed member can learn of its removal from the log. */
@@ -219,8 +219,8 @@ export class Peers implements PeerLink {
       // otherwise wait for its whole term.
       this.#options.member()?.consensus.reportSnapshot(message.to, ok)
     }
-    const about = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }
-    this.#options.logger.info('sending database snapshot', about)
+    const logFields = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }
+    this.#options.logger.info('sending database snapshot', logFields)
     member
       .sendState(traced, (snapshot, pieces) => {
         span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
@@ -231,11 +231,11 @@ export class Peers implements PeerLink {
       })
       .then(
         () => {
-          this.#options.logger.info('sent database snapshot', about)
+          this.#options.logger.info('sent database snapshot', logFields)
           report(true)
         },
         (error: unknown) => {
-          this.#options.logger.warn('failed to send database snapshot', { ...about, error })
+          this.#options.logger.warn('failed to send database snapshot', { ...logFields, error })
           report(false, toError(error))
         },
       )
@@ -290,8 +290,8 @@ export class Peers implements PeerLink {
   }
 }
 
-function parseVersionResponse(page: unknown): string {
-  const { etcdserver: version, rules } = (page ?? {}) as { readonly etcdserver?: unknown; readonly rules?: unknown }
+function parseVersionResponse(response: unknown): string {
+  const { etcdserver: version, rules } = (response ?? {}) as { readonly etcdserver?: unknown; readonly rules?: unknown }
   if (typeof version !== 'string') throw new Error('the /version response has no version')
   // The field `rules` holds the protocol level. Early 0.1 builds do not send it.
   return encodeVersion(version, Number.isSafeInteger(rules) ? Number(rules) : ProtocolLevel.Initial)
@@ -299,7 +299,7 @@ function parseVersionResponse(page: unknown): string {
 
 /** Encodes members as etcd's peer API does. Ids are bare 64-bit numbers, which JSON.stringify cannot write. */
 function membersJson(members: readonly MemberRow[]): string {
-  const texts = members.map(({ id, peerUrls, name, clientUrls, isLearner }) => {
+  const objects = members.map(({ id, peerUrls, name, clientUrls, isLearner }) => {
     const rest = JSON.stringify({
       peerURLs: peerUrls,
       ...(isLearner ? { isLearner } : {}),
@@ -308,5 +308,5 @@ function membersJson(members: readonly MemberRow[]): string {
     })
     return `{"id":${id},${rest.slice(1)}`
   })
-  return `[${texts.join(',')}]`
+  return `[${objects.join(',')}]`
 }

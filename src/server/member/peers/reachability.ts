@@ -1,14 +1,14 @@
 /**
- * Notices that this member reaches its peers while none of them reaches it. The usual cause is a restart at a new address without
- * `member update`. etcd keeps working then, because its members read from connections that they open themselves. To match that,
- * the member tells its peers where it is now.
+ * Detects that this member can connect to its peers, but no peer can connect to it. The usual cause is a restart at a
+ * new address without `member update`. etcd keeps working then, because its members read from connections that they
+ * open themselves. To match that, the member announces its new URLs to its peers.
  */
 
 import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../base/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 
-/** Peers retry at least once a second, and at once when we connect to them. */
+/** Peers retry at least once a second, and at once when this member connects to them. */
 const checksUntilUnreachable = 3
 const checksBetweenWarnings = 60
 export const reachabilityCheckMs = 1_000

@@ -1,9 +1,9 @@
 /**
  * Implements `--initial-election-tick-advance`. A starting member normally waits an election timeout before it
- * campaigns, because it may be the only one that has not heard from the leader. If it can reach a quorum and still sees
- * no leader, all members have probably just started, so most of that wait is skipped. Two ticks remain, in which a
- * leader's heartbeat would arrive. This is always safe: the timeout is only a heuristic, and members that still have a
- * leader reject an early candidate.
+ * campaigns, because it may be the only one that has not received a message from the leader. If it can reach a quorum
+ * and still sees no leader, all members have probably just started, so most of that wait is skipped. Two ticks remain,
+ * in which a leader's heartbeat would arrive. This is always safe: the timeout is only a heuristic, and members that
+ * still have a leader reject an early candidate.
  */
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 
@@ -18,7 +18,7 @@ export interface FirstElectionOptions {
 
 const pollIntervalMs = 20
 /** As in etcd, if no quorum is reachable by then, the member waits the full election timeout. */
-const giveUpMs = 5_000
+const timeoutMs = 5_000
 const ticksLeft = 2
 
 export class FirstElection {
@@ -31,7 +31,7 @@ export class FirstElection {
 
   start(): void {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + giveUpMs
+    const untilMs = clock.monotonicMs() + timeoutMs
     this.#timer = clock.every(pollIntervalMs, () => this.#poll(clock.monotonicMs() > untilMs))
   }
 
@@ -39,11 +39,11 @@ export class FirstElection {
     this.#timer?.cancel()
   }
 
-  #poll(late: boolean): void {
+  #poll(timedOut: boolean): void {
     const { electionTicks, hasLeader, quorumInReach, skipTicks } = this.#options
-    const over = late || hasLeader()
-    if (!over && !quorumInReach()) return
+    const isDone = timedOut || hasLeader()
+    if (!isDone && !quorumInReach()) return
     this.stop()
-    if (!over) skipTicks(Math.max(0, electionTicks - ticksLeft))
+    if (!isDone) skipTicks(Math.max(0, electionTicks - ticksLeft))
   }
 }

@@ -34,15 +34,15 @@ import { rejectOlderServer } from './startup-error.ts'
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
 
 /** Marker directories next to `state`, which exist from the first change to the last. */
-const markNames = { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' } as const
+const markerNames = { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' } as const
 
 /** Returns the mode of an interrupted `--force-new-cluster`, or undefined if there was none. */
 export async function findInterruptedForceNewCluster(
   files: Files,
   member: string,
 ): Promise<ForceNewClusterMode | undefined> {
-  for (const how of ['skipRevisions', 'keepRevisions'] as const) {
-    if ((await files.stat(join(member, markNames[how]))) !== undefined) return how
+  for (const mode of ['skipRevisions', 'keepRevisions'] as const) {
+    if ((await files.stat(join(member, markerNames[mode]))) !== undefined) return mode
   }
   return undefined
 }
@@ -52,7 +52,7 @@ interface ForceNewClusterOptions extends Omit<OpenMemberOptions, 'peers'>, Pick<
 }
 
 /** This member's state and WAL must be closed, and are closed again on return. */
-export async function runForceNewCluster(options: ForceNewClusterOptions, how: ForceNewClusterMode): Promise<void> {
+export async function runForceNewCluster(options: ForceNewClusterOptions, mode: ForceNewClusterMode): Promise<void> {
   const { files, logger, onFatal, directory } = options
   const engine = await openStateEngine(options, stateDirectories(directory.member).current)
   const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
@@ -91,17 +91,17 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, how: F
     const { advertisePeerUrls } = options.config
     await checkClusterIsDown({ ...options, membership, memberId, advertisePeerUrls, knowsRemoval })
   }
-  const mark = join(directory.member, markNames[how])
-  await files.makeDirectory(mark)
+  const marker = join(directory.member, markerNames[mode])
+  await files.makeDirectory(marker)
   await forceNewCluster({ machine, log, memberId, peerUrls: options.config.advertisePeerUrls, logger })
   const { revision } = machine.store
   await machine.close()
-  if (how === 'skipRevisions') {
+  if (mode === 'skipRevisions') {
     const closed = await openStateEngine(options, engine.directory)
     await skipRevisions(closed, revision).finally(() => closed.close())
   }
   await log.wal.close()
-  await files.remove(mark)
+  await files.remove(marker)
   await files.syncDirectory(directory.member)
 }
 

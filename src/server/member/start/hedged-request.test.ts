@@ -6,11 +6,11 @@ import { hedgedRequest } from './hedged-request.ts'
 
 function askAll(...urls: string[]) {
   const clock = new SimulatedClock()
-  const open = new Map<string, { resolve: (answer: number) => void; reject: (error: Error) => void }>()
+  const open = new Map<string, { resolve: (response: number) => void; reject: (error: Error) => void }>()
   const failed: string[] = []
   const result = hedgedRequest(urls, {
     clock,
-    ask: (url) => new Promise<number>((resolve, reject) => open.set(url, { resolve, reject })),
+    request: (url) => new Promise<number>((resolve, reject) => open.set(url, { resolve, reject })),
     onFailure: (url) => failed.push(url),
   })
   const refuse = (url: string): Promise<void> => {
@@ -29,7 +29,7 @@ test('the next peer is queried after one second of silence, immediately after a 
   await refuse('b')
   assert.deepEqual([...open.keys()], ['a', 'b', 'c'])
   open.get('c')?.resolve(7)
-  assert.deepEqual(await result, { url: 'c', answer: 7 })
+  assert.deepEqual(await result, { url: 'c', response: 7 })
   await refuse('a')
   assert.deepEqual([open.size, failed, clock.nextTimerMs], [3, ['b'], undefined])
 })
@@ -39,7 +39,7 @@ test("a slow peer's response is used if all later peers have failed", async () =
   clock.advance(1_000)
   await refuse('b')
   open.get('a')?.resolve(7)
-  assert.deepEqual(await result, { url: 'a', answer: 7 })
+  assert.deepEqual(await result, { url: 'a', response: 7 })
 })
 
 test('the result is undefined if all peers fail or there are none', async () => {

@@ -8,7 +8,7 @@ const hedgeDelayMs = 1_000
 
 export interface HedgedRequestOptions<T> {
   readonly clock: Clock
-  readonly ask: (url: string) => Promise<T>
+  readonly request: (url: string) => Promise<T>
   /** Not called once a peer has responded. */
   readonly onFailure: (url: string, error: unknown) => void
 }
@@ -19,33 +19,33 @@ export interface HedgedRequestOptions<T> {
  */
 export function hedgedRequest<T>(
   urls: readonly string[],
-  { clock, ask, onFailure }: HedgedRequestOptions<T>,
-): Promise<{ readonly url: string; readonly answer: T } | undefined> {
+  { clock, request, onFailure }: HedgedRequestOptions<T>,
+): Promise<{ readonly url: string; readonly response: T } | undefined> {
   return new Promise((resolve) => {
-    let asked = 0
+    let sent = 0
     let failed = 0
-    let answered = false
+    let responded = false
     let timer: Timer | undefined
-    const askNext = (): void => {
+    const sendNext = (): void => {
       timer?.cancel()
       if (failed === urls.length) resolve(undefined)
-      const url = urls[asked++]
+      const url = urls[sent++]
       if (url === undefined) return
-      timer = clock.setTimer(hedgeDelayMs, askNext)
-      ask(url).then(
-        (answer) => {
-          answered = true
+      timer = clock.setTimer(hedgeDelayMs, sendNext)
+      request(url).then(
+        (response) => {
+          responded = true
           timer?.cancel()
-          resolve({ url, answer })
+          resolve({ url, response })
         },
         (error: unknown) => {
-          if (answered) return
+          if (responded) return
           failed++
           onFailure(url, error)
-          askNext()
+          sendNext()
         },
       )
     }
-    askNext()
+    sendNext()
   })
 }

@@ -74,9 +74,9 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
 export async function skipRevisions(engine: Engine, revision: number): Promise<void> {
   const applied = defined(await readApplied(engine), 'the engine has an applied record')
   const counts = new Counts(applied.rows)
-  const mark = await compactionMarkerRow(engine, counts, revision + defaultRevisionBump)
+  const marker = await compactionMarkerRow(engine, counts, revision + defaultRevisionBump)
   const record = encodeApplied({ ...applied, rows: counts.frozen() })
-  await engine.write([mark, { key: appliedKey, value: record }], { sync: true })
+  await engine.write([marker, { key: appliedKey, value: record }], { sync: true })
 }
 
 /** Returns a marker that makes the next start compact up to `revision`, which becomes the latest revision. */

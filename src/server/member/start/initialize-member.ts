@@ -43,24 +43,24 @@ export async function initializeMember<T extends InitialLog>(options: {
   const { directory, wal, storageEngine, fill } = options
   const { files } = wal
   const open = (path: string) => openEngine({ kind: storageEngine, directory: path, files })
-  const begun = await buildNextState({ files, directory, open, fill })
+  const initialLog = await buildNextState({ files, directory, open, fill })
   await moveCurrentStateAside(files, directory) // see `interrupted-start.ts`
-  await createInitialLog(wal, begun)
+  await createInitialLog(wal, initialLog)
   await swapInNextState(files, directory)
-  return begun
+  return initialLog
 }
 
 /** Steps 2 and 3. */
 async function createInitialLog(wal: WalOptions, { firstWrite, ...identity }: InitialLog): Promise<void> {
   const { files, directory } = wal
-  const building = join(directory, walStagingName)
-  await files.remove(building)
-  const log = await Wal.create({ ...wal, directory: building, metadata: encodeIdentity(identity) })
+  const stagingDirectory = join(directory, walStagingName)
+  await files.remove(stagingDirectory)
+  const log = await Wal.create({ ...wal, directory: stagingDirectory, metadata: encodeIdentity(identity) })
   if (firstWrite !== undefined) await log.append(firstWrite)
   await log.close()
-  const [name] = await listSegments(files, building)
+  const [name] = await listSegments(files, stagingDirectory)
   const segment = defined(name, 'a log has a segment')
-  await files.rename(join(building, segment), join(directory, segment))
+  await files.rename(join(stagingDirectory, segment), join(directory, segment))
   await files.syncDirectory(directory)
-  await files.remove(building)
+  await files.remove(stagingDirectory)
 }

@@ -47,31 +47,31 @@ export async function rejectMissingWal(
   const { current, next } = stateDirectories(member)
   const [state, received] = [await inspectState(files, current), await inspectState(files, next)]
   // A restored member has keys from the start. Its WAL may be elsewhere, with `--wal-dir` omitted by mistake.
-  const isInitialState = (at: StateSummary): boolean =>
-    at.index <= bootstrapIndex && !at.hasLog && (rebuilt || at.revisions === 0)
+  const isInitialState = (summary: StateSummary): boolean =>
+    summary.index <= bootstrapIndex && !summary.hasLog && (rebuilt || summary.revisions === 0)
   // While a snapshot is being installed, `state` briefly does not exist.
   const lost = state ?? (received !== undefined && received.index > bootstrapIndex ? received : undefined)
   if (lost === undefined || isInitialState(lost)) return
   throw new Error(
-    `${lost.folder} holds state up to log index ${lost.index}, but the log is missing: there is none in ${wal}. ` +
+    `${lost.path} holds state up to log index ${lost.index}, but the log is missing: there is none in ${wal}. ` +
       `Check whether --wal-dir was changed or its directory removed, and restore the WAL files if you have them. ${rebuildAdvice(member)}`,
   )
 }
 
 /** The facts that distinguish an interrupted first start from a real member's state. */
 interface StateSummary {
-  readonly folder: string
+  readonly path: string
   readonly index: number
   readonly revisions: number
   readonly hasLog: boolean
 }
 
-async function inspectState(files: Files, folder: string): Promise<StateSummary | undefined> {
-  const kind = await detectEngineKind(folder, files)
+async function inspectState(files: Files, path: string): Promise<StateSummary | undefined> {
+  const kind = await detectEngineKind(path, files)
   if (kind === undefined) return undefined
-  await using engine = await openEngine({ kind, directory: folder, files })
+  await using engine = await openEngine({ kind, directory: path, files })
   const applied = await readApplied(engine)
   if (applied === undefined) return undefined
   const revisions = new Counts(applied.rows).of('revisions')
-  return { folder, index: applied.index, revisions, hasLog: (await engine.get(hasWalMarkerKey)) !== undefined }
+  return { path, index: applied.index, revisions, hasLog: (await engine.get(hasWalMarkerKey)) !== undefined }
 }

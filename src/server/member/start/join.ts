@@ -92,10 +92,10 @@ async function listFromAny(
 ): Promise<PeerMemberList & { readonly url: string }> {
   const first = await hedgedRequest(urls, {
     clock,
-    ask: (url) => listMembers(client, url, { linearizable }),
+    request: (url) => listMembers(client, url, { linearizable }),
     onFailure: (url, error) => logger.warn('failed to get cluster response', { 'peer-url': url, error }),
   })
-  if (first !== undefined) return { ...first.answer, url: first.url }
+  if (first !== undefined) return { ...first.response, url: first.url }
   throw new Error(
     'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
   )
@@ -118,15 +118,16 @@ async function checkClusterVersion(
   const versions = await Promise.all(urls.map((url) => fetchClusterVersion(client, url, logger)))
   const at = versions.findIndex((cluster) => cluster !== '' && !mayServe({ server: config.serverVersion, cluster }))
   if (at < 0) return
-  const about = `the member at ${urls[at]} reports cluster version ${versions[at]}, but this member runs ${config.serverVersion}`
-  throw new StartupError('incompatibleVersion', `incompatible with current running cluster: ${about}`)
+  const details = `the member at ${urls[at]} reports cluster version ${versions[at]}, but this member runs ${config.serverVersion}`
+  throw new StartupError('incompatibleVersion', `incompatible with current running cluster: ${details}`)
 }
 
 /** Returns '' if the peer does not report a version. */
 async function fetchClusterVersion(client: PeerClient, url: string, logger: Logger): Promise<string> {
   try {
-    const page = await client.getJson(url, '/version', { timeoutMs: versionTimeoutMs })
-    const found = typeof page === 'object' && page !== null && 'etcdcluster' in page ? String(page.etcdcluster) : ''
+    const response = await client.getJson(url, '/version', { timeoutMs: versionTimeoutMs })
+    const found =
+      typeof response === 'object' && response !== null && 'etcdcluster' in response ? String(response.etcdcluster) : ''
     return parseVersion(found) === undefined ? '' : found
   } catch (error) {
     logger.warn('failed to get version', { 'peer-url': url, error })
@@ -142,16 +143,16 @@ async function findSelf(client: PeerClient, options: JoinOptions): Promise<JoinI
   const { config, logger } = options
   const others = config.initialCluster.filter(({ name }) => name !== config.name).flatMap(({ peerUrls }) => peerUrls)
   const { clusterId, members } = await listFromAny(client, others, { ...options, linearizable: false })
-  const about = `{ClusterID:${hexId(clusterId)} Members:[${members.map(({ id }) => hexId(id)).join(' ')}]}`
+  const details = `{ClusterID:${hexId(clusterId)} Members:[${members.map(({ id }) => hexId(id)).join(' ')}]}`
   if (members.length !== config.initialCluster.length) {
-    throw new StartupError('membersDisagree', `error validating peerURLs ${about}: member count is unequal`)
+    throw new StartupError('membersDisagree', `error validating peerURLs ${details}: member count is unequal`)
   }
   const match = await memberFinder(members, config.initialCluster, logger)
   for (const { name, peerUrls } of config.initialCluster) {
     if (match(peerUrls) !== undefined) continue
     throw new StartupError(
       'membersDisagree',
-      `error validating peerURLs ${about}: PeerURLs: no match found for existing member (${name}, ${peerUrls.join()})`,
+      `error validating peerURLs ${details}: PeerURLs: no match found for existing member (${name}, ${peerUrls.join()})`,
     )
   }
   const own = config.initialCluster.find(({ name }) => name === config.name)
@@ -172,8 +173,8 @@ async function memberFinder(
   configured: readonly InitialMember[],
   logger: Logger,
 ): Promise<(urls: readonly string[]) => NewMember | undefined> {
-  const finder = (spelling: (url: string) => string) => {
-    const keyOf = (urls: readonly string[]): string => urls.map(spelling).sort().join()
+  const finder = (normalize: (url: string) => string) => {
+    const keyOf = (urls: readonly string[]): string => urls.map(normalize).sort().join()
     return (urls: readonly string[]) => members.find(({ peerUrls }) => keyOf(peerUrls) === keyOf(urls))
   }
   const match = finder(canonicalUrl)

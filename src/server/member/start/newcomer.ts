@@ -25,7 +25,7 @@ import { bootstrapIndex, bootstrapTerm, type MemberIdentity } from './bootstrap.
 import { listMembers, type PeerMemberList } from './list-members.ts'
 import { StartupError } from './startup-error.ts'
 
-const askTimeoutMs = 2_000
+const requestTimeoutMs = 2_000
 /** Delay between rounds. Kept short because initial members start one after another and wait for each other. */
 const retryMs = 100
 /** A message is logged after this many rounds. */
@@ -65,27 +65,27 @@ export interface NewcomerOptions extends MemberIdentity {
 export async function verifyMemberIsNew(options: NewcomerOptions): Promise<void> {
   const { memberId, clock, tls, logger, voters, stopping } = options
   const needed = majoritySize(voters.length) - 1
-  const silent = new Set(voters.filter(({ id }) => id !== memberId))
+  const pending = new Set(voters.filter(({ id }) => id !== memberId))
   const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
   /** Peers that have responded and know that the cluster has served clients. */
   const established: MemberInfo[] = []
-  const ask = async (other: MemberInfo): Promise<void> => {
+  const queryPeer = async (other: MemberInfo): Promise<void> => {
     const members = await fetchAndCheckMembers(client, other, { ...options, linearizable: false })
     if (members === undefined) return
-    silent.delete(other)
+    pending.delete(other)
     if (members.some(({ clientUrls }) => clientUrls.length > 0)) established.push(other)
   }
   try {
     for (let round = 1; !stopping(); round++) {
-      await Promise.all([...silent].map(ask))
-      const answered = voters.length - 1 - silent.size
+      await Promise.all([...pending].map(queryPeer))
+      const answered = voters.length - 1 - pending.size
       if (answered >= needed) return
       for (const other of established) {
         if ((await fetchAndCheckMembers(client, other, { ...options, linearizable: true })) !== undefined) return
       }
       if (round === roundsBeforeLogging) {
-        const about = { 'local-member-id': hexId(memberId), answered, needed }
-        logger.info('waiting for peers to confirm that this member is new and has not lost its data', about)
+        const logFields = { 'local-member-id': hexId(memberId), answered, needed }
+        logger.info('waiting for peers to confirm that this member is new and has not lost its data', logFields)
       }
       await sleep(clock, retryMs)
     }
@@ -106,7 +106,7 @@ async function fetchAndCheckMembers(
   const [url = ''] = other.peerUrls
   let response: PeerMemberList
   try {
-    response = await listMembers(client, url, { linearizable, clusterId, timeoutMs: askTimeoutMs })
+    response = await listMembers(client, url, { linearizable, clusterId, timeoutMs: requestTimeoutMs })
   } catch (error) {
     logger.debug('failed to check with a peer whether this member is new', { 'peer-url': url, error })
     return undefined

@@ -75,19 +75,19 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
   if (!(await hasLog(files, directory, etcd)) || (await removeUnfinishedLog(files, directory))) {
     const hasEtcdLog = etcd !== undefined && etcd.log.length > 0
     await rejectMissingWal(files, directory, { rebuilt: hasEtcdLog || backup !== undefined })
-    const left = await requireCompleteEtcdData(files, directory, etcd)
-    return left === undefined ? bootstrap(options) : adopt(options, left)
+    const toImport = await requireCompleteEtcdData(files, directory, etcd)
+    return toImport === undefined ? bootstrap(options) : adopt(options, toImport)
   }
   if (etcd !== undefined) {
     await moveEtcdLogAside(files, directory.wal)
     await warnOfStaleDatabase(options, etcd)
   }
   await recoverState(options)
-  const alone =
+  const forceMode =
     (await findInterruptedForceNewCluster(files, directory.member)) ??
     requestedForceMode(options.config) ??
     (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'keepRevisions' : undefined)
-  if (alone !== undefined) await runForceNewCluster(options, alone)
+  if (forceMode !== undefined) await runForceNewCluster(options, forceMode)
   return { founded: false }
 }
 
@@ -141,7 +141,7 @@ async function bootstrap(options: PrepareOptions): Promise<{ readonly founded: b
   const problem = config.join.length > 0 ? undefined : await bootstrapProblem()
   if (problem !== undefined) throw new Error(problem)
   const joins = config.join.length > 0 || config.initialClusterState === 'existing'
-  await begin(options, async (engine) => {
+  await initialize(options, async (engine) => {
     if (config.admitted !== undefined) return joinAs(engine, config.admitted)
     if (joins) return joinCluster({ engine, config, clock, entropy, tls, secret: peerSecret, logger })
     return bootstrapEngine({
@@ -154,7 +154,7 @@ async function bootstrap(options: PrepareOptions): Promise<{ readonly founded: b
   return { founded: config.admitted === undefined && !joins }
 }
 
-function begin<T extends InitialLog>(options: PrepareOptions, fill: (engine: Engine) => Promise<T>): Promise<T> {
+function initialize<T extends InitialLog>(options: PrepareOptions, fill: (engine: Engine) => Promise<T>): Promise<T> {
   const { config, directory } = options
   return initializeMember({
     directory: directory.member,
@@ -169,8 +169,8 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
   const counts = new Counts()
   if (backup === undefined) return counts
   await using state = await backup()
-  const taken = await importBackup(state, { engine, counts, bumpRevision: defaultRevisionBump })
-  logger.info('bootstrapping a new cluster from a backup', taken)
+  const imported = await importBackup(state, { engine, counts, bumpRevision: defaultRevisionBump })
+  logger.info('bootstrapping a new cluster from a backup', imported)
   return counts
 }
 
@@ -180,7 +180,7 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
  */
 async function adopt(options: PrepareOptions, data: EtcdData): Promise<{ readonly founded: boolean }> {
   const { files, logger, directory } = options
-  const { revision, members, memberId, clusterId } = await begin(options, (engine) =>
+  const { revision, members, memberId, clusterId } = await initialize(options, (engine) =>
     adoptEtcdData({ files, data, engine }),
   )
   await moveEtcdLogAside(files, directory.wal)

@@ -63,13 +63,13 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   // Check again under the lock, because another restore may have finished meanwhile and its files must not be removed.
   await findDataDir(options)
   await findWalDir(options)
-  const building = join(dataDir, restoringName)
+  const stagingPath = join(dataDir, restoringName)
   try {
     await claimWalDir(options)
-    await files.remove(building) // left by an interrupted restore
+    await files.remove(stagingPath) // left by an interrupted restore
     await using state = await options.openState()
-    const restored = await build(options, state, building)
-    await files.rename(building, join(dataDir, 'member'))
+    const restored = await build(options, state, stagingPath)
+    await files.rename(stagingPath, join(dataDir, 'member'))
     await files.syncDirectory(dataDir)
     await releaseWalDir(options)
     return restored
@@ -85,16 +85,16 @@ async function makeAndLock(files: Files, directory: string): Promise<DirectoryLo
   return lockDirectory(files, directory)
 }
 
-async function build(options: RestoreOptions, state: BackupState, building: string): Promise<Restored> {
+async function build(options: RestoreOptions, state: BackupState, stagingPath: string): Promise<Restored> {
   const { files, clock, walDir, storageEngine, name, initialCluster, token, bumpRevision } = options
   const { memberId, clusterId, revision, rows } = await initializeMember({
-    directory: building,
-    wal: { files, clock, directory: walDir === '' ? join(building, 'wal') : walDir },
+    directory: stagingPath,
+    wal: { files, clock, directory: walDir === '' ? join(stagingPath, 'wal') : walDir },
     storageEngine,
     fill: async (engine) => {
       const counts = new Counts()
-      const taken = await importBackup(state, { engine, counts, bumpRevision })
-      return { ...taken, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts })) }
+      const imported = await importBackup(state, { engine, counts, bumpRevision })
+      return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts })) }
     },
   })
   return { memberId, clusterId, revision, rows }

@@ -24,17 +24,21 @@ export interface RunningClusterOptions {
 }
 
 /**
- * A member that keeps its data but advertises other peer URLs is a deliberate copy, which the running cluster never contacts.
- * @throws StartupError if this member was removed and a former peer responds, or if the other members have a quorum without it
+ * A member that keeps its data but advertises other peer URLs is a deliberate copy, which the running cluster never
+ * contacts.
+ * @throws StartupError if this member was removed and a former peer responds, or if the other members have a quorum
+ * without it
  */
 export async function checkClusterIsDown(options: RunningClusterOptions): Promise<void> {
   const { clock, tls, logger, membership, memberId, advertisePeerUrls, knowsRemoval } = options
   const peerUrls = membership.members().flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
   const client = new PeerClient({ clock, tls })
-  const ask = (linearizable: boolean): Promise<{ readonly url: string; readonly answer: PeerMemberList } | undefined> =>
+  const queryPeers = (
+    linearizable: boolean,
+  ): Promise<{ readonly url: string; readonly response: PeerMemberList } | undefined> =>
     hedgedRequest(peerUrls, {
       clock,
-      ask: (url) => listMembers(client, url, { linearizable, timeoutMs, clusterId: membership.clusterId }),
+      request: (url) => listMembers(client, url, { linearizable, timeoutMs, clusterId: membership.clusterId }),
       onFailure: (url, error) =>
         logger.info(linearizable ? 'a former peer has no quorum' : 'a former peer does not respond', {
           'peer-url': url,
@@ -42,11 +46,11 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
         }),
     })
   try {
-    const responding = await ask(false)
+    const responding = await queryPeers(false)
     if (responding === undefined) return
-    const withQuorum = knowsRemoval ? undefined : await ask(true)
-    const { url, answer } = withQuorum ?? responding
-    const listed = answer.members.find(({ id }) => id === memberId)
+    const withQuorum = knowsRemoval ? undefined : await queryPeers(true)
+    const { url, response } = withQuorum ?? responding
+    const listed = response.members.find(({ id }) => id === memberId)
     if (listed === undefined && !knowsRemoval && withQuorum === undefined) {
       // The peer may have missed this member's addition. This data directory may then be the most recent copy.
       const problem = `the peer at ${url} has no quorum and does not list this member, which was removed or added recently`

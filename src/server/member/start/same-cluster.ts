@@ -16,7 +16,7 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { StartupError } from './startup-error.ts'
 
-const askTimeoutMs = 2_000
+const requestTimeoutMs = 2_000
 const retryMs = 1_000
 
 export interface SameClusterOptions {
@@ -46,11 +46,11 @@ export async function checkSameCluster({
   const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
   try {
     for (let urls = others(); urls.length > 0; urls = others()) {
-      const met = await Promise.all(urls.map((url) => fetchClusterId(client, url, logger)))
-      if (met.includes(clusterId)) return
-      const at = met.findIndex((id) => id !== undefined && id !== 0n)
+      const clusterIds = await Promise.all(urls.map((url) => fetchClusterId(client, url, logger)))
+      if (clusterIds.includes(clusterId)) return
+      const at = clusterIds.findIndex((id) => id !== undefined && id !== 0n)
       if (at >= 0) {
-        const text = `the member at ${urls[at]} belongs to cluster ${hexId(met[at] ?? 0n)}, this one to ${hexId(clusterId)}`
+        const text = `the member at ${urls[at]} belongs to cluster ${hexId(clusterIds[at] ?? 0n)}, this one to ${hexId(clusterId)}`
         const advice = 'check --data-dir, --initial-cluster and its token'
         if (!founding) throw new StartupError('wrongCluster', `${text}: ${advice}`)
         if (!reported)
@@ -67,7 +67,7 @@ export async function checkSameCluster({
 async function fetchClusterId(client: PeerClient, url: string, logger: Logger): Promise<bigint | undefined> {
   try {
     const body = MemberListRequest.encode({ linearizable: false })
-    const response = await client.call(url, 'memberList', body, { timeoutMs: askTimeoutMs })
+    const response = await client.call(url, 'memberList', body, { timeoutMs: requestTimeoutMs })
     return MemberListResponse.decode(response).header?.clusterId
   } catch (error) {
     logger.debug('a peer is not responding yet', { 'peer-url': url, error })

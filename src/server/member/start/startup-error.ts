@@ -27,9 +27,9 @@ export class StartupError extends Error {
   override readonly name = 'StartupError'
   readonly exitCode: number
 
-  constructor(why: keyof typeof startupExitCodes, text: string) {
+  constructor(reason: keyof typeof startupExitCodes, text: string) {
     super(text)
-    this.exitCode = startupExitCodes[why]
+    this.exitCode = startupExitCodes[reason]
   }
 }
 

@@ -68,8 +68,8 @@ export class AppliedProposals {
   /** True if the entry's command should be applied. Call once per entry. Does not modify the table. */
   admits({ data, term }: Pick<Entry, 'data' | 'term'>): boolean {
     if (!hasProposalId(data)) {
-      const wanted = readCommandTerm(data)
-      return wanted === 0 || wanted === term
+      const commandTerm = readCommandTerm(data)
+      return commandTerm === 0 || commandTerm === term
     }
     const epoch = readEpoch(data)
     const row = this.#rows.get(epoch)

@@ -1,7 +1,7 @@
 /**
- * Estimates the heap that a request needs while it runs. A range holds an object for each key that it returns, and a delete holds a
- * row, an undo record and a watch event for each key. One request over millions of keys could otherwise crash a member; a delete
- * would crash all members, and again when they replay it.
+ * Estimates the heap that a request needs while it runs. A range holds an object for each key that it returns, and a
+ * delete holds a row, an undo record and a watch event for each key. One request over millions of keys could otherwise
+ * crash a member; a delete would crash all members, and again when they replay it.
  */
 import { keyRange } from '../../../base/bytes.ts'
 import type { KeyIndex } from '../../../state/mvcc/key-index.ts'

@@ -264,7 +264,10 @@ export class StateMachine {
     return this.appliedIndex + this.#steps
   }
 
-  /** True if the protocol level requires the table of applied proposals, but a release without that table wrote this state. */
+  /**
+   * True if the protocol level requires the table of applied proposals, but a release without that table wrote this
+   * state.
+   */
   get lacksProposals(): boolean {
     return this.membership.protocolLevel >= ProtocolLevel.ProposalIds && !this.appliedProposals.idsEnabled
   }
@@ -355,9 +358,9 @@ export class StateMachine {
 
   /** @param toStart true if the next start will use this state, in which case an index checkpoint is written */
   async close({ toStart = false } = {}): Promise<void> {
-    const beganMs = this.#nowMs()
+    const startMs = this.#nowMs()
     await this.hub.close()
-    await this.store.close(() => toStart && this.#nowMs() - beganMs < maxCheckpointMs)
+    await this.store.close(() => toStart && this.#nowMs() - startMs < maxCheckpointMs)
     if (this.#writeBehind.failed === undefined) {
       await this.#writeBehind.drain()
       if (toStart) await this.store.writeFinalCheckpoint()
@@ -398,12 +401,12 @@ export class StateMachine {
     const { spans } = this.#hooks
     if (spans === undefined) this.hub.flush()
     else spans.dispatch(this.hub)
-    const endings = this.#completions
+    const completions = this.#completions
     const confChanges = this.#confChanges
     this.#completions = []
     this.#confChanges = []
     for (const { changeId, failed } of confChanges) this.#hooks.onConfChange(changeId, failed)
-    for (const { finish, error, result } of endings) finish(error, result)
+    for (const { finish, error, result } of completions) finish(error, result)
     // Done last, so that the WAL flush triggered by the completions above starts before the engine write.
     this.#push(this.#takeOps())
     if (!this.#writeBehind.full) return undefined
@@ -501,7 +504,8 @@ export class StateMachine {
   }
 
   #applyCommand(request: CommandRequest | undefined, index: number): Outcome<unknown> {
-    if (request === undefined) return { ok: undefined } // written by a newer member; the cluster version in the log gates such commands
+    // Written by a newer member. The cluster version in the log decides when such commands may be proposed.
+    if (request === undefined) return { ok: undefined }
     const rejection = checkBlockingAlarm(this.alarms, request)
     if (rejection !== undefined) return { failed: rejection }
     switch (request.case) {
@@ -524,8 +528,8 @@ export class StateMachine {
         return this.#applyRevoke(request.value.id)
       case 'leaseCheckpoint': {
         for (const { id, remainingTtl } of request.value.checkpoints) {
-          const noted = this.leases.checkpoint(id, remainingTtl)
-          if ('ok' in noted) this.#hooks.onLeaseCheckpoint?.(noted.ok)
+          const updated = this.leases.checkpoint(id, remainingTtl)
+          if ('ok' in updated) this.#hooks.onLeaseCheckpoint?.(updated.ok)
         }
         return { ok: undefined }
       }
@@ -571,9 +575,9 @@ export class StateMachine {
   /** Checks permissions as of apply time, not proposal time. As in etcd, an alarm takes precedence. */
   #checkAuth(header: Command['header'], request: CommandRequest | undefined): Reason | undefined {
     if (request === undefined) return undefined
-    const who: Caller | undefined =
+    const caller: Caller | undefined =
       header === undefined ? undefined : { username: header.username, revision: header.authRevision }
-    return checkBlockingAlarm(this.alarms, request) ?? checkCommandPermission(this, who, request)
+    return checkBlockingAlarm(this.alarms, request) ?? checkCommandPermission(this, caller, request)
   }
 
   /** The proposing member has already verified the password. */
@@ -633,10 +637,10 @@ export class StateMachine {
     const { changes, context } = toConfChangeV2(change)
     let failed: Reason | undefined
     if (context.length > 0) {
-      const about = MemberChange.decode(context)
+      const memberChange = MemberChange.decode(context)
       // The change was based on a different member list. Every member rejects it identically.
-      if (about.expected !== '' && about.expected !== this.membership.digest) failed = 'MembersChanged'
-      for (const { type } of changes) failed ??= this.#changeMember(type, about)
+      if (memberChange.expected !== '' && memberChange.expected !== this.membership.digest) failed = 'MembersChanged'
+      for (const { type } of changes) failed ??= this.#changeMember(type, memberChange)
       this.appliedProposals.dropRemovedMembers()
     }
     if (failed === undefined) {
@@ -647,12 +651,12 @@ export class StateMachine {
     this.#confChanges.push({ changeId, failed })
   }
 
-  #changeMember(type: ConfChangeSingle['type'], about: MemberChange): Reason | undefined {
-    const { id, name, peerUrls, clientUrls, volumeId } = about
+  #changeMember(type: ConfChangeSingle['type'], memberChange: MemberChange): Reason | undefined {
+    const { id, name, peerUrls, clientUrls, volumeId } = memberChange
     const changed = (() => {
       switch (type) {
         case 'addNode':
-          if (about.promote) return this.membership.promote(id)
+          if (memberChange.promote) return this.membership.promote(id)
           return this.membership.add({ id, name, peerUrls, clientUrls, isLearner: false })
         case 'addLearnerNode':
           return this.membership.add({ id, name, peerUrls, clientUrls, isLearner: true, volumeId })
@@ -665,7 +669,9 @@ export class StateMachine {
       }
     })()
     if ('failed' in changed) return changed.failed
-    if (type !== 'removeNode' && about.placement.length > 0) this.membership.place(id, Buffer.from(about.placement))
+    if (type !== 'removeNode' && memberChange.placement.length > 0) {
+      this.membership.place(id, Buffer.from(memberChange.placement))
+    }
     return undefined
   }
 }

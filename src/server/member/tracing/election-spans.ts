@@ -28,12 +28,12 @@ export class ElectionSpans {
   }
 
   onRole({ leader, role, term }: { readonly leader: bigint; readonly role: Role; readonly term: number }): void {
-    const standing = role === 'preCandidate' || role === 'candidate'
+    const isCampaigning = role === 'preCandidate' || role === 'candidate'
     // A single-member cluster wins its election in one step, so the candidate role is never observed.
-    if (standing || (role === 'leader' && this.#election === undefined && this.#reason === 'alone')) {
+    if (isCampaigning || (role === 'leader' && this.#election === undefined && this.#reason === 'alone')) {
       this.#election ??= this.#begin()
     }
-    if (standing) return
+    if (isCampaigning) return
     if (this.#election !== undefined) this.#end(this.#election, { won: role === 'leader', term })
     if (leader !== 0n) this.#reason = 'timeout'
   }

@@ -37,7 +37,7 @@ const at =
 test('work shared by a batch appears in the trace of every request in it', () => {
   const { spans, propose } = setUp()
   const [one, two] = [propose(), propose()]
-  spans.onTaken([one.proposal, two.proposal], 2, at(8))
+  spans.onAccepted([one.proposal, two.proposal], 2, at(8))
   const written = entries(6, 8) // entry 6 is not traced
   const appends = spans.onAppend(written)
   const [sent] = spans.onSend([newMessage({ type: 'MsgApp', to: 2n, index: 5, entries: written })])
@@ -71,7 +71,7 @@ test('requests in one trace share its spans, and traces after the sixteenth in a
   const { spans, tracer, propose } = setUp()
   const parent = tracer.start('two puts')
   const all = [propose(parent), propose(parent), ...Array.from({ length: 16 }, () => propose())]
-  spans.onTaken(
+  spans.onAccepted(
     all.map(({ proposal }) => proposal),
     all.length,
     at(18),
@@ -104,7 +104,7 @@ test("a follower's spans continue under the leader's span until the entries are 
 test('a proposal forwarded to the leader carries its trace', () => {
   const { spans, propose } = setUp()
   const { proposal, parent, ended } = propose()
-  spans.onTaken([proposal], 1, at(5, false))
+  spans.onAccepted([proposal], 1, at(5, false))
   const forwarded = { term: 0, index: 0, type: 'normal', data: proposal.data } as const
   const other = { ...forwarded, data: Buffer.alloc(1) }
   const [sent] = spans.onSend([newMessage({ type: 'MsgProp', to: 2n, entries: [other, forwarded] })])
@@ -123,13 +123,13 @@ test('a proposal forwarded to the leader carries its trace', () => {
 test('tracing stops for an entry that a later term replaced, or after ten seconds', () => {
   const { spans, propose, time } = setUp()
   const lost = propose()
-  spans.onTaken([lost.proposal], 1, at(7))
+  spans.onAccepted([lost.proposal], 1, at(7))
   spans.onApply(entries(7, 7, 2))
   spans.onApplied()
   assert.equal(lost.parent.tree, 'compact ...\n  raft.propose ...')
 
   const late = propose()
-  spans.onTaken([late.proposal], 1, at(8))
+  spans.onAccepted([late.proposal], 1, at(8))
   spans.onAppend(entries(8, 8))
   time.ms = 10_001
   spans.onTick()

@@ -94,7 +94,7 @@ export interface EntrySpansOptions {
   readonly observe?: Pick<MemberObserver, 'onTraced'> | undefined
 }
 
-const none: readonly never[] = []
+const empty: readonly never[] = []
 
 export class EntrySpans {
   readonly #options: EntrySpansOptions
@@ -138,21 +138,21 @@ export class EntrySpans {
    * the end of the log or being forwarded to the leader.
    * @param count the number of proposals accepted
    */
-  onTaken(taken: readonly Proposal[], count: number, position: () => LogPosition): void {
+  onAccepted(accepted: readonly Proposal[], count: number, position: () => LogPosition): void {
     if (this.#proposals === 0) return
     let at: LogPosition | undefined
-    let place = 0
-    for (const proposal of taken) {
+    let acceptedSoFar = 0
+    for (const proposal of accepted) {
       if (proposal.ended) continue
-      place++
+      acceptedSoFar++
       if (proposal.span === undefined) continue
       at ??= position()
-      this.#onTaken(proposal, proposal.span, { ...at, lastIndex: at.lastIndex - count + place })
+      this.#onAccepted(proposal, proposal.span, { ...at, lastIndex: at.lastIndex - count + acceptedSoFar })
     }
   }
 
   /** @param position on a leader, `lastIndex` is this proposal's index */
-  #onTaken({ data, sinceMs }: Proposal, span: Span, { isLeader, term, lastIndex: index }: LogPosition): void {
+  #onAccepted({ data, sinceMs }: Proposal, span: Span, { isLeader, term, lastIndex: index }: LogPosition): void {
     span.set('keelson.queue.wait_ms', this.#options.nowMs() - sinceMs)
     span.set('keelson.forwarded', !isLeader)
     span.set('keelson.raft.term', term)
@@ -162,12 +162,12 @@ export class EntrySpans {
 
   /** Starts tracing an entry. */
   follow({ index, term, cause, proposal, batch }: Omit<TracedEntry, 'sinceMs'>): void {
-    const followed = this.#tracedEntries
+    const traced = this.#tracedEntries
     // A later term may have overwritten these indexes.
-    while ((followed.at(-1)?.index ?? 0) >= index) forget(followed.pop())
-    if (followed.length >= limits.tracedEntries.bound) forget(followed.shift())
+    while ((traced.at(-1)?.index ?? 0) >= index) forget(traced.pop())
+    if (traced.length >= limits.tracedEntries.bound) forget(traced.shift())
     proposal?.set('keelson.raft.index', index)
-    followed.push({ index, term, cause, proposal, batch, sinceMs: this.#options.nowMs() })
+    traced.push({ index, term, cause, proposal, batch, sinceMs: this.#options.nowMs() })
   }
 
   /** Ends the spans of abandoned or lost entries. */
@@ -180,12 +180,12 @@ export class EntrySpans {
   }
 
   #endBefore(beforeMs: number): void {
-    const old = (all: readonly { readonly sinceMs: number }[]): number => {
+    const countOlder = (all: readonly { readonly sinceMs: number }[]): number => {
       const kept = all.findIndex(({ sinceMs }) => sinceMs >= beforeMs)
       return kept < 0 ? all.length : kept
     }
-    for (const each of this.#tracedEntries.splice(0, old(this.#tracedEntries))) forget(each)
-    for (const { span } of this.#sent.splice(0, old(this.#sent))) endWith(span, 'unanswered')
+    for (const each of this.#tracedEntries.splice(0, countOlder(this.#tracedEntries))) forget(each)
+    for (const { span } of this.#sent.splice(0, countOlder(this.#sent))) endWith(span, 'unanswered')
   }
 
   // --- Messages ---
@@ -246,7 +246,7 @@ export class EntrySpans {
   }
 
   #forward({ entries }: Message): readonly EntryTrace[] {
-    if (this.#forwarded.size === 0) return none
+    if (this.#forwarded.size === 0) return empty
     const traces = entries.flatMap(({ data }, index) => {
       const span = this.#forwarded.get(data)
       return span === undefined ? [] : [{ index, traceparent: span.traceparent }]
@@ -257,14 +257,14 @@ export class EntrySpans {
 
   #replicate({ to, entries }: Message): readonly EntryTrace[] {
     const within = this.#findTraced(entries)
-    if (within.length === 0) return none
+    if (within.length === 0) return empty
     const { nowMs, inflight } = this.#options
-    const about = { 'keelson.peer.id': hexId(to), ...entryAttributes(entries), 'keelson.inflight': inflight(to) }
+    const attributes = { 'keelson.peer.id': hexId(to), ...entryAttributes(entries), 'keelson.inflight': inflight(to) }
     const lastIndex = entries.at(-1)?.index ?? 0
     const spans = new Map(
       distinctBatches(within).map((batch) => [
         batch,
-        batch.span.child('raft.replicate', { kind: 'producer', attributes: about }),
+        batch.span.child('raft.replicate', { kind: 'producer', attributes }),
       ]),
     )
     for (const [batch, span] of spans) {
@@ -282,7 +282,7 @@ export class EntrySpans {
   /** Called when entries are written to the WAL. Returns the spans to pass to `onDurable`. */
   onAppend(entries: readonly Entry[]): readonly Span[] {
     const within = this.#findTraced(entries)
-    if (within.length === 0) return none
+    if (within.length === 0) return empty
     this.#beginBatches(within, entries)
     const attributes = { 'keelson.records': entries.length, 'keelson.bytes': sumEntryBytes(entries) }
     return distinctBatches(within).map(({ span }) => span.child('wal.append', { attributes }))
@@ -333,8 +333,11 @@ export class EntrySpans {
       proposal.end(undefined, nowMs)
       this.#options.observe?.onTraced('commit', (nowMs - sinceMs) / 1000, proposal)
     }
-    const about = { 'keelson.raft.commit_index': entries.at(-1)?.index ?? 0, 'keelson.quorum': this.#options.quorum() }
-    for (const { from, span } of distinctBatches(within)) if (from === 'here') span.event('raft.commit', about)
+    const attributes = {
+      'keelson.raft.commit_index': entries.at(-1)?.index ?? 0,
+      'keelson.quorum': this.#options.quorum(),
+    }
+    for (const { from, span } of distinctBatches(within)) if (from === 'here') span.event('raft.commit', attributes)
   }
 
   // --- State machine ---
@@ -344,8 +347,8 @@ export class EntrySpans {
     const within = this.#findTraced(entries)
     if (within.length === 0) return
     const startMs = this.#options.nowMs()
-    const about = { startMs, attributes: entryAttributes(entries) }
-    const spans = new Map(distinctBatches(within).map((batch) => [batch, batch.span.child('raft.apply', about)]))
+    const init = { startMs, attributes: entryAttributes(entries) }
+    const spans = new Map(distinctBatches(within).map((batch) => [batch, batch.span.child('raft.apply', init)]))
     const parents = new Map<number, Span>()
     for (const { index, batch } of within) {
       const span = batch && spans.get(batch)
@@ -426,13 +429,13 @@ export class EntrySpans {
 
   /** Returns the traced entries among these. */
   #findTraced(entries: readonly Entry[]): readonly TracedEntry[] {
-    const followed = this.#tracedEntries
+    const traced = this.#tracedEntries
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY
     // Almost always, the entries are newer than every traced entry.
-    if ((followed.at(-1)?.index ?? 0) < first) return none
+    if ((traced.at(-1)?.index ?? 0) < first) return empty
     const found: TracedEntry[] = []
-    for (let i = followed.length - 1; i >= 0; i--) {
-      const each = followed[i]
+    for (let i = traced.length - 1; i >= 0; i--) {
+      const each = traced[i]
       if (each === undefined || each.index < first) break
       if (entries[each.index - first]?.term === each.term) found.push(each)
     }
@@ -441,8 +444,8 @@ export class EntrySpans {
 }
 
 /** Stops tracing an entry. If it was never applied, its span ends with zero duration. */
-function forget(followed: TracedEntry | undefined): void {
-  followed?.batch?.span.end(undefined, followed.sinceMs)
+function forget(traced: TracedEntry | undefined): void {
+  traced?.batch?.span.end(undefined, traced.sinceMs)
 }
 
 function endWith(span: Span | undefined, outcome: string): void {
@@ -451,9 +454,9 @@ function endWith(span: Span | undefined, outcome: string): void {
 }
 
 /** Returns the distinct batches, in order. */
-function distinctBatches(followed: readonly TracedEntry[]): readonly Batch[] {
+function distinctBatches(traced: readonly TracedEntry[]): readonly Batch[] {
   const batches: Batch[] = []
-  for (const { batch } of followed) if (batch !== undefined && !batches.includes(batch)) batches.push(batch)
+  for (const { batch } of traced) if (batch !== undefined && !batches.includes(batch)) batches.push(batch)
   return batches
 }
 

@@ -25,14 +25,14 @@ export const keyFormatters: { readonly [K in TraceKeys]: KeyFormatter } = {
   plain: (key) => Buffer.from(key, 'latin1').toString(),
 }
 
-export function commandAttributes(request: CommandRequest, show: KeyFormatter): Attributes {
+export function commandAttributes(request: CommandRequest, formatKey: KeyFormatter): Attributes {
   switch (request.case) {
     case 'put':
-      return { key: show(request.value.key) }
+      return { key: formatKey(request.value.key) }
     case 'deleteRange':
-      return keyRangeAttributes(request.value, show)
+      return keyRangeAttributes(request.value, formatKey)
     case 'txn':
-      return txnAttributes(request.value, false, show)
+      return txnAttributes(request.value, false, formatKey)
     case 'compaction':
       return { is_physical: request.value.physical, rev: request.value.revision }
     case 'leaseGrant':
@@ -44,20 +44,20 @@ export function commandAttributes(request: CommandRequest, show: KeyFormatter): 
   }
 }
 
-export function rangeAttributes(request: RangeRequest, show: KeyFormatter): Attributes {
+export function rangeAttributes(request: RangeRequest, formatKey: KeyFormatter): Attributes {
   const { revision, limit, countOnly, keysOnly } = request
-  return { ...keyRangeAttributes(request, show), rev: revision, limit, count_only: countOnly, keys_only: keysOnly }
+  return { ...keyRangeAttributes(request, formatKey), rev: revision, limit, count_only: countOnly, keys_only: keysOnly }
 }
 
 export function txnAttributes(
   { compare, success, failure }: TxnRequest,
   readOnly: boolean,
-  show: KeyFormatter,
+  formatKey: KeyFormatter,
 ): Attributes {
   const first = success.find(({ request }) => request !== undefined)?.request
   return {
-    compare_first_key: show(firstKey(compare)),
-    success_first_key: show(firstKey(success.map(keyed))),
+    compare_first_key: formatKey(firstKey(compare)),
+    success_first_key: formatKey(firstKey(success.map(withKey))),
     success_first_type: first && typeNames[first.case],
     compare_len: compare.length,
     success_len: success.length,
@@ -73,12 +73,15 @@ const typeNames = {
   requestTxn: 'txn',
 } as const
 
-function keyRangeAttributes({ key, rangeEnd }: Pick<RangeRequest, 'key' | 'rangeEnd'>, show: KeyFormatter): Attributes {
-  return { range_begin: show(key), range_end: show(rangeEnd) }
+function keyRangeAttributes(
+  { key, rangeEnd }: Pick<RangeRequest, 'key' | 'rangeEnd'>,
+  formatKey: KeyFormatter,
+): Attributes {
+  return { range_begin: formatKey(key), range_end: formatKey(rangeEnd) }
 }
 
 /** Returns an empty key for an operation that has no key of its own. */
-function keyed({ request }: RequestOp): Pick<Compare, 'key'> {
+function withKey({ request }: RequestOp): Pick<Compare, 'key'> {
   return request === undefined || request.case === 'requestTxn' ? { key: '' } : request.value
 }
 

@@ -24,22 +24,22 @@ const names: { readonly [K in CommandRequest['case']]?: string } = {
 }
 
 export class RequestSpans {
-  readonly #showKey: KeyFormatter
+  readonly #formatKey: KeyFormatter
 
   constructor(keys: TraceKeys) {
-    this.#showKey = keyFormatters[keys]
+    this.#formatKey = keyFormatters[keys]
   }
 
   /** Starts the span for a command, which lasts until the command is applied on this member. */
   begin(call: Span, request: CommandRequest, term: number): Span {
-    const attributes = { 'keelson.raft.term': term, ...commandAttributes(request, this.#showKey) }
+    const attributes = { 'keelson.raft.term': term, ...commandAttributes(request, this.#formatKey) }
     const span = call.child(names[request.case] ?? request.case, { attributes })
     span.event('Send raft proposal')
     return span
   }
 
   range<T>(call: Span, request: RangeRequest, read: () => T | Promise<T>): T | Promise<T> {
-    return withChildSpan(call, 'range', rangeAttributes(request, this.#showKey), read)
+    return withChildSpan(call, 'range', rangeAttributes(request, this.#formatKey), read)
   }
 
   async renewLease<T>(call: Span, id: bigint, renew: () => Promise<T>): Promise<T> {
@@ -48,7 +48,7 @@ export class RequestSpans {
 
   /** Traces a read-only transaction. */
   txn<T>(call: Span, request: TxnRequest, read: () => T | Promise<T>): T | Promise<T> {
-    return withChildSpan(call, 'txn', txnAttributes(request, true, this.#showKey), read)
+    return withChildSpan(call, 'txn', txnAttributes(request, true, this.#formatKey), read)
   }
 }
 

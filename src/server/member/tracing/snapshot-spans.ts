@@ -26,10 +26,10 @@ export function startSnapshotInstallSpan(
 /** Passes the chunks through, and records their count and size on the span. */
 export async function* countChunks(pieces: AsyncIterable<Buffer>, span: Span | undefined): AsyncGenerator<Buffer> {
   let [bytes, chunks] = [0, 0]
-  for await (const piece of pieces) {
-    bytes += piece.length
+  for await (const chunk of pieces) {
+    bytes += chunk.length
     chunks++
-    yield piece
+    yield chunk
   }
   span?.set('keelson.bytes', bytes)
   span?.set('keelson.chunks', chunks)

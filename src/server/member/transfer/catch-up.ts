@@ -36,11 +36,11 @@ export class CatchUp {
    * Pins the log for a snapshot at `index` sent to `id`. Call the returned function when the transfer ends, with
    * whether it succeeded.
    */
-  pin(id: bigint, index: number): (arrived: boolean) => void {
+  pin(id: bigint, index: number): (succeeded: boolean) => void {
     const { clock, pinLog } = this.#options
     const release = pinLog(index)
-    return (arrived) => {
-      if (arrived) this.#pins.add({ id, untilMs: clock.monotonicMs() + catchUpTimeoutMs, release })
+    return (succeeded) => {
+      if (succeeded) this.#pins.add({ id, untilMs: clock.monotonicMs() + catchUpTimeoutMs, release })
       else release()
     }
   }

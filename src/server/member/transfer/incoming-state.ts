@@ -106,8 +106,8 @@ export async function recoverStateSwap(options: {
   const { files, directory, logMark, open } = options
   const { incoming, next, old, current } = stateDirectories(directory)
   await files.remove(incoming)
-  const there = async (path: string): Promise<boolean> => (await files.stat(path)) !== undefined
-  if (!(await there(next))) {
+  const exists = async (path: string): Promise<boolean> => (await files.stat(path)) !== undefined
+  if (!(await exists(next))) {
     // `state` is only missing between the two renames of step 4, when `state.next` still exists. So the swap is
     // complete here.
     await files.remove(old)
@@ -122,7 +122,7 @@ export async function recoverStateSwap(options: {
   // The swap was committed if the marker is beyond the old state. The member also writes its own markers, but its state
   // covers all of those. A snapshot that was received but not needed is far below them and must not be swapped in.
   const decided =
-    !(await there(current)) ||
+    !(await exists(current)) ||
     (logMark !== undefined && (await indexIn(current)) < logMark && (await indexIn(next)) >= logMark)
   if (decided) {
     await swapInNextState(files, directory)

@@ -27,7 +27,7 @@ export interface SnapshotSource {
   /**
    * Keeps the log from `index` on. The returned function is called when the transfer ends, with whether it succeeded.
    */
-  pinLog(index: number): (arrived: boolean) => void
+  pinLog(index: number): (succeeded: boolean) => void
 }
 
 /** Streams a snapshot to another member in chunks, and resolves once it is installed there. */
@@ -39,8 +39,8 @@ export async function sendStateSnapshot(
   message: TracedMessage,
   send: SendSnapshot,
 ): Promise<void> {
-  const over = source.pinLog(message.snapshot?.index ?? source.appliedIndex())
-  let arrived = false
+  const onTransferDone = source.pinLog(message.snapshot?.index ?? source.appliedIndex())
+  let succeeded = false
   let state: StateStream | undefined
   try {
     await source.drain()
@@ -49,9 +49,9 @@ export async function sendStateSnapshot(
     assert(index <= source.appliedIndex(), 'a snapshot contains only applied entries', index)
     const snapshot = { index, term, confState: decodeConfState(confState), data: Buffer.alloc(0) }
     await send({ ...message, snapshot }, throttleDuringWrites(source, state.pieces))
-    arrived = true
+    succeeded = true
   } finally {
-    over(arrived)
+    onTransferDone(succeeded)
     await state?.close()
   }
 }
@@ -59,23 +59,23 @@ export async function sendStateSnapshot(
 /** The ratio of pause time to work time while clients write. */
 const pausePerWork = 3
 /** How long throttling continues after a write. Kept short because the receiver itself writes once when it starts. */
-const writesFollowMs = 50
+const throttleAfterWriteMs = 50
 
 /**
  * Throttles the chunks while clients write. At full speed, reading, sending and receiving a snapshot would take CPU
  * time and disk bandwidth from client requests.
  */
 async function* throttleDuringWrites({ clock, appliedIndex }: SnapshotSource, pieces: AsyncIterable<Buffer>) {
-  const pauses = new WorkThrottle(clock, pausePerWork)
-  let seen = appliedIndex()
-  let wroteMs = Number.NEGATIVE_INFINITY
-  for await (const piece of pieces) {
-    yield piece
+  const throttle = new WorkThrottle(clock, pausePerWork)
+  let lastApplied = appliedIndex()
+  let lastWriteMs = Number.NEGATIVE_INFINITY
+  for await (const chunk of pieces) {
+    yield chunk
     const now = clock.monotonicMs()
-    if (appliedIndex() !== seen) wroteMs = now
-    seen = appliedIndex()
-    if (now - wroteMs < writesFollowMs) await pauses.pause()
-    else pauses.skip()
+    if (appliedIndex() !== lastApplied) lastWriteMs = now
+    lastApplied = appliedIndex()
+    if (now - lastWriteMs < throttleAfterWriteMs) await throttle.pause()
+    else throttle.skip()
   }
 }
 
@@ -99,9 +99,9 @@ export async function receiveStateSnapshot(options: ReceiveOptions): Promise<voi
   const { files, directory, open, message, onSynced, nowMs = () => 0 } = options
   const fillAndSync = async (engine: Engine): Promise<void> => {
     await fill(engine, options)
-    const beganMs = nowMs()
+    const startMs = nowMs()
     await engine.sync()
-    onSynced?.((nowMs() - beganMs) / 1000)
+    onSynced?.((nowMs() - startMs) / 1000)
   }
   await buildNextState({ files, directory, open, fill: fillAndSync }).catch((cause: unknown) => {
     throw new Error(`failed to receive the snapshot at index ${message.snapshot?.index ?? 0} from another member`, {

@@ -73,25 +73,25 @@ function encodedRowSize({ key, value }: Row): number {
 
 /** @param bytes the encoded size of `rows` */
 function join(rows: readonly Row[], bytes: number): Buffer {
-  const piece = Buffer.alloc(bytes)
+  const chunk = Buffer.alloc(bytes)
   let at = 0
   for (const { key, value } of rows) {
     const from = at + lengthBytes
     const end = from + value.length + key.length + trailerBytes
-    piece.writeUInt32LE(end - from, at)
-    piece.set(value, from)
-    piece.set(key, from + value.length)
-    const laid = piece.subarray(from, end)
+    chunk.writeUInt32LE(end - from, at)
+    chunk.set(value, from)
+    chunk.set(key, from + value.length)
+    const laid = chunk.subarray(from, end)
     finishPackedRow(laid, key.length)
     at = end
   }
-  return piece
+  return chunk
 }
 
 /** Splits an oversized chunk, which always consists of a single row. */
-function* splitChunk(piece: Buffer): Generator<Buffer> {
-  if (piece.length <= pieceBytesMax) yield piece
-  else for (let at = 0; at < piece.length; at += pieceBytesMax) yield piece.subarray(at, at + pieceBytesMax)
+function* splitChunk(chunk: Buffer): Generator<Buffer> {
+  if (chunk.length <= pieceBytesMax) yield chunk
+  else for (let at = 0; at < chunk.length; at += pieceBytesMax) yield chunk.subarray(at, at + pieceBytesMax)
 }
 
 /** The stream is not valid output of `openStateStream`. */
@@ -101,7 +101,9 @@ export class SnapshotStreamError extends Error {
 
 export interface StateReader {
   readonly applied: Applied
-  /** Ends once all rows have arrived. Throws SnapshotStreamError if they do not match the counts in the applied record. */
+  /**
+   * Ends once all rows have arrived. Throws SnapshotStreamError if they do not match the counts in the applied record.
+   */
   readonly rows: AsyncIterable<readonly PackedRow[]>
 }
 
@@ -116,14 +118,14 @@ export async function readStateStream(pieces: AsyncIterable<Buffer>): Promise<St
 
 async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): AsyncGenerator<readonly PackedRow[]> {
   const counts = new Counts()
-  for await (const piece of reassembleRows(pieces)) {
+  for await (const chunk of reassembleRows(pieces)) {
     const rows: PackedRow[] = []
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < chunk.length; ) {
       const from = at + lengthBytes
-      const end = from <= piece.length ? from + piece.readUInt32LE(at) : Number.POSITIVE_INFINITY
-      if (end > piece.length || end - from <= trailerBytes)
+      const end = from <= chunk.length ? from + chunk.readUInt32LE(at) : Number.POSITIVE_INFINITY
+      if (end > chunk.length || end - from <= trailerBytes)
         throw new SnapshotStreamError('the snapshot has an incomplete row')
-      const laid = piece.subarray(from, end)
+      const laid = chunk.subarray(from, end)
       const space = spaceOf(getPackedKey(laid))
       if (space === undefined || !replicatedSpaces.includes(space)) {
         throw new SnapshotStreamError('the snapshot has a row outside the replicated key spaces')
@@ -134,22 +136,22 @@ async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): Asy
     }
     yield rows
   }
-  const wrong = replicatedSpaces.filter((space, place) => counts.of(space) !== applied.rows[place])
-  if (wrong.length > 0)
-    throw new SnapshotStreamError(`the snapshot's row counts do not match its applied record: ${wrong.join(', ')}`)
+  const mismatched = replicatedSpaces.filter((space, i) => counts.of(space) !== applied.rows[i])
+  if (mismatched.length > 0)
+    throw new SnapshotStreamError(`the snapshot's row counts do not match its applied record: ${mismatched.join(', ')}`)
 }
 
 /** Reassembles rows that were split across chunks. */
 async function* reassembleRows(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let parts: Buffer[] = []
   let missing = 0
-  for await (const piece of pieces) {
-    if (parts.length === 0 && piece.length >= lengthBytes) missing = lengthBytes + piece.readUInt32LE()
+  for await (const chunk of pieces) {
+    if (parts.length === 0 && chunk.length >= lengthBytes) missing = lengthBytes + chunk.readUInt32LE()
     if (missing > rowBytesMax) throw new SnapshotStreamError(`the snapshot has an oversized row of ${missing} bytes`)
-    missing -= piece.length
-    parts.push(piece)
+    missing -= chunk.length
+    parts.push(chunk)
     if (missing > 0) continue
-    yield parts.length === 1 ? piece : Buffer.concat(parts)
+    yield parts.length === 1 ? chunk : Buffer.concat(parts)
     parts = []
     missing = 0
   }
