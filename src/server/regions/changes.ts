@@ -23,12 +23,12 @@ type NewMemberSpec = Pick<Member, 'name' | 'peerUrls'>
 export class RegionChanges {
   readonly #parts: RegionsParts
   readonly #self: RegionMember
-  readonly #list: Membership
+  readonly #membership: Membership
 
   constructor(parts: RegionsParts, self: RegionMember) {
     this.#parts = parts
     this.#self = self
-    this.#list = parts.machine.membership
+    this.#membership = parts.machine.membership
   }
 
   /** Adds a member to this member's region. */
@@ -39,17 +39,17 @@ export class RegionChanges {
     const learners = region.members.filter(({ role }) => role === 'learner').length
     if (isLearner && learners >= this.#parts.options.config.maxLearners) throwIfFailed('TooManyLearners')
     await this.#add(member, Placement.encode({ ...own.placement, founders: [], leaving: false }))
-    return { member, members: this.#list.members() }
+    return { member, members: this.#membership.members() }
   }
 
   async promote(id: bigint): Promise<readonly Member[]> {
     await this.#catchUp()
-    throwIfFailed(checkPromote(this.#list, id))
+    throwIfFailed(checkPromote(this.#membership, id))
     const { member, region } = this.#find(id)
     if (region.role !== 'voter') throw regionChangeError(`the region ${region.name} does not vote: promote the region`)
     if (!this.#isUp(member)) throwIfFailed('LearnerNotReady')
     await this.#promote(id)
-    return this.#list.members()
+    return this.#membership.members()
   }
 
   async remove(id: bigint): Promise<readonly Member[]> {
@@ -62,7 +62,7 @@ export class RegionChanges {
     }
     await this.#markLeaving(this.#find(id).member, 'leaving', check)
     await this.#waitUntilRemoved([id])
-    return this.#list.members().filter((member) => member.id !== id)
+    return this.#membership.members().filter((member) => member.id !== id)
   }
 
   async addRegion(name: string, newcomers: readonly NewMemberSpec[]): Promise<void> {
@@ -91,10 +91,11 @@ export class RegionChanges {
     const learners = region.members.filter(({ role, row }) => role === 'voter' && row.isLearner)
     if (learners.length === 0 || region.role === 'leaving')
       throw regionChangeError(`the region ${name} is not a learner`)
-    const [there, here] = [this.#self.recentAnnouncement(region)?.commit ?? 0, this.#parts.machine.appliedIndex]
-    if (!hasShareOfLog(there, here))
+    const regionIndex = this.#self.recentAnnouncement(region)?.commit ?? 0
+    const localIndex = this.#parts.machine.appliedIndex
+    if (!hasShareOfLog(regionIndex, localIndex))
       throw regionChangeError(
-        `the region ${name} is at index ${there} of ${here}: start its members, and let it catch up`,
+        `the region ${name} is at index ${regionIndex} of ${localIndex}: start its members, and let it catch up`,
       )
     await Promise.all(learners.map(({ id }) => this.#promote(id)))
     await this.#retryUntil(() => this.#self.tiers?.local.store.confState.voters.includes(region.id) === true)
@@ -127,29 +128,30 @@ export class RegionChanges {
     const peerUrls = urls.map((url) => url.trim()).sort()
     const id = memberId(peerUrls, String(this.#parts.options.clock.wallMs()))
     const member = { id, name, peerUrls, clientUrls: [], isLearner }
-    throwIfFailed(checkPeerUrls(peerUrls) ?? checkAdd(this.#list, member))
+    throwIfFailed(checkPeerUrls(peerUrls) ?? checkAdd(this.#membership, member))
     return member
   }
 
   #rejectDuplicates(members: readonly Member[]): void {
-    const taken = new Set(['', ...this.#list.members().map(({ name }) => name)])
-    for (const word of members.flatMap(({ name, peerUrls }) => [name, ...peerUrls])) {
-      if (taken.has(word)) throw regionChangeError(`each member needs a name and peer URLs of its own, not "${word}"`)
-      taken.add(word)
+    const taken = new Set(['', ...this.#membership.members().map(({ name }) => name)])
+    for (const identifier of members.flatMap(({ name, peerUrls }) => [name, ...peerUrls])) {
+      if (taken.has(identifier))
+        throw regionChangeError(`each member needs a name and peer URLs of its own, not "${identifier}"`)
+      taken.add(identifier)
     }
   }
 
   #add(member: Member, placement: Buffer, check?: () => void): Promise<void> {
     const attempt = (): void => {
       check?.()
-      throwIfFailed(checkAdd(this.#list, member))
+      throwIfFailed(checkAdd(this.#membership, member))
       this.#propose(member.isLearner ? 'addLearnerNode' : 'addNode', {
         ...member,
         placement,
-        expected: this.#list.digest,
+        expected: this.#membership.digest,
       })
     }
-    return this.#retryUntil(() => this.#list.member(member.id) !== undefined, attempt)
+    return this.#retryUntil(() => this.#membership.member(member.id) !== undefined, attempt)
   }
 
   #promote(id: bigint): Promise<void> {
@@ -158,22 +160,22 @@ export class RegionChanges {
   }
 
   /**
-   * The mark takes effect only on the member list that `check` saw, so two concurrent removals cannot each rely on the
+   * The flag takes effect only on the member list that `check` saw, so two concurrent removals cannot each rely on the
    * member that the other removes.
    */
-  #markLeaving({ id }: PlacedMember, mark: 'leaving' | 'regionLeaving', check: () => void): Promise<void> {
+  #markLeaving({ id }: PlacedMember, flag: 'leaving' | 'regionLeaving', check: () => void): Promise<void> {
     const attempt = (): void => {
       check()
       const { row, placement } = this.#find(id).member
-      const marked = Placement.encode({ ...placement, [mark]: true })
-      this.#propose('updateNode', { ...row, placement: marked, expected: this.#list.digest })
+      const marked = Placement.encode({ ...placement, [flag]: true })
+      this.#propose('updateNode', { ...row, placement: marked, expected: this.#membership.digest })
     }
-    return this.#retryUntil(() => this.#list.isRemoved(id) || this.#find(id).member.placement[mark], attempt)
+    return this.#retryUntil(() => this.#membership.isRemoved(id) || this.#find(id).member.placement[flag], attempt)
   }
 
   /** Does not wait for this member itself, which receives no entries once it has left its group. */
   #waitUntilRemoved(ids: readonly bigint[]): Promise<void> {
-    return this.#retryUntil(() => ids.every((id) => id === this.#parts.core.id || this.#list.isRemoved(id)))
+    return this.#retryUntil(() => ids.every((id) => id === this.#parts.core.id || this.#membership.isRemoved(id)))
   }
 
   /** Repeats `attempt` until done. A proposal may be lost, and all of these proposals are idempotent. */
@@ -226,8 +228,8 @@ function throwIfFailed(reason: Reason | undefined): void {
   if (reason !== undefined) throw new RequestError(reason)
 }
 
-function regionChangeError(why: string): RequestError {
+function regionChangeError(reason: string): RequestError {
   const error = new RequestError('RegionChangeRefused')
-  error.message += `: ${why}`
+  error.message += `: ${reason}`
   return error
 }

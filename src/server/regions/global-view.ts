@@ -32,7 +32,7 @@ import type { Tiers } from './tiers/tiers.ts'
 export interface ViewSource {
   /** Undefined before the member starts, and while it waits for its first snapshot. */
   readonly tiers: Tiers | undefined
-  askToLead(id: MemberId): void
+  requestLeadership(id: MemberId): void
   onPlainMember(id: MemberId): void
 }
 
@@ -43,7 +43,7 @@ const feeder: MemberId = 1n
  * The global group treats a membership change as an ordinary command. Its first byte is an index into this list, which
  * no protobuf message starts with.
  */
-const changeMarks: readonly Entry['type'][] = ['confChange', 'confChangeV2']
+const changeTypes: readonly Entry['type'][] = ['confChange', 'confChangeV2']
 
 export class GlobalView extends RawNode {
   readonly #id: MemberId
@@ -138,7 +138,7 @@ export class GlobalView extends RawNode {
   }
 
   override propose(data: Buffer | readonly Buffer[], options?: { readonly classic?: boolean }): ProposeResult {
-    return toProposed(this.#source.tiers?.propose(Buffer.isBuffer(data) ? [data] : data, options))
+    return toProposeResult(this.#source.tiers?.propose(Buffer.isBuffer(data) ? [data] : data, options))
   }
 
   override proposeConfChange(change: ConfChange): ProposeResult {
@@ -146,11 +146,11 @@ export class GlobalView extends RawNode {
   }
 
   override readIndex(context: string): ProposeResult {
-    return toProposed(this.#source.tiers?.readIndex(context))
+    return toProposeResult(this.#source.tiers?.readIndex(context))
   }
 
   override transferLeader(to: MemberId): void {
-    this.#source.askToLead(to)
+    this.#source.requestLeadership(to)
   }
 
   override setStalled(stalled: boolean): void {
@@ -168,12 +168,12 @@ export class GlobalView extends RawNode {
   }
 }
 
-function toProposed(ok: boolean | undefined): ProposeResult {
+function toProposeResult(ok: boolean | undefined): ProposeResult {
   return ok === true ? { ok } : { ok: false, dropped: 'noLeader' }
 }
 
 function wrapConfChange({ type, data }: Pick<Entry, 'type' | 'data'>): Buffer {
-  return Buffer.concat([Buffer.of(changeMarks.indexOf(type)), data])
+  return Buffer.concat([Buffer.of(changeTypes.indexOf(type)), data])
 }
 
 /** Converts an entry of a member's own copy to its form in the global log. */
@@ -188,6 +188,6 @@ export function toGlobalEntry(entry: Entry): Entry {
 function toMemberEntry(entry: Entry, term: number): Entry {
   const { index, data } = entry
   if (isConfChange(entry)) return { term, index, type: 'normal', data: noData }
-  const type = changeMarks[data[0] ?? changeMarks.length]
+  const type = changeTypes[data[0] ?? changeTypes.length]
   return type === undefined ? { term, index, type: 'normal', data } : { term, index, type, data: data.subarray(1) }
 }

@@ -50,8 +50,9 @@ export class PacketLink {
     if (hasMessage(packet)) return { case: packet.case, value: peerCodec.encode(packet.value) }
     if (packet.case !== 'global') return packet
     const plain = peerCodec.encode(packet.value.message)
-    const small = this.#compression ? tryCompress(plain) : undefined
-    return { case: 'global', value: { ...packet.value, message: small ?? plain, compressed: small !== undefined } }
+    const compressed = this.#compression ? tryCompress(plain) : undefined
+    const value = { ...packet.value, message: compressed ?? plain, compressed: compressed !== undefined }
+    return { case: 'global', value }
   }
 
   /** Returns undefined if the packet must be dropped. */
@@ -60,8 +61,8 @@ export class PacketLink {
       const { topology, body } = WirePacket.decode(bytes)
       if (topology === this.#checksum || topology === 0 || this.#checksum === 0) return body && decodePacket(body)
       if (body?.case === 'announcement') {
-        const about = { here: this.#topology, there: body.value.initialTopology }
-        this.report(from, 'ignoring a member that was bootstrapped with a different --c-raft-initial-topology', about)
+        const fields = { here: this.#topology, there: body.value.initialTopology }
+        this.report(from, 'ignoring a member that was bootstrapped with a different --c-raft-initial-topology', fields)
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
@@ -72,8 +73,8 @@ export class PacketLink {
   }
 
   /** Logs at most one error per member. */
-  report(from: bigint, sentence: string, fields: Record<string, unknown>): void {
-    if (!this.#reported.has(from)) this.#logger.error(sentence, { 'remote-peer-id': hexId(from), ...fields })
+  report(from: bigint, message: string, fields: Record<string, unknown>): void {
+    if (!this.#reported.has(from)) this.#logger.error(message, { 'remote-peer-id': hexId(from), ...fields })
     this.#reported.add(from)
   }
 }

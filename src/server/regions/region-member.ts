@@ -71,9 +71,9 @@ export class RegionMember implements RegionsPort {
    * timeout.
    */
   recentAnnouncement({ id }: Region): LastAnnouncement | undefined {
-    const heard = this.tiers?.heard.get(id)
-    const silentMs = this.#parts.options.clock.monotonicMs() - (heard?.atMs ?? 0)
-    return silentMs < this.electionTimeoutMs ? heard : undefined
+    const announcement = this.tiers?.heard.get(id)
+    const silentMs = this.#parts.options.clock.monotonicMs() - (announcement?.atMs ?? 0)
+    return silentMs < this.electionTimeoutMs ? announcement : undefined
   }
 
   receive(from: bigint, parcel: Buffer): void {
@@ -97,7 +97,7 @@ export class RegionMember implements RegionsPort {
     this.link.report(id, 'ignoring a member that runs without --enable-c-raft: give that flag to all, or to none', {})
   }
 
-  askToLead(id: bigint): void {
+  requestLeadership(id: bigint): void {
     this.link.send(id, { case: 'takeLead', value: true })
   }
 
@@ -105,8 +105,8 @@ export class RegionMember implements RegionsPort {
     const { tiers } = this
     if (tiers?.speaker === undefined || !transferToBestVoter(tiers.local.node)) return
     this.#wake()
-    const isOver = (): boolean => tiers.speaker === undefined && tiers.local.isCurrent
-    await this.waitFor(isOver, this.#parts.options.config.electionTimeoutMs)
+    const isDone = (): boolean => tiers.speaker === undefined && tiers.local.isCurrent
+    await this.waitFor(isDone, this.#parts.options.config.electionTimeoutMs)
   }
 
   /** Returns whether the condition became true before the timeout and before this member stopped. */
@@ -163,8 +163,8 @@ export class RegionMember implements RegionsPort {
         })
       },
       random: core.random,
-      log: (tier) => (level, sentence, fields) =>
-        core.log?.(level, sentence, { tier, region: this.#config.region, ...fields }),
+      log: (tier) => (level, message, fields) =>
+        core.log?.(level, message, { tier, region: this.#config.region, ...fields }),
     }
   }
 
@@ -190,7 +190,7 @@ export class RegionMember implements RegionsPort {
 
   #localDisk(wal: Wal): LocalDisk {
     const { options, running } = this.#parts
-    const follow = (work: Promise<unknown>, next?: () => void): void => {
+    const whenDone = (work: Promise<unknown>, next?: () => void): void => {
       work
         .then(
           () => {
@@ -203,9 +203,9 @@ export class RegionMember implements RegionsPort {
     }
     return {
       write: (write, done) =>
-        follow(wal.append({ ...write, snapshot: write.snapshot && toSnapshotMarker(write.snapshot) }), done),
+        whenDone(wal.append({ ...write, snapshot: write.snapshot && toSnapshotMarker(write.snapshot) }), done),
       trim: (snapshot) =>
-        follow(wal.markSnapshot(toSnapshotMarker(snapshot)), () => follow(wal.release(snapshot.index))),
+        whenDone(wal.markSnapshot(toSnapshotMarker(snapshot)), () => whenDone(wal.release(snapshot.index))),
     }
   }
 }

@@ -34,10 +34,10 @@ export class Confirmations {
   }
 
   onConfirmed(context: string): void {
-    const asked = this.#inFlightRound
-    if (asked?.context !== context) return
+    const round = this.#inFlightRound
+    if (round?.context !== context) return
     this.#inFlightRound = undefined
-    this.#ports.onLocalRound('read', this.#ports.nowMs() - asked.sinceMs)
-    for (const step of asked.steps) step()
+    this.#ports.onLocalRound('read', this.#ports.nowMs() - round.sinceMs)
+    for (const step of round.steps) step()
   }
 }

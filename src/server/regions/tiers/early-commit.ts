@@ -83,8 +83,8 @@ export class EarlyCommitLeader {
   }
 
   /**
-   * Delays the response to a read that the core has confirmed. If the term ends first, `respond` is never called and the
-   * reader retries.
+   * Delays the response to a read that the core has confirmed. If the term ends first, `respond` is never called and
+   * the reader retries.
    */
   holdReadResponse({ index, context }: ReadState, respond: (index: Index) => void): void {
     this.#heldResponses.push({ index: Math.max(index, this.#reads.get(context) ?? this.lastIndex), respond })

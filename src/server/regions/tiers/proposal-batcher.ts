@@ -45,9 +45,9 @@ export class ProposalBatcher {
         return
       }
       const { batch, bytes } = this.#nextBatch()
-      const taken = global.propose(batch, { classic: this.#classic > 0 })
-      if (taken.ok) this.#ports.onBatch(batch.length)
-      else if (taken.dropped !== 'noLeader') return
+      const result = global.propose(batch, { classic: this.#classic > 0 })
+      if (result.ok) this.#ports.onBatch(batch.length)
+      else if (result.dropped !== 'noLeader') return
       this.#waiting.splice(0, batch.length)
       this.#classic = Math.max(0, this.#classic - batch.length)
       this.bytes -= bytes

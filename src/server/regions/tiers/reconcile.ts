@@ -10,27 +10,27 @@ import type { Status } from '../../../consensus/raft/ready.ts'
 import type { DesiredRole } from './ports.ts'
 
 /** Takes the next step on the group's leader. Returns the leaving members that are no longer in the configuration. */
-export function reconcileConfiguration<S extends DesiredRole>(leader: RawNode, seats: readonly S[]): S[] {
+export function reconcileConfiguration<S extends DesiredRole>(leader: RawNode, desired: readonly S[]): S[] {
   const status = leader.status()
-  const change = nextChange(status, seats)
+  const change = nextChange(status, desired)
   if (change?.nodeId === status.id) transferToBestVoter(leader)
   else if (change !== undefined) leader.proposeConfChange({ ...change, id: 0n, context: noData })
-  return seats.filter(({ id, role }) => role === 'leaving' && !status.progress.has(id))
+  return desired.filter(({ id, role }) => role === 'leaving' && !status.progress.has(id))
 }
 
 function nextChange(
   { id: self, progress, commit }: Status,
-  seats: readonly DesiredRole[],
+  desired: readonly DesiredRole[],
 ): ConfChangeSingle | undefined {
-  const staying = seats.filter(({ role }) => role !== 'leaving')
+  const staying = desired.filter(({ role }) => role !== 'leaving')
   for (const { id, role } of staying) {
     const peer = progress.get(id)
     if (peer === undefined) return { type: 'addLearnerNode', nodeId: id }
     const caughtUp = peer.state === 'replicate' && peer.recentActive && hasShareOfLog(peer.match, commit)
     if (role === 'voter' && peer.learner && caughtUp) return { type: 'addNode', nodeId: id }
   }
-  const going = [...progress.keys()].filter((id) => !staying.some((seat) => seat.id === id))
-  const nodeId = going.find((id) => id !== self) ?? going[0]
+  const toRemove = [...progress.keys()].filter((id) => !staying.some((each) => each.id === id))
+  const nodeId = toRemove.find((id) => id !== self) ?? toRemove[0]
   return nodeId === undefined ? undefined : { type: 'removeNode', nodeId }
 }
 

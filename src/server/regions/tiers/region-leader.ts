@@ -41,9 +41,9 @@ export class RegionLeader {
   readonly #findRegionLeader: (region: RegionId) => MemberId | undefined
   readonly #writes: WriteQueue
   readonly #payloadRefs: PayloadRefs
-  readonly #offered = new EarlyCommitFollower()
+  readonly #earlyCommitFollower = new EarlyCommitFollower()
   /** Set while this region leads the global group. */
-  #offers: EarlyCommitLeader | undefined
+  #earlyCommitLeader: EarlyCommitLeader | undefined
   readonly #toApply: Message[] = []
   #writtenLead: Lead
   /** The member that last sent a global leader's message. */
@@ -61,13 +61,13 @@ export class RegionLeader {
     settings: TierSettings,
     ports: TierPorts,
     local: LocalGroup,
-    speakerOf: (region: RegionId) => MemberId | undefined,
+    findRegionLeader: (region: RegionId) => MemberId | undefined,
   ) {
     const { store } = local
     this.#settings = settings
     this.#ports = ports
     this.#local = local
-    this.#findRegionLeader = speakerOf
+    this.#findRegionLeader = findRegionLeader
     this.#writtenLead = store.lead
     this.#minMemberListIndex = store.decided
     this.#lastSeenTerm = store.hardState.term
@@ -109,7 +109,7 @@ export class RegionLeader {
 
   /** Other regions may have applied up to this index before this one. */
   get offeredIndex(): Index {
-    return this.#offers?.lastIndex ?? 0
+    return this.#earlyCommitLeader?.lastIndex ?? 0
   }
 
   tick(): void {
@@ -153,7 +153,7 @@ export class RegionLeader {
   step(sender: MemberId, received: GlobalMessage): void {
     const message = this.#payloadRefs.unpack(received)
     if (message === undefined) return
-    if (received.decisive) this.#offered.onDecisive(message)
+    if (received.decisive) this.#earlyCommitFollower.onDecisive(message)
     if (message.type === 'MsgReadIndex') this.#read(message.context, () => this.node.step(message))
     else if (message.type === 'MsgReadIndexResp') this.#respondToRead(message)
     else if (message.type === 'MsgProp') this.outbox.add(message.entries, { fast: false })
@@ -177,10 +177,10 @@ export class RegionLeader {
   }
 
   /** The global leader counts its own region in a read's quorum, so it must confirm its local leadership first. */
-  #read(context: string, ask: () => void): void {
-    this.#offers?.onRead(context)
-    if (this.#leads) this.confirmations.after(ask)
-    else ask()
+  #read(context: string, startRead: () => void): void {
+    this.#earlyCommitLeader?.onRead(context)
+    if (this.#leads) this.confirmations.after(startRead)
+    else startRead()
   }
 
   #respondToRead({ index, context: tagged }: ReadState): void {
@@ -211,22 +211,22 @@ export class RegionLeader {
 
   #takeReady(): void {
     const { messages, readStates } = this.node.ready()
-    this.#noteRole()
+    this.#updateRole()
     for (const state of readStates)
-      this.#offers?.holdReadResponse(state, (index) => this.#respondToRead({ ...state, index }))
+      this.#earlyCommitLeader?.holdReadResponse(state, (index) => this.#respondToRead({ ...state, index }))
     // Queue the write first, because decisive appends must wait behind it.
     for (const message of messages) if (message.to === appendThread) this.#store(message)
     for (const message of messages) if (message.to !== appendThread) this.#deliver(message)
-    this.#offers?.releaseReadResponses()
+    this.#earlyCommitLeader?.releaseReadResponses()
     const { leader, leadingRegion } = this.lead
     if (leader !== noMember) this.#sawLeader = true
     if (leader !== this.#writtenLead.leader || leadingRegion !== this.#writtenLead.leadingRegion) this.#write({}, [])
   }
 
-  #noteRole(): void {
-    if (!this.#leads) this.#offers = undefined
-    else if (this.#offers?.term !== this.node.term) {
-      this.#offers = new EarlyCommitLeader(this.node, this.#local.store)
+  #updateRole(): void {
+    if (!this.#leads) this.#earlyCommitLeader = undefined
+    else if (this.#earlyCommitLeader?.term !== this.node.term) {
+      this.#earlyCommitLeader = new EarlyCommitLeader(this.node, this.#local.store)
       this.#minMemberListIndex = this.node.basicStatus().lastIndex
     }
   }
@@ -237,15 +237,15 @@ export class RegionLeader {
     else if (to === this.#settings.region) this.node.step(message)
     else if (type === 'MsgHeartbeatResp' && context !== '') this.confirmations.after(() => this.#send(message))
     else if (type === 'MsgReadIndexResp')
-      this.#offers?.holdReadResponse(message, (index) => this.#send({ ...message, index }))
+      this.#earlyCommitLeader?.holdReadResponse(message, (index) => this.#send({ ...message, index }))
     else if (type === 'MsgApp') this.#sendAppend(message)
     else this.#send(message)
   }
 
   /** Keeps appends in order. An append that overtook those waiting for a write would be rejected. */
   #sendAppend(append: Message): void {
-    if (this.#offers?.trySkip(append)) return
-    const decisive = this.#offers?.tryOffer(append) ?? false
+    if (this.#earlyCommitLeader?.trySkip(append)) return
+    const decisive = this.#earlyCommitLeader?.tryOffer(append) ?? false
     if (!decisive && this.#heldAppends === 0) {
       this.#send(append)
       return
@@ -258,21 +258,22 @@ export class RegionLeader {
   }
 
   #send(message: Message, { decisive = false } = {}): void {
-    const speaker = this.#findRegionLeader(message.to)
-    if (speaker !== undefined)
-      this.#ports.send(speaker, { case: 'global', value: { decisive, ...this.#payloadRefs.pack(message) } })
+    const regionLeader = this.#findRegionLeader(message.to)
+    if (regionLeader !== undefined)
+      this.#ports.send(regionLeader, { case: 'global', value: { decisive, ...this.#payloadRefs.pack(message) } })
     // As in the local group, the snapshot is offered again until it is acknowledged.
     if (message.type === 'MsgSnap') this.node.reportSnapshot(message.to, false)
   }
 
   #store(write: Message): void {
-    this.#offers?.onWrite(write)
+    this.#earlyCommitLeader?.onWrite(write)
     this.#write(changesStore(write) ? write : undefined, write.responses)
   }
 
   #write(content: Partial<Message> | undefined, responses: readonly Message[]): void {
     if (content !== undefined) this.#writtenLead = this.lead
-    const data = content && encodeWrite(content, this.#writtenLead, this.#offered.decidedBy(responses, this.node.term))
+    const data =
+      content && encodeWrite(content, this.#writtenLead, this.#earlyCommitFollower.decidedBy(responses, this.node.term))
     this.#writes.add(data, () => {
       for (const response of responses) this.#deliver(response)
     })
