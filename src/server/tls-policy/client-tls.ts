@@ -48,8 +48,8 @@ export function openClientTls(config: Config, deps: TlsDeps): Promise<ClientTls>
 export async function openPortTls(port: PortTls, { clock, log, onCertificate }: TlsDeps): Promise<ClientTls> {
   const { limits } = port
   const wallMs = (): number => clock.wallMs()
-  const own = port.files.autoTls && port.files.certFile === ''
-  const pair = own
+  const isSelfSigned = port.files.autoTls && port.files.certFile === ''
+  const pair = isSelfSigned
     ? await selfSigned({
         ...port.selfSigned,
         validityYears: limits.selfSignedValidityYears,
@@ -61,7 +61,7 @@ export async function openPortTls(port: PortTls, { clock, log, onCertificate }: 
   const files = { ...port.files, ...pair }
   const credentials = await openCredentials({
     files,
-    selfSigned: own,
+    selfSigned: isSelfSigned,
     prefix: '',
     limits,
     wallMs,

@@ -91,13 +91,13 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     const pair = { cert: readPem(named.cert, 'certificate'), key: readPem(named.key, 'private key') }
     checkPair(named.cert, named.key, { ...shared, ...trusted, ...pair })
     reportExpiry(named.cert, pair.cert, options)
-    const shown =
+    const clientPair =
       files.clientCertFile === ''
         ? pair
         : { cert: readPem(named.clientCert, 'certificate'), key: readPem(named.clientKey, 'private key') }
-    if (shown !== pair) {
-      checkPair(named.clientCert, named.clientKey, { ...shared, ...shown })
-      reportExpiry(named.clientCert, shown.cert, options)
+    if (clientPair !== pair) {
+      checkPair(named.clientCert, named.clientKey, { ...shared, ...clientPair })
+      reportExpiry(named.clientCert, clientPair.cert, options)
     }
     const crl = readPem(named.crl)
     const revoked = crl && x509 && parseWith(named.crl, () => parseRevocationList(crl, x509))
@@ -108,7 +108,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     return {
       server: { ...shared, ...trusted, ...pair, ...clientAuth },
       client: {
-        secureContext: createSecureContext({ ...shared, ...trusted, ...shown }),
+        secureContext: createSecureContext({ ...shared, ...trusted, ...clientPair }),
         ...(options.selfSigned ? { rejectUnauthorized: false } : { verifyServer }),
       },
       verifyClient: (presented) =>

@@ -29,13 +29,13 @@ export async function openTls(
   ]
   const peerUrls = [...config.listenPeerUrls, ...config.advertisePeerUrls, ...config.join]
   const others = config.initialCluster.flatMap((member) => member.peerUrls)
-  const client = texts(clientUrls).some(isSecure)
+  const client = urlStrings(clientUrls).some(isSecure)
     ? await openClientTls(config, { clock, log: logger.child('server/tls-policy/client-tls.ts'), onCertificate })
     : undefined
   return {
     client,
     metrics: client && metricsTls(client, config.clientTls),
-    peer: [...texts(peerUrls), ...others].some(isSecure)
+    peer: [...urlStrings(peerUrls), ...others].some(isSecure)
       ? await openPeerTls(config, { clock, log: logger.child('server/tls-policy/peer-tls.ts'), onCertificate })
       : undefined,
   }
@@ -45,6 +45,6 @@ function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url)
 }
 
-function texts(urls: readonly { readonly text: string }[]): string[] {
+function urlStrings(urls: readonly { readonly text: string }[]): string[] {
   return urls.map(({ text }) => text)
 }

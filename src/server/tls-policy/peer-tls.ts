@@ -16,8 +16,8 @@ import { selfSigned } from './self-signed.ts'
 export async function openPeerTls(config: Config, { clock, log, onCertificate }: TlsDeps): Promise<PeerTls> {
   const { peerTls, tls, dataDir, listenPeerUrls, advertisePeerUrls } = config
   const wallMs = (): number => clock.wallMs()
-  const own = peerTls.autoTls && peerTls.certFile === ''
-  const pair = own
+  const isSelfSigned = peerTls.autoTls && peerTls.certFile === ''
+  const pair = isSelfSigned
     ? await selfSigned({
         directory: join(dataDir, 'fixtures', 'peer'),
         hosts: urlHosts([...listenPeerUrls, ...advertisePeerUrls]),
@@ -30,7 +30,7 @@ export async function openPeerTls(config: Config, { clock, log, onCertificate }:
   const files = { ...peerTls, ...pair }
   const credentials = await openCredentials({
     files,
-    selfSigned: own,
+    selfSigned: isSelfSigned,
     prefix: 'peer-',
     limits: tls,
     wallMs,
@@ -38,7 +38,7 @@ export async function openPeerTls(config: Config, { clock, log, onCertificate }:
     onCertificate,
   })
   log.info('starting with peer TLS', { 'tls-info': describeFiles(files), 'cipher-suites': tls.cipherSuites })
-  const localAddress = chosenAddress(config, log)
+  const localAddress = chooseLocalAddress(config, log)
   const settings: PeerTls = {
     server: () => credentials.current.server,
     client: () => ({ ...credentials.current.client, ...(localAddress === undefined ? {} : { localAddress }) }),
@@ -53,7 +53,7 @@ export async function openPeerTls(config: Config, { clock, log, onCertificate }:
 }
 
 /** Returns undefined to let the system choose. */
-function chosenAddress({ featureGates, advertisePeerUrls }: Config, log: TlsDeps['log']): string | undefined {
+function chooseLocalAddress({ featureGates, advertisePeerUrls }: Config, log: TlsDeps['log']): string | undefined {
   if (!featureGates.SetMemberLocalAddr) return undefined
   const address = selectLocalAddress(advertisePeerUrls)
   if (address !== undefined) log.info('setting member local address', { LocalAddr: address })

@@ -65,11 +65,11 @@ export async function selfSigned(options: SelfSignedOptions): Promise<KeyPairFil
 /** Returns the reason why the existing files cannot be reused, if any. */
 async function checkExistingPair({ certFile, keyFile }: KeyPairFiles, nowMs: number): Promise<string | undefined> {
   for (const path of [certFile, keyFile]) {
-    const there = await access(path).then(
+    const exists = await access(path).then(
       () => true,
       () => false,
     )
-    if (!there) return `there is no ${path}`
+    if (!exists) return `there is no ${path}`
   }
   try {
     const certificate = new X509Certificate(await readFile(certFile))

@@ -30,21 +30,21 @@ export class WatchedFiles<Value> {
   readonly #options: WatchedFilesOptions<Value>
   #value: Value
   /** The files' fingerprint at the last read attempt, successful or not. */
-  #seen: string
+  #lastFingerprint: string
 
   /** @throws Error that names the flag and the unusable file */
   constructor(options: WatchedFilesOptions<Value>) {
     this.#options = options
     // Take the fingerprint before reading, so that a change in between is detected next time.
-    this.#seen = this.#fingerprint()
+    this.#lastFingerprint = this.#fingerprint()
     this.#value = this.#read()
   }
 
   /** The value built from the current files, or from the last usable ones. It is the same object until they change. */
   get current(): Value {
-    const now = this.#fingerprint()
-    if (now === this.#seen) return this.#value
-    this.#seen = now
+    const fingerprint = this.#fingerprint()
+    if (fingerprint === this.#lastFingerprint) return this.#value
+    this.#lastFingerprint = fingerprint
     const { files, log } = this.#options
     try {
       this.#value = this.#read()
