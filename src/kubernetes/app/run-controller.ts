@@ -25,18 +25,18 @@ const statusTimeoutMs = 2_000
 
 /** Runs until a signal or a fatal error, and returns the exit code. All errors are logged. */
 export async function runController(config: ControllerConfig, logger: Logger): Promise<number> {
-  let onEnd: (end: { readonly fatal?: unknown; readonly signal?: string }) => void = () => undefined
-  const ended = new Promise<{ readonly fatal?: unknown; readonly signal?: string }>((resolve) => {
-    onEnd = resolve
+  let requestShutdown: (cause: { readonly fatal?: unknown; readonly signal?: string }) => void = () => undefined
+  const shutdownRequested = new Promise<{ readonly fatal?: unknown; readonly signal?: string }>((resolve) => {
+    requestShutdown = resolve
   })
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => onEnd({ signal }))
-  process.on('uncaughtException', (fatal) => onEnd({ fatal }))
-  process.on('unhandledRejection', (fatal) => onEnd({ fatal }))
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => requestShutdown({ signal }))
+  process.on('uncaughtException', (fatal) => requestShutdown({ fatal }))
+  process.on('unhandledRejection', (fatal) => requestShutdown({ fatal }))
   const { statefulSet, namespace, identity } = config
   try {
-    const stop = await start(config, logger, (fatal) => onEnd({ fatal }))
+    const stop = await start(config, logger, (fatal) => requestShutdown({ fatal }))
     logger.info('managing a StatefulSet', { statefulset: statefulSet, namespace, identity })
-    const { signal, fatal } = await ended
+    const { signal, fatal } = await shutdownRequested
     if (signal === undefined) {
       logger.fatal('the controller stopped on a fatal error', {
         error: fatal,
@@ -60,8 +60,8 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     config.tracing &&
     (await startTracing({ ...config.tracing, samplesPerMillion: 0 }, logger.child('platform/telemetry/tracing.ts')))
   let certificates: CertificateKeeper | undefined
-  const tls = peerTls(config, () => certificates?.own)
-  const client = new PeerClient({ clock: realClock, tls, addressOf: (host) => addressOf(host, kube) })
+  const tls = peerTls(config, () => certificates?.peerCredentials)
+  const client = new PeerClient({ clock: realClock, tls, addressOf: (host) => findPodAddress(host, kube) })
   const hasNoSecretFile = config.lifecycleSecretOptional && !existsSync(config.lifecycleSecretFile)
   const secretFromFile = hasNoSecretFile ? undefined : readSecret(config.lifecycleSecretFile)
   const signing = {
@@ -116,12 +116,13 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     identity,
     lease: config.lease,
     policy: config.policy,
-    peerUrl: (ordinal, set) => peerUrlOf(config, ordinal, set),
+    peerUrl: (ordinal, set) => formatPeerUrl(config, ordinal, set),
     onFatal,
   })
   const http = new HttpService({
-    intent: (slot) => controller.intent(slot),
-    isEnding: (slot) => kube.seen().pods.some(({ name, deletionMs }) => name === slot && deletionMs !== undefined),
+    intent: (podName) => controller.intent(podName),
+    isTerminating: (podName) =>
+      kube.seen().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
     metricsText: render,
     logger: logger.child('kubernetes/controller/http-service.ts'),
   })
@@ -138,7 +139,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   }
 }
 
-function peerUrlOf({ peerUrl, statefulSet, namespace }: ControllerConfig, ordinal: number, set: KubeSet): string {
+function formatPeerUrl({ peerUrl, statefulSet, namespace }: ControllerConfig, ordinal: number, set: KubeSet): string {
   return peerUrl
     .replace('{pod}', `${statefulSet}-${ordinal}`)
     .replace('{service}', set.serviceName)
@@ -149,7 +150,7 @@ function peerUrlOf({ peerUrl, statefulSet, namespace }: ControllerConfig, ordina
  * Resolves a pod's address from the informer. DNS can take 30 s to learn of a new pod, and as long to forget an old
  * one.
  */
-function addressOf(host: string, kube: KubeClient): string | undefined {
+function findPodAddress(host: string, kube: KubeClient): string | undefined {
   const [name] = host.split('.', 1)
   return kube.seen().pods.find((pod) => pod.name === name)?.ip || undefined
 }
@@ -157,10 +158,12 @@ function addressOf(host: string, kube: KubeClient): string | undefined {
 /** Each connection uses the current certificates, either those that this controller renews or freshly read files. */
 function peerTls(
   { peerUrl, peerTls: { caFile, certFile, keyFile }, certificates }: ControllerConfig,
-  own: () => CertificateKeeper['own'],
+  getCredentials: () => CertificateKeeper['peerCredentials'],
 ): PeerTls | undefined {
   if (!peerUrl.startsWith('https:')) return undefined
-  if (certificates?.hosts.peer !== undefined) return { server: () => ({}), client: () => dialTlsOptions(own()) }
+  if (certificates?.hosts.peer !== undefined) {
+    return { server: () => ({}), client: () => dialTlsOptions(getCredentials()) }
+  }
   const read = (path: string) => (path === '' ? undefined : readFileSync(path))
   return {
     server: () => ({}),

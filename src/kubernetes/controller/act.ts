@@ -32,7 +32,7 @@ export interface ActOptions {
   readonly traceparent?: string | undefined
 }
 
-const irrevocable: ReadonlySet<Step['kind']> = new Set([
+const irreversibleSteps: ReadonlySet<Step['kind']> = new Set([
   'remove',
   'permit',
   'forget',
@@ -47,7 +47,7 @@ const done: StepOutcome = { kind: 'done' }
 
 /** @throws any error from the API server or a member that does not map to an outcome */
 export async function act(step: Step, observation: Observation, options: ActOptions): Promise<StepOutcome> {
-  if (irrevocable.has(step.kind)) {
+  if (irreversibleSteps.has(step.kind)) {
     const why = await changedSince(observation.observed.set, options)
     if (why !== undefined) return { kind: 'stale', why }
   }
@@ -67,34 +67,34 @@ export async function act(step: Step, observation: Observation, options: ActOpti
 
 async function executeStep(step: Step, observation: Observation, options: ActOptions): Promise<StepOutcome> {
   const { kube, lifecycle, statefulSet, traceparent } = options
-  const urlOf = (slot: number): string => {
-    const url = observation.urls.get(slot)
-    if (url === undefined) throw new Error(`pod ${slot} cannot be called: it has no address`)
+  const getPodUrl = (ordinal: number): string => {
+    const url = observation.urls.get(ordinal)
+    if (url === undefined) throw new Error(`pod ${ordinal} cannot be called: it has no address`)
     return url
   }
-  const leader = (): string => {
+  const getLeaderUrl = (): string => {
     if (observation.leaderUrl === undefined) throw new RequestError('NotLeader')
     return observation.leaderUrl
   }
   const change = async (request: LifecycleChangeRequestInit): Promise<StepOutcome> => {
-    const { held } = await lifecycle.change(leader(), { ...request, traceparent })
+    const { held } = await lifecycle.change(getLeaderUrl(), { ...request, traceparent })
     return held === '' ? done : { kind: 'held', why: held }
   }
-  const latched = (good: boolean): StepOutcome =>
-    good ? done : { kind: 'stale', why: 'another writer has updated the bootstrap record' }
+  const toWriteOutcome = (written: boolean): StepOutcome =>
+    written ? done : { kind: 'stale', why: 'another writer has updated the bootstrap record' }
   switch (step.kind) {
     case 'latch':
-      return latched(
+      return toWriteOutcome(
         await kube.writeMembership(withBootstrapRecord(observation.membership, step.latch), observation.membership),
       )
     case 'forget':
       // Also clear the annotation, which is the fallback for a deleted ConfigMap.
       await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })
-      return latched(
+      return toWriteOutcome(
         await kube.writeMembership(withBootstrapRecord(observation.membership, undefined), observation.membership),
       )
     case 'permit':
-      await lifecycle.permit(urlOf(step.slot), step.volumeId, step.token)
+      await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token)
       return done
     case 'scale':
       return (await kube.scaleSet(step)) ? done : { kind: 'stale', why: 'another client has changed the replica count' }
@@ -102,7 +102,7 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       await kube.deletePod(`${statefulSet}-${step.slot}`, step.podUid)
       return done
     case 'deleteClaim': {
-      const { digest } = await lifecycle.members(leader())
+      const { digest } = await lifecycle.members(getLeaderUrl())
       if (digest !== step.expected) return { kind: 'stale', why: 'the members have changed' }
       if (!(await kube.deleteClaim(step.claim))) return { kind: 'stale', why: 'the volume has already been deleted' }
       // Kubernetes recreates a pending pod's missing claim when it reconciles the StatefulSet. The annotation triggers
@@ -116,15 +116,17 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       if (observation.membership === undefined)
         return { kind: 'stale', why: 'there is no ConfigMap to save the copy in' }
       const saved = await kube.copySet(step.volume)
-      return latched(await kube.writeMembership(withSavedSet(observation.membership, saved), observation.membership))
+      return toWriteOutcome(
+        await kube.writeMembership(withSavedSet(observation.membership, saved), observation.membership),
+      )
     }
     case 'recreateSet':
       return recreate(observation, kube)
     case 'moveLeader':
-      await lifecycle.moveLeader(leader(), step.to)
+      await lifecycle.moveLeader(getLeaderUrl(), step.to)
       return done
     case 'recover':
-      await lifecycle.recover(urlOf(step.slot), step.memberId, step.code)
+      await lifecycle.recover(getPodUrl(step.slot), step.memberId, step.code)
       await kube.annotateSet({ [metadataKeys.recoverQuorum]: '', [metadataKeys.recoverQuorumConfirm]: '' })
       return done
     case 'addLearner': {
@@ -160,9 +162,9 @@ async function changedSince(
   set: ObservedSet | undefined,
   { kube, statefulSet }: ActOptions,
 ): Promise<string | undefined> {
-  const read = await kube.readSet()
-  if (read === undefined || set === undefined) return 'the StatefulSet is gone'
-  const now = toObservedSet(statefulSet, read)
+  const liveSet = await kube.readSet()
+  if (liveSet === undefined || set === undefined) return 'the StatefulSet is gone'
+  const now = toObservedSet(statefulSet, liveSet)
   if (!isDeepStrictEqual(now.volumes, set.volumes)) return "the StatefulSet's volume spec has changed"
   const fields = [
     'uid',

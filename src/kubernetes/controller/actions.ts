@@ -11,6 +11,7 @@ import type { PodView } from './pod-state.ts'
 
 export type RemovalCause = 'scaleDown' | 'dataLost' | 'corrupt' | 'unreachable' | 'orphan'
 
+/** `slot` is a pod ordinal. `expected` is the digest of the member list that the step was planned on. */
 export type Step =
   /** Sets the replica count once if the manifest omits it. Rejected if the count is no longer `from`. */
   | { readonly kind: 'scale'; readonly from: number; readonly to: number }
@@ -63,7 +64,7 @@ export function rejectionKey(step: Step): string {
   return step.kind === 'copySet' ? JSON.stringify(step.volume) : step.kind
 }
 
-/** An event to post. Notices with the same `key` are reported only once. */
+/** A Kubernetes event to post. Notices with the same `key` are reported only once. */
 export interface Notice {
   readonly type: 'Normal' | 'Warning'
   readonly reason: NoticeReason
@@ -149,7 +150,7 @@ export interface BlockedStep {
 export interface Plan {
   readonly step: Step | undefined
   readonly held: BlockedStep | undefined
-  readonly slots: readonly PodView[]
+  readonly pods: readonly PodView[]
   readonly notices: readonly Notice[]
   readonly conditions: readonly Condition[]
   readonly summary: Summary
@@ -160,11 +161,12 @@ export interface Summary {
   readonly desired: number
   readonly voters: number
   readonly learners: number
+  /** Desired voters that are unreachable. */
   readonly away: number
   /** Active voters in excess of a quorum, or undefined if unknown. */
   readonly quorumMargin: number | undefined
   readonly splitBrain: boolean
   readonly synced: boolean
-  readonly leaderSlot: number | undefined
+  readonly leaderOrdinal: number | undefined
   readonly learnerLagEntries: number
 }

@@ -6,7 +6,7 @@
  * waits for the response headers.
  *
  * A 429 or 5xx response with `Retry-After` is retried after that delay, up to ten times as in client-go, while the call's timeout
- * allows. The delay also holds back later calls of the same kind, so no caller's own retry loop can undercut it.
+ * allows. The delay also applies to later calls of the same kind, so that a caller's own retry loop cannot bypass it.
  */
 import { type IncomingMessage, request as plainRequest } from 'node:http'
 import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
@@ -48,7 +48,10 @@ export class ApiError extends Error {
 /** A write that the API server applies after this timeout is harmless, because every write is conditional. */
 const callTimeoutMs = 5_000
 const listTimeoutMs = 60_000
-/** The API server is asked to close a watch after this time. A watch that lasts half as long again has lost its connection. */
+/**
+ * The API server is asked to close a watch after this time. A watch that lasts 1.5 times as long has lost its
+ * connection.
+ */
 const watchSeconds = 30
 export const watchTimeoutMs = 1.5 * watchSeconds * 1000
 /** Shorter than the idle timeout of common load balancers. */
@@ -85,18 +88,18 @@ export class ApiConnection {
 
   /** @throws ApiError, or another Error if no response arrives in time */
   call<T>(name: KubeCallName, request: ApiRequest): Promise<T> {
-    const limitMs = kubeCalls[name].verb === 'list' ? listTimeoutMs : callTimeoutMs
-    return this.#exchange(name, request, limitMs, async (response) => JSON.parse(await text(response)) as T)
+    const timeoutMs = kubeCalls[name].verb === 'list' ? listTimeoutMs : callTimeoutMs
+    return this.#exchange(name, request, timeoutMs, async (response) => JSON.parse(await text(response)) as T)
   }
 
   /** Resolves when the API server closes the watch. @throws the errors of `call` and of `onEvent` */
   watch<T>(name: KubeCallName, request: ApiRequest, onEvent: (event: T) => void): Promise<void> {
     const query = { ...request.query, watch: 'true', allowWatchBookmarks: 'true', timeoutSeconds: String(watchSeconds) }
     return this.#exchange(name, { ...request, query }, watchTimeoutMs, async (response) => {
-      let rest = ''
-      for await (const piece of response.setEncoding('utf8')) {
-        const lines = `${rest}${piece}`.split('\n')
-        rest = lines.pop() ?? ''
+      let partialLine = ''
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = `${partialLine}${chunk}`.split('\n')
+        partialLine = lines.pop() ?? ''
         for (const line of lines) onEvent(JSON.parse(line) as T)
       }
     })
@@ -111,11 +114,11 @@ export class ApiConnection {
   async #exchange<T>(
     name: KubeCallName,
     request: ApiRequest,
-    limitMs: number,
+    timeoutMs: number,
     read: (response: IncomingMessage) => Promise<T>,
   ): Promise<T> {
     const { clock } = this.#options
-    const deadlineMs = clock.monotonicMs() + limitMs
+    const deadlineMs = clock.monotonicMs() + timeoutMs
     const running = new AbortController()
     const cancel = (): void => running.abort(request.signal?.reason)
     request.signal?.throwIfAborted()
@@ -125,7 +128,7 @@ export class ApiConnection {
       for (let retries = 0; ; retries++) {
         await this.#waitWhileThrottled(name, deadlineMs, running.signal)
         try {
-          return await this.#attempt(kubeCalls[name], request, limitMs, running, read)
+          return await this.#attempt(kubeCalls[name], request, timeoutMs, running, read)
         } catch (error) {
           if (!(error instanceof ApiError) || error.retryAfterMs === undefined) throw error
           this.#throttled.set(name, { error, untilMs: clock.monotonicMs() + error.retryAfterMs })
@@ -138,7 +141,7 @@ export class ApiConnection {
     }
   }
 
-  /** @throws the ApiError that asked for the delay, if the delay ends after the deadline */
+  /** @throws the ApiError that requested the delay, if the delay ends after the deadline */
   async #waitWhileThrottled(name: KubeCallName, deadlineMs: number, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options
     const throttled = this.#throttled.get(name)
@@ -151,13 +154,13 @@ export class ApiConnection {
   async #attempt<T>(
     call: KubeCall,
     request: ApiRequest,
-    limitMs: number,
+    timeoutMs: number,
     running: AbortController,
     read: (response: IncomingMessage) => Promise<T>,
   ): Promise<T> {
     const { clock, onError } = this.#options
-    const timer = clock.setTimer(limitMs, () =>
-      running.abort(new Error(`the API server did not respond within ${limitMs} ms`)),
+    const timer = clock.setTimer(timeoutMs, () =>
+      running.abort(new Error(`the API server did not respond within ${timeoutMs} ms`)),
     )
     try {
       const response = await this.#send(call, request, running.signal)

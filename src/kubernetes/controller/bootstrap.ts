@@ -2,7 +2,7 @@
  * Bootstraps a cluster exactly once.
  *
  * Bootstrapping whenever no member responds and the volume is empty is a well-known way to create a second cluster. So
- * the controller writes a bootstrap record (the `latch`) outside the volumes before any member may bootstrap:
+ * the controller writes a bootstrap record outside the volumes before any member may bootstrap:
  *
  * 1. If there is no record and no data anywhere, record a bootstrap permit for one volume.
  * 2. Send the permit to that pod, repeatedly if necessary.
@@ -24,11 +24,14 @@ import {
 } from './observed.ts'
 
 /** Returns every observed cluster id with its source. */
-export function observedClusterIds({ latch, cluster, slots }: ObservedState): ReadonlyMap<bigint, string> {
+export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint, string> {
+  const { bootstrapRecord, cluster, byOrdinal } = observed
   const ids = new Map<bigint, string>()
-  if (latch !== undefined && latch.clusterId !== 0n) ids.set(latch.clusterId, 'the bootstrap record')
+  if (bootstrapRecord !== undefined && bootstrapRecord.clusterId !== 0n) {
+    ids.set(bootstrapRecord.clusterId, 'the bootstrap record')
+  }
   if (cluster !== undefined && !ids.has(cluster.clusterId)) ids.set(cluster.clusterId, 'the quorum')
-  for (const [ordinal, { status }] of slots) {
+  for (const [ordinal, { status }] of byOrdinal) {
     const id = status?.clusterId ?? 0n
     if (id !== 0n && !ids.has(id)) ids.set(id, `pod ${ordinal}`)
   }
@@ -39,26 +42,27 @@ export function bootstrap(
   observed: ObservedState,
   set: ObservedSet,
 ): { readonly step?: Step; readonly notices?: readonly Notice[] } | undefined {
-  const { latch, policy } = observed
-  if (latch === undefined && set.replicas === 1 && policy.initialReplicas > 1) {
+  const { bootstrapRecord: record, policy } = observed
+  if (record === undefined && set.replicas === 1 && policy.initialReplicas > 1) {
     return { step: { kind: 'scale', from: 1, to: policy.initialReplicas } }
   }
-  const [clusterId] = observedClusterIds({ ...observed, latch: undefined }).keys()
+  const [clusterId] = observedClusterIds({ ...observed, bootstrapRecord: undefined }).keys()
   if (clusterId !== undefined) return recordCluster(observed, set, clusterId)
-  if (latch !== undefined && set.forgetCluster === bootstrapRecordName(latch) && isEmpty(observed)) {
-    return { step: { kind: 'forget', from: latch } }
+  if (record !== undefined && set.forgetCluster === bootstrapRecordName(record) && isEmpty(observed)) {
+    return { step: { kind: 'forget', from: record } }
   }
-  const seed = observed.slots.get(set.start)
-  if (latch === undefined) return recordPermit(observed, set, seed)
-  const status = seed?.status
-  if (latch.phase === 'permit' && status?.phase === 'awaitingAdmission' && status.volumeId === latch.volumeId) {
-    const token = permitToken(set, latch)
-    return { step: { kind: 'permit', slot: set.start, volumeId: latch.volumeId, token } }
+  const firstPod = observed.byOrdinal.get(set.start)
+  if (record === undefined) return recordPermit(observed, set, firstPod)
+  const status = firstPod?.status
+  if (record.phase === 'permit' && status?.phase === 'awaitingAdmission' && status.volumeId === record.volumeId) {
+    const token = permitToken(set, record)
+    return { step: { kind: 'permit', slot: set.start, volumeId: record.volumeId, token } }
   }
   if (!isEmpty(observed)) return undefined
-  if (![...observed.slots.values()].every(({ status: seen }) => seen !== undefined)) return undefined
-  const message = `a cluster was bootstrapped here (${bootstrapRecordName(latch)}) and no volume holds its data. Restore a volume, or abandon the cluster: kubectl annotate statefulset ${set.name} ${metadataKeys.forgetCluster}=${bootstrapRecordName(latch)}`
-  return { notices: [{ type: 'Warning', reason: 'DataLost', message, key: `DataLost/${bootstrapRecordName(latch)}` }] }
+  if (![...observed.byOrdinal.values()].every(({ status: seen }) => seen !== undefined)) return undefined
+  const message = `a cluster was bootstrapped here (${bootstrapRecordName(record)}) and no volume holds its data. Restore a volume, or abandon the cluster: kubectl annotate statefulset ${set.name} ${metadataKeys.forgetCluster}=${bootstrapRecordName(record)}`
+  const key = `DataLost/${bootstrapRecordName(record)}`
+  return { notices: [{ type: 'Warning', reason: 'DataLost', message, key }] }
 }
 
 /** The name that the operator gives to abandon a cluster: its id, or the nonce of an unused bootstrap permit. */
@@ -71,15 +75,15 @@ export function permitToken({ uid }: Pick<ObservedSet, 'uid'>, { nonce }: Pick<B
   return `${uid}-${nonce}`
 }
 
-/** Adopts an existing cluster, regardless of who bootstrapped it. */
+/** Adopts an existing cluster, even one that this controller did not bootstrap. */
 function recordCluster(
-  { latch, nonce }: ObservedState,
+  { bootstrapRecord: record, nonce }: ObservedState,
   set: ObservedSet,
   clusterId: bigint,
 ): { readonly step?: Step } | undefined {
-  if (latch?.phase === 'cluster') return undefined
-  const before: BootstrapRecord = latch ?? { phase: 'permit', nonce, slot: set.start, volumeId: '', clusterId: 0n }
-  return { step: { kind: 'latch', latch: { ...before, phase: 'cluster', clusterId }, from: latch } }
+  if (record?.phase === 'cluster') return undefined
+  const before: BootstrapRecord = record ?? { phase: 'permit', nonce, slot: set.start, volumeId: '', clusterId: 0n }
+  return { step: { kind: 'latch', latch: { ...before, phase: 'cluster', clusterId }, from: record } }
 }
 
 /**
@@ -87,18 +91,18 @@ function recordCluster(
  * claim is newer than the StatefulSet or does not exist.
  */
 function recordPermit(
-  { slots, nonce }: ObservedState,
+  { byOrdinal, nonce }: ObservedState,
   set: ObservedSet,
-  seed: ObservedReplica | undefined,
+  firstPod: ObservedReplica | undefined,
 ): { readonly step?: Step } | undefined {
-  if (seed?.status?.phase !== 'awaitingAdmission' || seed.pod?.terminating === true) return undefined
-  const known = desiredOrdinals(set).every((ordinal) => {
-    const slot = slots.get(ordinal)
-    if (slot === undefined || slot.status?.phase === 'awaitingAdmission') return true
-    return slot.status === undefined && (slot.claim === undefined || slot.claim.createdMs >= set.createdMs)
+  if (firstPod?.status?.phase !== 'awaitingAdmission' || firstPod.pod?.terminating === true) return undefined
+  const allEmpty = desiredOrdinals(set).every((ordinal) => {
+    const replica = byOrdinal.get(ordinal)
+    if (replica === undefined || replica.status?.phase === 'awaitingAdmission') return true
+    return replica.status === undefined && (replica.claim === undefined || replica.claim.createdMs >= set.createdMs)
   })
-  if (!known) return undefined
-  const { volumeId } = seed.status
+  if (!allEmpty) return undefined
+  const { volumeId } = firstPod.status
   return {
     step: {
       kind: 'latch',
@@ -108,6 +112,6 @@ function recordPermit(
   }
 }
 
-function isEmpty({ slots }: ObservedState): boolean {
-  return [...slots.values()].every(({ status }) => status === undefined || status.phase === 'awaitingAdmission')
+function isEmpty({ byOrdinal }: ObservedState): boolean {
+  return [...byOrdinal.values()].every(({ status }) => status === undefined || status.phase === 'awaitingAdmission')
 }

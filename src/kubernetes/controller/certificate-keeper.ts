@@ -1,5 +1,5 @@
 /**
- * Creates and renews the members' peer and client certificates in Secrets, on the schedule in `planRenewal.ts`. Members
+ * Creates and renews the members' peer and client certificates in Secrets, on the schedule in `renewal.ts`. Members
  * reload changed files, so no restart is needed.
  *
  *   NAME-peer-tls, NAME-client-tls    tls.crt, tls.key, ca.crt: mounted by the pods
@@ -36,12 +36,12 @@ const annotations = { since: 'keelson/trusted-since', renew: 'keelson/renew' } a
 /** The polling interval, which bounds how soon a deleted Secret or a renewal request is noticed. */
 const pollIntervalMs = 30_000
 /** Certificates are backdated, because node clocks may be behind the controller's. */
-const clockSlackMs = 5 * 60_000
+const clockSkewMs = 5 * 60_000
 
 export class CertificateKeeper {
   readonly #options: CertificateKeeperOptions
   #lastCheckMs = Number.NEGATIVE_INFINITY
-  #own: (KeyPair & { readonly ca: string }) | undefined
+  #peerCredentials: (KeyPair & { readonly ca: string }) | undefined
   #lastError = ''
 
   constructor(options: CertificateKeeperOptions) {
@@ -51,15 +51,15 @@ export class CertificateKeeper {
   /**
    * The certificate that the controller presents to members, and the CAs that it trusts. Undefined until first loaded.
    */
-  get own(): (KeyPair & { readonly ca: string }) | undefined {
-    return this.#own
+  get peerCredentials(): (KeyPair & { readonly ca: string }) | undefined {
+    return this.#peerCredentials
   }
 
   /**
    * Creates or renews the certificates if the polling interval has passed. Errors are reported and do not block other
    * work.
    */
-  async tend(): Promise<void> {
+  async reconcile(): Promise<void> {
     const { clock, hosts } = this.#options
     if (clock.monotonicMs() - this.#lastCheckMs < pollIntervalMs) return
     try {
@@ -83,37 +83,37 @@ export class CertificateKeeper {
     const names = { authority: `${statefulSet}-${side}-ca`, pair: `${statefulSet}-${side}-tls` }
     for (;;) {
       const [authority, pair] = [await kube.readSecret(names.authority), await kube.readSecret(names.pair)]
-      const kept = readStoredCertificates(authority, pair)
-      const { make, trusted } = this.#renewal(kept, hosts, names)
-      if (make === 'authority') {
+      const stored = readStoredCertificates(authority, pair)
+      const { toIssue, trusted } = this.#planRenewal(stored, hosts, names)
+      if (toIssue === 'authority') {
         const { cert, key } = await this.#issueCa(side)
         const content = { data: { 'tls.crt': cert, 'tls.key': key }, annotations: {} }
         if (!(await kube.writeSecret(names.authority, content, authority))) return false
         this.#reportEvent('AuthorityRenewed', `${names.authority} holds a new CA, which is trusted from now on`)
         continue
       }
-      if (make === undefined && trusted.pem === kept.trusted.pem) {
-        if (side === 'peer' && kept.pair !== undefined) this.#own = { ...kept.pair, ca: trusted.pem }
+      if (toIssue === undefined && trusted.pem === stored.trusted.pem) {
+        if (side === 'peer' && stored.pair !== undefined) this.#peerCredentials = { ...stored.pair, ca: trusted.pem }
         return true
       }
-      const next = make === 'certificate' ? await this.#newPair(side, hosts, kept.authority) : kept.pair
+      const next = toIssue === 'certificate' ? await this.#issueCertificate(side, hosts, stored.authority) : stored.pair
       const data = { 'tls.crt': next?.cert ?? '', 'tls.key': next?.key ?? '', 'ca.crt': trusted.pem }
-      const done = make === 'certificate' && kept.ordered ? { [annotations.renew]: null } : {}
+      const clearRequest = toIssue === 'certificate' && stored.renewalRequested ? { [annotations.renew]: null } : {}
       const since = { [annotations.since]: new Date(trusted.sinceMs).toISOString() }
-      const content = { data, annotations: { ...since, ...done } }
+      const content = { data, annotations: { ...since, ...clearRequest } }
       if (!(await kube.writeSecret(names.pair, content, pair))) return false
-      if (make === 'certificate') this.#reportEvent('CertificateRenewed', `${names.pair} holds a new certificate`)
+      if (toIssue === 'certificate') this.#reportEvent('CertificateRenewed', `${names.pair} holds a new certificate`)
     }
   }
 
-  #renewal(
-    kept: StoredCertificates,
+  #planRenewal(
+    stored: StoredCertificates,
     hosts: readonly string[],
     names: { readonly authority: string; readonly pair: string },
   ) {
     const { clock, lives } = this.#options
     try {
-      return planRenewal(kept, { ...lives, nowMs: clock.wallMs(), hosts })
+      return planRenewal(stored, { ...lives, nowMs: clock.wallMs(), hosts })
     } catch (cause) {
       const why = errorMessage(cause)
       const text = `the Secrets ${names.authority} and ${names.pair} cannot be used: ${why}. Delete a Secret to have it recreated`
@@ -128,16 +128,17 @@ export class CertificateKeeper {
     return issue({ subject, ...this.#validity(lives.authorityMs), purposes: ['authority'] })
   }
 
-  #newPair(side: CertificateSide, hosts: readonly string[], issuer: KeyPair | undefined): Promise<KeyPair> {
+  #issueCertificate(side: CertificateSide, hosts: readonly string[], issuer: KeyPair | undefined): Promise<KeyPair> {
     const { statefulSet, lives } = this.#options
     const validity = this.#validity(lives.certificateMs)
     const purposes = ['server', 'client'] as const
     return issue({ subject: `CN=${statefulSet}-${side}`, ...validity, purposes, hosts, ...(issuer && { issuer }) })
   }
 
-  #validity(lifeMs: number): { readonly notBefore: Date; readonly notAfter: Date } {
+  #validity(lifetimeMs: number): { readonly notBefore: Date; readonly notAfter: Date } {
     const nowMs = this.#options.clock.wallMs()
-    return { notBefore: new Date(nowMs - Math.min(clockSlackMs, lifeMs / 10)), notAfter: new Date(nowMs + lifeMs) }
+    const backdateMs = Math.min(clockSkewMs, lifetimeMs / 10)
+    return { notBefore: new Date(nowMs - backdateMs), notAfter: new Date(nowMs + lifetimeMs) }
   }
 
   #reportEvent(reason: Notice['reason'], message: string): void {
@@ -160,7 +161,7 @@ function readStoredCertificates(authority: KubeSecret | undefined, pair: KubeSec
     authority: readKeyPair(authority),
     pair: readKeyPair(pair),
     trusted: { pem: pair?.data['ca.crt'] ?? '', sinceMs: Date.parse(since) },
-    ordered: renew !== undefined,
+    renewalRequested: renew !== undefined,
   }
 }
 

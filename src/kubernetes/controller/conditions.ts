@@ -6,35 +6,36 @@ import { volumeCondition } from './volumes.ts'
 
 export function computeConditions(
   observed: ObservedState,
-  { step, held, slots, notices, summary }: Omit<Plan, 'conditions'>,
+  { step, held, pods, notices, summary }: Omit<Plan, 'conditions'>,
 ): readonly Condition[] {
-  const { set, cluster, latch } = observed
+  const { set, cluster, bootstrapRecord } = observed
   const findMessage = (reason: string): string | undefined =>
     notices.find((notice) => notice.reason === reason)?.message
-  const podTrouble = notices.find(({ reason }) => reason === 'PodFailing' || reason === 'PodMissing')
+  const podProblem = notices.find(({ reason }) => reason === 'PodFailing' || reason === 'PodMissing')
   const hibernated = set?.replicas === 0
   const conditions: Condition[] = []
-  const add = (type: ConditionType, on: boolean, reason: string, message = ''): void => {
-    conditions.push({ type, status: on ? 'True' : 'False', reason, message })
+  const add = (type: ConditionType, isTrue: boolean, reason: string, message = ''): void => {
+    conditions.push({ type, status: isTrue ? 'True' : 'False', reason, message })
   }
   if (cluster !== undefined) add('Available', true, 'LeaderKnown')
   else if (hibernated) add('Available', false, 'Hibernated')
-  else if (latch?.phase !== 'cluster') add('Available', false, 'NotBootstrapped', podTrouble?.message)
+  else if (bootstrapRecord?.phase !== 'cluster') add('Available', false, 'NotBootstrapped', podProblem?.message)
   else {
     const why = (['WakeBlocked', 'DataLost', 'QuorumLost'] as const).find((reason) => findMessage(reason) !== undefined)
     add('Available', false, why ?? 'NoLeader', why === undefined ? '' : findMessage(why))
   }
   const { voters, desired, learners, away, quorumMargin: margin, splitBrain, synced } = summary
   add('Progressing', step !== undefined, step?.kind ?? 'Nothing')
-  const bad = slots.filter(
+  const degraded = pods.filter(
     ({ ordinal, state }) =>
       set !== undefined &&
       isDesiredOrdinal(set, ordinal) &&
       (state === 'away' || state === 'dataLost' || state === 'corrupt'),
   )
-  const which = bad.map(({ ordinal, state }) => `pod ${ordinal}: ${state}`).join(', ')
-  if (bad.length === 0 && podTrouble !== undefined) add('Degraded', true, podTrouble.reason, podTrouble.message)
-  else add('Degraded', bad.length > 0, bad.length > 0 ? (away > 0 ? 'MemberAway' : 'DataLost') : 'AllThere', which)
+  const degradedList = degraded.map(({ ordinal, state }) => `pod ${ordinal}: ${state}`).join(', ')
+  if (degraded.length === 0 && podProblem !== undefined) add('Degraded', true, podProblem.reason, podProblem.message)
+  else if (degraded.length === 0) add('Degraded', false, 'AllThere')
+  else add('Degraded', true, away > 0 ? 'MemberAway' : 'DataLost', degradedList)
   const counts = `${voters} voters and ${learners} learners, ${desired} wanted`
   add('MembershipSynced', synced, synced ? 'Synced' : hibernated ? 'Hibernated' : 'Changing', counts)
   const lost = findMessage('QuorumLost')
@@ -47,7 +48,7 @@ export function computeConditions(
   add('Hibernated', hibernated, hibernated ? 'ReplicasZero' : 'Awake')
   add('Paused', set?.paused === true, set?.paused === true ? 'Annotation' : 'NotPaused')
   add('SplitBrain', splitBrain, splitBrain ? 'SeveralClusterIds' : 'OneClusterId', findMessage('SplitBrain'))
-  return [...conditions, volumeCondition(observed, slots)]
+  return [...conditions, volumeCondition(observed, pods)]
 }
 
 function unknownQuorum(reason: 'NoAnswer' | 'Connecting'): Condition {

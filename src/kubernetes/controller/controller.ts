@@ -37,9 +37,9 @@ export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'po
   /** If undefined, tracing is disabled. */
   readonly tracer?: Pick<Tracer, 'start'> | undefined
   /** Undefined if the certificates are managed externally. */
-  readonly certificates?: Pick<CertificateKeeper, 'tend'> | undefined
+  readonly certificates?: Pick<CertificateKeeper, 'reconcile'> | undefined
   /** Undefined if the secret comes from a file, or calls are not signed. */
-  readonly lifecycleSecret?: Pick<LifecycleSecretKeeper, 'tend'> | undefined
+  readonly lifecycleSecret?: Pick<LifecycleSecretKeeper, 'reconcile'> | undefined
   readonly statefulSet: string
   readonly identity: string
   readonly lease: { readonly durationMs: number; readonly renewDeadlineMs: number; readonly retryMs: number }
@@ -49,7 +49,7 @@ export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'po
 
 const idleMs = 10_000
 const busyMs = 1_000
-const againMs = 50
+const immediateMs = 50
 const backOffMaxMs = 60_000
 
 export class Controller {
@@ -63,11 +63,11 @@ export class Controller {
   #dueMs = Number.POSITIVE_INFINITY
   #leaseTimer: Timer | undefined
   #reconciling = false
-  #again = false
+  #rerunRequested = false
   #stopped = false
   #failures = 0
   /** Why the current step is blocked, and since when. */
-  #held: { readonly reason: string; readonly sinceMs: number } | undefined
+  #blocked: { readonly reason: string; readonly sinceMs: number } | undefined
   /** Terminating pods that were instructed to decommission, with the time of their first request. */
   readonly #decommissioning = new Map<number, number>()
   /** When this controller added each learner, by pod ordinal. */
@@ -93,19 +93,19 @@ export class Controller {
       onError: (error) => logger.warn('the lease cannot be renewed', { error }),
     })
     // Create the series that alerts query, so that they exist from the start.
-    for (const state of podStates) metrics.slotState.with(state)
+    for (const state of podStates) metrics.podsByState.with(state)
     for (const reason of ['quorum', 'catchUp', 'learner', 'frozen']) metrics.heldSeconds.with(reason)
     metrics.quorumMargin.value = -1
   }
 
   start(): void {
     const { clock, lease } = this.#options
-    const turn = (): void => {
+    const renewLease = (): void => {
       this.#elector.tryAcquireOrRenew().then(() => {
-        if (!this.#stopped) this.#leaseTimer = clock.setTimer(lease.retryMs, turn)
+        if (!this.#stopped) this.#leaseTimer = clock.setTimer(lease.retryMs, renewLease)
       }, this.#options.onFatal)
     }
-    turn()
+    renewLease()
   }
 
   async stop(): Promise<void> {
@@ -127,24 +127,24 @@ export class Controller {
   /** Schedules a pass soon, because something has changed. */
   trigger(): void {
     this.#trace?.onChange()
-    if (this.#reconciling) this.#again = true
+    if (this.#reconciling) this.#rerunRequested = true
     // Never postpone a pass that is already due sooner, or a stream of changes would delay it forever.
-    else if (!this.leading || this.#dueMs > this.#options.clock.monotonicMs() + againMs) this.#schedule(againMs)
+    else if (!this.leading || this.#dueMs > this.#options.clock.monotonicMs() + immediateMs) this.#schedule(immediateMs)
   }
 
   /**
    * Returns the reason why a pod is terminating, based on a live read of the StatefulSet.
    * @throws if the API server does not respond
    */
-  async intent(slot: string): Promise<Intent> {
+  async intent(podName: string): Promise<Intent> {
     const { kube, statefulSet, metrics, clock } = this.#options
-    const place = parsePodName(slot)
-    if (place?.set !== statefulSet) throw new Error(`${slot} is not a pod of ${statefulSet}`)
+    const pod = parsePodName(podName)
+    if (pod?.set !== statefulSet) throw new Error(`${podName} is not a pod of ${statefulSet}`)
     const set = await kube.readSet()
-    const intent = getShutdownIntent(set === undefined ? undefined : toObservedSet(statefulSet, set), place.ordinal)
+    const intent = getShutdownIntent(set === undefined ? undefined : toObservedSet(statefulSet, set), pod.ordinal)
     metrics.intentRequests.with(intent).inc()
-    if (intent !== 'decommission') this.#decommissioning.delete(place.ordinal)
-    else if (!this.#decommissioning.has(place.ordinal)) this.#decommissioning.set(place.ordinal, clock.monotonicMs())
+    if (intent !== 'decommission') this.#decommissioning.delete(pod.ordinal)
+    else if (!this.#decommissioning.has(pod.ordinal)) this.#decommissioning.set(pod.ordinal, clock.monotonicMs())
     metrics.holdsActive.value = this.#decommissioning.size
     // The pod is waiting for its removal, so reconcile promptly.
     this.trigger()
@@ -166,7 +166,7 @@ export class Controller {
     const { clock, logger, metrics } = this.#options
     const startMs = clock.monotonicMs()
     this.#reconciling = true
-    this.#again = false
+    this.#rerunRequested = false
     let nextMs = idleMs
     try {
       nextMs = await this.#reconcile()
@@ -183,42 +183,43 @@ export class Controller {
       this.#reconciling = false
       metrics.reconcileDuration.observe((clock.monotonicMs() - startMs) / 1000)
     }
-    this.#schedule(this.#again ? Math.min(nextMs, this.#failures > 0 ? busyMs : againMs) : nextMs)
+    this.#schedule(this.#rerunRequested ? Math.min(nextMs, this.#failures > 0 ? busyMs : immediateMs) : nextMs)
   }
 
   /** Runs one pass and returns the delay until the next. */
   async #reconcile(): Promise<number> {
     // Credentials come first: members cannot start, and the controller cannot call them, without these Secrets.
-    await this.#options.lifecycleSecret?.tend()
-    await this.#options.certificates?.tend()
+    await this.#options.lifecycleSecret?.reconcile()
+    await this.#options.certificates?.reconcile()
     const observation = await this.#observer.observe()
     const planned = plan(observation.observed)
-    this.#measure(planned)
+    this.#updateMetrics(planned)
     this.#trace?.onPlan(planned)
     const step = this.#elector.leading ? planned.step : undefined
-    const outcome = step && (await this.#step(step, observation, planned))
+    const outcome = step && (await this.#executeStep(step, observation, planned))
     const reported =
       outcome?.kind === 'held' && step !== undefined && 'slot' in step
         ? withLeaderRejection(observation.observed, planned, step.slot, outcome.why)
         : planned
-    this.#measureHeld(reported.held)
+    this.#updateBlockedMetric(reported.held)
     await this.#reporter.onPass(observation, reported)
     // After a bootstrap permit, the initial member needs a moment to start.
-    if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? againMs : busyMs
-    const quiet = planned.summary.synced && planned.held === undefined && observation.observed.latch !== undefined
-    return quiet ? idleMs : busyMs
+    if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? immediateMs : busyMs
+    const isIdle =
+      planned.summary.synced && planned.held === undefined && observation.observed.bootstrapRecord !== undefined
+    return isIdle ? idleMs : busyMs
   }
 
-  async #step(step: Step, observation: Observation, planned: Plan): Promise<StepOutcome> {
+  async #executeStep(step: Step, observation: Observation, planned: Plan): Promise<StepOutcome> {
     const { clock, logger, metrics } = this.#options
-    const about = describe(step)
+    const logFields = toLogFields(step)
     const startMs = clock.monotonicMs()
     try {
-      const take = (traceparent?: string) => act(step, observation, { ...this.#options, traceparent })
-      const outcome = await (this.#trace?.step(step, planned, take) ?? take())
+      const execute = (traceparent?: string) => act(step, observation, { ...this.#options, traceparent })
+      const outcome = await (this.#trace?.step(step, planned, execute) ?? execute())
       metrics.changes.with(step.kind, outcome.kind).inc()
       metrics.changeDuration.with(step.kind).observe((clock.monotonicMs() - startMs) / 1000)
-      logger.info(`${step.kind}: ${outcome.kind}`, { ...about, ...('why' in outcome ? { why: outcome.why } : {}) })
+      logger.info(`${step.kind}: ${outcome.kind}`, { ...logFields, ...('why' in outcome ? { why: outcome.why } : {}) })
       this.#observer.recordRejection(step, outcome.kind === 'refused' ? outcome.why : undefined)
       if (outcome.kind === 'done') {
         this.#onDone(step)
@@ -227,7 +228,7 @@ export class Controller {
       return outcome
     } catch (error) {
       metrics.changes.with(step.kind, 'error').inc()
-      throw new Error(`${step.kind} ${JSON.stringify(about)}`, { cause: error })
+      throw new Error(`${step.kind} ${JSON.stringify(logFields)}`, { cause: error })
     }
   }
 
@@ -248,7 +249,7 @@ export class Controller {
     metrics.holdsActive.value = this.#decommissioning.size
   }
 
-  #measure({ summary, slots }: Plan): void {
+  #updateMetrics({ summary, pods }: Plan): void {
     const { metrics } = this.#options
     metrics.desiredReplicas.value = summary.desired
     metrics.voters.value = summary.voters
@@ -259,24 +260,24 @@ export class Controller {
     metrics.quorumMargin.value = summary.quorumMargin ?? -1
     metrics.learnerLag.value = summary.learnerLagEntries
     for (const state of podStates)
-      metrics.slotState.with(state).value = slots.filter((slot) => slot.state === state).length
+      metrics.podsByState.with(state).value = pods.filter((pod) => pod.state === state).length
   }
 
-  #measureHeld(held: Plan['held']): void {
+  #updateBlockedMetric(held: Plan['held']): void {
     const { metrics, clock } = this.#options
     const nowMs = clock.monotonicMs()
-    if (held?.reason !== this.#held?.reason) {
-      if (this.#held !== undefined) metrics.heldSeconds.with(this.#held.reason).value = 0
-      this.#held = held === undefined ? undefined : { reason: held.reason, sinceMs: nowMs }
+    if (held?.reason !== this.#blocked?.reason) {
+      if (this.#blocked !== undefined) metrics.heldSeconds.with(this.#blocked.reason).value = 0
+      this.#blocked = held === undefined ? undefined : { reason: held.reason, sinceMs: nowMs }
     }
-    if (this.#held !== undefined) {
-      metrics.heldSeconds.with(this.#held.reason).value = (nowMs - this.#held.sinceMs) / 1000
+    if (this.#blocked !== undefined) {
+      metrics.heldSeconds.with(this.#blocked.reason).value = (nowMs - this.#blocked.sinceMs) / 1000
     }
   }
 }
 
 /** Converts a step to log fields. */
-function describe(step: Step): Record<string, unknown> {
+function toLogFields(step: Step): Record<string, unknown> {
   const { kind: _, ...rest } = step
   return Object.fromEntries(
     Object.entries(rest).map(([key, value]) => {

@@ -18,16 +18,16 @@ export interface EventQueueOptions {
   readonly logger: Logger
 }
 
-const waitingMax = 1000
-const triesMax = 12
+const maxQueuedEvents = 1000
+const maxAttempts = 12
 const retryMs = 10_000
 const flushMs = 1_000
 
 export class EventQueue {
   readonly #options: EventQueueOptions
-  #last: Promise<void> = Promise.resolve()
+  #queueTail: Promise<void> = Promise.resolve()
   #waiting = 0
-  #lastMs = 0
+  #lastTimestampMs = 0
   readonly #stopping = new AbortController()
 
   constructor(options: EventQueueOptions) {
@@ -37,15 +37,15 @@ export class EventQueue {
   post(event: KubeEvent, setUid: string): void {
     const { clock, logger } = this.#options
     const drop = (error: unknown): void => logger.warn('an event was dropped', { ...event, error })
-    if (this.#waiting >= waitingMax) {
-      drop(`the queue is full (${waitingMax} events)`)
+    if (this.#waiting >= maxQueuedEvents) {
+      drop(`the queue is full (${maxQueuedEvents} events)`)
       return
     }
     // Timestamps are unique. They order the events and form their names, which distinguishes a retry from a new event.
-    this.#lastMs = Math.max(clock.wallMs(), this.#lastMs + 1)
-    const body = this.#body(event, setUid, this.#lastMs)
+    this.#lastTimestampMs = Math.max(clock.wallMs(), this.#lastTimestampMs + 1)
+    const body = this.#body(event, setUid, this.#lastTimestampMs)
     this.#waiting++
-    this.#last = this.#last
+    this.#queueTail = this.#queueTail
       .then(() => this.#send(body))
       .catch(drop)
       .finally(() => this.#waiting--)
@@ -55,19 +55,19 @@ export class EventQueue {
   async stop(): Promise<void> {
     await new Promise<void>((resolve) => {
       const timer = this.#options.clock.setTimer(flushMs, resolve)
-      void this.#last.then(resolve).then(() => timer.cancel()) // never rejects
+      void this.#queueTail.then(resolve).then(() => timer.cancel()) // never rejects
     })
     this.#stopping.abort()
   }
 
   async #send(body: object): Promise<void> {
     const { api, clock } = this.#options
-    for (let tries = 1; !this.#stopping.signal.aborted; tries++) {
+    for (let attempt = 1; !this.#stopping.signal.aborted; attempt++) {
       try {
         await orConflict(api.call('createEvent', { body }))
         return
       } catch (error) {
-        if (error instanceof ApiError || tries === triesMax || this.#stopping.signal.aborted) throw error
+        if (error instanceof ApiError || attempt === maxAttempts || this.#stopping.signal.aborted) throw error
       }
       await sleep(clock, retryMs, this.#stopping.signal)
     }

@@ -12,7 +12,7 @@ const http = new HttpService({
     if (slot === 'k-9') throw new Error('the API server is away')
     return slot === 'k-3' ? 'decommission' : 'restart'
   },
-  isEnding: (slot) => slot === 'k-3',
+  isTerminating: (slot) => slot === 'k-3',
   metricsText: page.render,
   logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
 })

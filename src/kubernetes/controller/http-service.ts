@@ -14,9 +14,9 @@ import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Intent } from './intent.ts'
 
 export interface HttpServiceOptions {
-  readonly intent: (slot: string) => Promise<Intent>
+  readonly intent: (podName: string) => Promise<Intent>
   /** True if Kubernetes is terminating the named pod. */
-  readonly isEnding: (slot: string) => boolean
+  readonly isTerminating: (podName: string) => boolean
   readonly metricsText: () => Promise<string>
   readonly logger: Logger
 }
@@ -62,10 +62,10 @@ export class HttpService {
 }
 
 const router = new Router<(response: ServerResponse, options: HttpServiceOptions) => unknown>({
-  'POST /v1/intent': async (response, { intent, isEnding }) => {
-    const slot = parseIntentRequest(String(await readBody(response.req, bodyBytesMax, { tooLarge })))
-    if (slot === undefined) sendJson(response, 400, { error: 'expected a body like {"slot":"keelson-2"}' })
-    else sendJson(response, 200, { intent: await intent(slot), ending: isEnding(slot) })
+  'POST /v1/intent': async (response, { intent, isTerminating }) => {
+    const podName = parseIntentRequest(String(await readBody(response.req, bodyBytesMax, { tooLarge })))
+    if (podName === undefined) sendJson(response, 400, { error: 'expected a body like {"slot":"keelson-2"}' })
+    else sendJson(response, 200, { intent: await intent(podName), ending: isTerminating(podName) })
   },
   'GET /metrics': async (response, options) =>
     response.writeHead(200, { 'content-type': metricsContentType }).end(await options.metricsText()),
@@ -79,8 +79,8 @@ function sendOk(response: ServerResponse): void {
 
 function parseIntentRequest(text: string): string | undefined {
   try {
-    const { slot } = JSON.parse(text) as { readonly slot?: unknown }
-    return typeof slot === 'string' && slot !== '' ? slot : undefined
+    const { slot: podName } = JSON.parse(text) as { readonly slot?: unknown }
+    return typeof podName === 'string' && podName !== '' ? podName : undefined
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return undefined
     throw error

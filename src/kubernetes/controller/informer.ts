@@ -11,13 +11,13 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { type ApiConnection, ApiError, type ApiRequest } from './api-connection.ts'
 import type { KubeCallName } from './kube-calls.ts'
 
-export interface InformerOptions<T, Seen> {
+export interface InformerOptions<T, Cached> {
   readonly api: Pick<ApiConnection, 'call' | 'watch'>
   readonly list: KubeCallName
   readonly watch: KubeCallName
   readonly query?: ApiRequest['query']
   /** Converts an object for the cache. Returns undefined for an object of another workload, whose changes are ignored. */
-  readonly keep: (object: T) => Seen | undefined
+  readonly keep: (object: T) => Cached | undefined
   readonly onChange: () => void
   readonly clock: Clock
   readonly entropy: Entropy
@@ -30,22 +30,22 @@ type WatchEvent<T> =
 
 /** A watch that closes sooner counts as failed, even without an error. */
 const shortWatchMs = 1_000
-const pauseMaxMs = 30_000
+const maxBackoffMs = 30_000
 /** client-go's page size. Only one page of full objects is in memory at a time. */
 const pageSize = 500
 
-export class Informer<T extends KubernetesObject, Seen> {
-  readonly #options: InformerOptions<T, Seen>
+export class Informer<T extends KubernetesObject, Cached> {
+  readonly #options: InformerOptions<T, Cached>
   #query: ApiRequest['query']
-  #cache = new Map<string | undefined, Seen>()
+  #cache = new Map<string | undefined, Cached>()
   #listed = false
   #version = ''
   #failures = 0
-  #pause: Timer | undefined
+  #retryTimer: Timer | undefined
   /** Undefined while the informer is stopped. */
   #running: AbortController | undefined
 
-  constructor(options: InformerOptions<T, Seen>) {
+  constructor(options: InformerOptions<T, Cached>) {
     this.#options = options
     this.#query = options.query
   }
@@ -54,7 +54,7 @@ export class Informer<T extends KubernetesObject, Seen> {
     return this.#listed
   }
 
-  get all(): Seen[] {
+  get all(): Cached[] {
     return [...this.#cache.values()]
   }
 
@@ -66,7 +66,7 @@ export class Informer<T extends KubernetesObject, Seen> {
   stop(): void {
     this.#running?.abort(new Error('the informer was stopped'))
     this.#running = undefined
-    this.#pause?.cancel()
+    this.#retryTimer?.cancel()
   }
 
   /** Switches a running informer to another label selector. `listed` is false until the new list is complete. */
@@ -89,17 +89,17 @@ export class Informer<T extends KubernetesObject, Seen> {
     follow().catch((error: unknown) => {
       if (signal.aborted) return
       this.#failures++
-      const pauseMs = backOffMs(this.#failures - 1, 1000, pauseMaxMs, entropy.below(1000) / 1000)
+      const delayMs = backOffMs(this.#failures - 1, 1000, maxBackoffMs, entropy.below(1000) / 1000)
       const next = canResume && isOverload(error) ? 'watch' : 'list'
-      logger.warn('a list or watch failed; retrying', { watch, error, next, 'next-in-ms': Math.round(pauseMs) })
-      this.#pause = clock.setTimer(pauseMs, () => this.#run(signal, next))
+      logger.warn('a list or watch failed; retrying', { watch, error, next, 'next-in-ms': Math.round(delayMs) })
+      this.#retryTimer = clock.setTimer(delayMs, () => this.#run(signal, next))
     })
   }
 
   /** The cache is replaced only after the last page, so readers never see a partial list. */
   async #list(signal: AbortSignal): Promise<void> {
     const { api, list, keep, onChange } = this.#options
-    const kept = new Map<string | undefined, Seen>()
+    const cache = new Map<string | undefined, Cached>()
     let metadata: V1ListMeta & { readonly continue?: string } = {}
     do {
       const query = {
@@ -110,12 +110,12 @@ export class Informer<T extends KubernetesObject, Seen> {
       const page = await api.call<KubernetesListObject<T>>(list, { query, signal })
       signal.throwIfAborted()
       for (const object of page.items ?? []) {
-        const seen = keep(object)
-        if (seen !== undefined) kept.set(object.metadata?.name, seen)
+        const cached = keep(object)
+        if (cached !== undefined) cache.set(object.metadata?.name, cached)
       }
       metadata = page.metadata ?? {}
     } while (metadata.continue)
-    this.#cache = kept
+    this.#cache = cache
     this.#version = metadata.resourceVersion ?? ''
     this.#listed = true
     onChange()
@@ -142,9 +142,9 @@ export class Informer<T extends KubernetesObject, Seen> {
   }
 
   /** Returns true if the cache changed. */
-  #put({ metadata }: T, seen: Seen | undefined): boolean {
-    if (seen === undefined) return this.#cache.delete(metadata?.name)
-    this.#cache.set(metadata?.name, seen)
+  #put({ metadata }: T, cached: Cached | undefined): boolean {
+    if (cached === undefined) return this.#cache.delete(metadata?.name)
+    this.#cache.set(metadata?.name, cached)
     return true
   }
 }

@@ -46,7 +46,7 @@ export interface KubeClientOptions extends ApiConnectionOptions {
 /** The status code for a JSON patch whose `test` operation fails. */
 const failedTest = 422
 /** The status codes for a deletion if the object is gone or has been replaced by another with the same name. */
-const goneAlready = [404, 409]
+const alreadyDeleted = [404, 409]
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
@@ -132,10 +132,13 @@ export class KubeClient implements Kube, KubeSecrets {
     return seen
   }
 
-  async writeMembership(data: Readonly<Record<string, string>>, over: KubeMembership | undefined): Promise<boolean> {
+  async writeMembership(
+    data: Readonly<Record<string, string>>,
+    previous: KubeMembership | undefined,
+  ): Promise<boolean> {
     const name = `${this.#name}${membershipSuffix}`
-    if (over === undefined) return this.#create('createMembership', { name }, { data })
-    const before = defined(this.#stored.get(over), 'the ConfigMap is read before it is updated')
+    if (previous === undefined) return this.#create('createMembership', { name }, { data })
+    const before = defined(this.#stored.get(previous), 'the ConfigMap is read before it is updated')
     // While the ConfigMap holds the copy of the StatefulSet, it must outlive the original.
     const metadata = getSavedSet(data) === undefined ? before.metadata : { ...before.metadata, ownerReferences: [] }
     return orConflict(this.#api.call('updateMembership', { name, body: { ...before, metadata, data } }))
@@ -150,10 +153,10 @@ export class KubeClient implements Kube, KubeSecrets {
     return { data: Object.fromEntries(data) as Record<string, string>, annotations, version: resourceVersion }
   }
 
-  writeSecret: KubeSecrets['writeSecret'] = async (name, content, over) => {
+  writeSecret: KubeSecrets['writeSecret'] = async (name, content, previous) => {
     const { type = 'kubernetes.io/tls', data: stringData, annotations } = content
-    if (over === undefined) return this.#create('createSecret', { name, annotations }, { type, stringData })
-    const body = { metadata: { resourceVersion: over.version, annotations }, stringData }
+    if (previous === undefined) return this.#create('createSecret', { name, annotations }, { type, stringData })
+    const body = { metadata: { resourceVersion: previous.version, annotations }, stringData }
     return orConflict(this.#api.call('updateSecret', { name, body }))
   }
 
@@ -175,12 +178,12 @@ export class KubeClient implements Kube, KubeSecrets {
   }
 
   async deletePod(name: string, uid: string): Promise<void> {
-    await ignoreStatus(goneAlready, this.#api.call('deletePod', { name, body: { preconditions: { uid } } }))
+    await ignoreStatus(alreadyDeleted, this.#api.call('deletePod', { name, body: { preconditions: { uid } } }))
   }
 
   async deleteClaim({ name, uid }: KubeClaim): Promise<boolean> {
     const body = { preconditions: { uid } }
-    return (await ignoreStatus(goneAlready, this.#api.call('deleteClaim', { name, body }))) !== undefined
+    return (await ignoreStatus(alreadyDeleted, this.#api.call('deleteClaim', { name, body }))) !== undefined
   }
 
   growClaim({ name, version }: KubeClaim, storage: string): Promise<boolean> {
@@ -219,8 +222,8 @@ export class KubeClient implements Kube, KubeSecrets {
     object: T,
   ): Promise<T> {
     const { metadata = {} } = object
-    const ours = Object.entries(membershipLabels).every(([key, value]) => metadata.labels?.[key] === value)
-    const ownerReferences = ours && !metadata.ownerReferences?.length ? await this.#owners() : undefined
+    const hasOurLabels = Object.entries(membershipLabels).every(([key, value]) => metadata.labels?.[key] === value)
+    const ownerReferences = hasOurLabels && !metadata.ownerReferences?.length ? await this.#owners() : undefined
     if (ownerReferences === undefined) return object
     const body = { ...object, metadata: { ...metadata, ownerReferences } }
     return (await ignoreStatus([409], this.#api.call<T>(call, { name, body }))) ?? object

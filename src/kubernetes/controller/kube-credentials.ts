@@ -53,7 +53,7 @@ export class KubeCredentials {
     const skipTLSVerify = cluster.skipTLSVerify || this.server.startsWith('http:')
     this.#config.loadFromClusterAndUser({ ...cluster, skipTLSVerify }, kubeconfig === '' ? { name: user.name } : user)
 
-    const tokenFile = kubeconfig === '' ? user.authProvider?.config?.tokenFile : tokenFileOf(kubeconfig, user.name)
+    const tokenFile = kubeconfig === '' ? user.authProvider?.config?.tokenFile : findTokenFile(kubeconfig, user.name)
     if (tokenFile !== undefined) this.#load = async () => this.#readTokenFile(tokenFile)
     else if (exec && !user.token) this.#load = () => this.#runPlugin(exec, dirname(kubeconfig), cluster)
   }
@@ -64,7 +64,7 @@ export class KubeCredentials {
    */
   async authorize(options: RequestOptions): Promise<() => void> {
     const credential = await this.#current()
-    // Before the library runs, since it copies the certificate into a proxy's agent.
+    // Set the certificate before the library runs, because the library copies the certificate into a proxy's agent.
     Object.assign(options, credential?.certificate)
     await this.#config.applyToHTTPSOptions(options)
     if (credential?.token) Object.assign(options.headers ?? {}, { Authorization: `Bearer ${credential.token}` })
@@ -115,7 +115,7 @@ export class KubeCredentials {
 }
 
 /** A relative path is resolved against the kubeconfig's directory. */
-function tokenFileOf(kubeconfig: string, userName: string): string | undefined {
+function findTokenFile(kubeconfig: string, userName: string): string | undefined {
   type Users = { users?: readonly { name: string; user?: { tokenFile?: string } }[] }
   const { users } = loadYaml<Users>(readFileSync(kubeconfig, 'utf8'))
   const path = users?.find(({ name }) => name === userName)?.user?.tokenFile

@@ -12,26 +12,26 @@ export function kubeLease(api: ApiConnection, name: string, clock: Clock): Lease
     async read() {
       const found = await ignoreStatus([404], api.call<V1Lease>('readLease', { name }))
       if (found === undefined) return undefined
-      const seen = {
+      const record = {
         holder: found.spec?.holderIdentity ?? '',
         durationSeconds: found.spec?.leaseDurationSeconds ?? 15,
         transitions: found.spec?.leaseTransitions ?? 0,
         version: found.metadata?.resourceVersion ?? '',
       }
-      stored.set(seen, found)
-      return seen
+      stored.set(record, found)
+      return record
     },
-    write(lease, over) {
+    write(lease, previous) {
       const now = new V1MicroTime(clock.wallMs())
       const spec = {
         holderIdentity: lease.holder,
         leaseDurationSeconds: lease.durationSeconds,
         leaseTransitions: lease.transitions,
         renewTime: now,
-        ...(over?.holder === lease.holder ? {} : { acquireTime: now }),
+        ...(previous?.holder === lease.holder ? {} : { acquireTime: now }),
       }
-      if (over === undefined) return orConflict(api.call('createLease', { body: { metadata: { name }, spec } }))
-      const before = defined(stored.get(over), 'the Lease is read before it is updated')
+      if (previous === undefined) return orConflict(api.call('createLease', { body: { metadata: { name }, spec } }))
+      const before = defined(stored.get(previous), 'the Lease is read before it is updated')
       return orConflict(api.call('updateLease', { name, body: { ...before, spec: { ...before.spec, ...spec } } }))
     },
   }

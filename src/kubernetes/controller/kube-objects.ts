@@ -29,7 +29,7 @@ export function toPod({ metadata, spec, status }: V1Pod): KubePod {
     node: spec?.nodeName ?? '',
     ip: status?.podIP ?? '',
     running: status?.phase === 'Running',
-    ready: status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false,
+    ready: status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ?? false,
     deletionMs: toEpochMs(metadata?.deletionTimestamp),
     problem: findPodProblem(status ?? {}),
     labels: metadata?.labels ?? {},
@@ -81,10 +81,10 @@ function findPodProblem({
   if (unscheduled !== undefined) return { kind: 'pending', text: `has no node: ${unscheduled.message}` }
   for (const { name, ready, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
     if (ready) continue
-    const ended = state?.terminated ?? lastState?.terminated
-    if (ended !== undefined && ended.exitCode !== 0) {
-      const why = fatalLine(ended.message ?? '') ?? ended.reason
-      return { kind: 'ended', text: `failed (container ${name}, exit code ${ended.exitCode}): ${why}` }
+    const terminated = state?.terminated ?? lastState?.terminated
+    if (terminated !== undefined && terminated.exitCode !== 0) {
+      const why = findFatalError(terminated.message ?? '') ?? terminated.reason
+      return { kind: 'ended', text: `failed (container ${name}, exit code ${terminated.exitCode}): ${why}` }
     }
     const { reason, message } = state?.waiting ?? {}
     if (message !== undefined)
@@ -94,7 +94,7 @@ function findPodProblem({
 }
 
 /** Extracts the cause of a failure from the tail of a container's log. A process that was killed has logged none. */
-function fatalLine(log: string): string | undefined {
+function findFatalError(log: string): string | undefined {
   const lines = log.trim().split('\n')
   const line = lines.findLast((each) => each.startsWith('{"level":"fatal"'))
   if (line === undefined)

@@ -100,8 +100,8 @@ export interface Kube {
   /** Reads the StatefulSet live. Returns undefined if it does not exist. */
   readSet(): Promise<KubeSet | undefined>
   readMembership(): Promise<KubeMembership | undefined>
-  /** `over` is the ConfigMap as it was read, or undefined to create it. Returns false on a write conflict. */
-  writeMembership(data: Readonly<Record<string, string>>, over: KubeMembership | undefined): Promise<boolean>
+  /** `previous` is the ConfigMap as it was read, or undefined to create it. Returns false on a write conflict. */
+  writeMembership(data: Readonly<Record<string, string>>, previous: KubeMembership | undefined): Promise<boolean>
   /** Returns false if the replica count is no longer `from`. */
   scaleSet(count: { readonly from: number; readonly to: number }): Promise<boolean>
   /** Deletes the pod if it still has this uid. */
@@ -129,7 +129,7 @@ export interface KubeSecrets {
   /**
    * Creates or patches a Secret. Fields that are not given stay unchanged, and `null` removes an annotation. Returns
    * false on a write conflict, or if there is no StatefulSet.
-   * @param over the Secret as it was read, or undefined to create it
+   * @param previous the Secret as it was read, or undefined to create it
    */
   writeSecret(
     name: string,
@@ -138,6 +138,6 @@ export interface KubeSecrets {
       /** For a new Secret. The default is `kubernetes.io/tls`. */
       readonly type?: 'Opaque'
     },
-    over: KubeSecret | undefined,
+    previous: KubeSecret | undefined,
   ): Promise<boolean>
 }

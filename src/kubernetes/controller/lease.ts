@@ -20,8 +20,8 @@ export interface LeaseRecord {
 export interface LeaseClient {
   /** Returns undefined if the Lease does not exist. */
   read(): Promise<LeaseRecord | undefined>
-  /** `over` is the Lease as it was read. Returns false on a write conflict. */
-  write(lease: Omit<LeaseRecord, 'version'>, over: LeaseRecord | undefined): Promise<boolean>
+  /** `previous` is the Lease as it was read. Returns false on a write conflict. */
+  write(lease: Omit<LeaseRecord, 'version'>, previous: LeaseRecord | undefined): Promise<boolean>
 }
 
 export interface LeaderElectorOptions {
@@ -38,7 +38,7 @@ export interface LeaderElectorOptions {
 
 export class LeaderElector {
   readonly #options: LeaderElectorOptions
-  #seen: { readonly version: string; readonly sinceMs: number } | undefined
+  #lastObserved: { readonly version: string; readonly sinceMs: number } | undefined
   #renewedMs = Number.NEGATIVE_INFINITY
   #leading = false
 
@@ -71,22 +71,22 @@ export class LeaderElector {
   async resign(): Promise<void> {
     const { lease, identity } = this.#options
     this.#setLeading(false)
-    const seen = await lease.read()
-    if (seen?.holder === identity) await lease.write({ ...seen, holder: '', durationSeconds: 1 }, seen)
+    const current = await lease.read()
+    if (current?.holder === identity) await lease.write({ ...current, holder: '', durationSeconds: 1 }, current)
   }
 
   async #acquire(): Promise<boolean> {
     const { lease, clock, identity, durationMs } = this.#options
-    const seen = await lease.read()
+    const current = await lease.read()
     const durationSeconds = Math.ceil(durationMs / 1000)
-    if (seen === undefined) return lease.write({ holder: identity, durationSeconds, transitions: 0 }, undefined)
+    if (current === undefined) return lease.write({ holder: identity, durationSeconds, transitions: 0 }, undefined)
     const now = clock.monotonicMs()
-    if (this.#seen?.version !== seen.version) this.#seen = { version: seen.version, sinceMs: now }
-    const mine = seen.holder === identity
-    const over = seen.holder === '' || now - this.#seen.sinceMs >= seen.durationSeconds * 1000
-    if (!mine && !over) return false
-    const transitions = seen.transitions + (mine ? 0 : 1)
-    return lease.write({ holder: identity, durationSeconds, transitions }, seen)
+    if (this.#lastObserved?.version !== current.version) this.#lastObserved = { version: current.version, sinceMs: now }
+    const isHolder = current.holder === identity
+    const isFree = current.holder === '' || now - this.#lastObserved.sinceMs >= current.durationSeconds * 1000
+    if (!isHolder && !isFree) return false
+    const transitions = current.transitions + (isHolder ? 0 : 1)
+    return lease.write({ holder: identity, durationSeconds, transitions }, current)
   }
 
   #setLeading(leading: boolean): void {

@@ -37,8 +37,8 @@ function setUp({ stored = undefined as string | undefined, phase = 'Pending' } =
 test('two controllers that race to create the secret agree on one value', async () => {
   const { cluster, keeper } = setUp()
   const [first, second] = [keeper(1), keeper(2)]
-  await Promise.all([first.tend(), second.tend()])
-  await second.tend()
+  await Promise.all([first.reconcile(), second.reconcile()])
+  await second.reconcile()
   assert.match(cluster.stored ?? '', /^[0-9a-f]{64}$/)
   assert.deepEqual([first.secret?.toString(), second.secret?.toString()], [cluster.stored, cluster.stored])
   assert.deepEqual(
@@ -50,24 +50,24 @@ test('two controllers that race to create the secret agree on one value', async 
 test('an existing secret is used, and restored with the same value after a deletion', async () => {
   const { clock, cluster, keeper } = setUp({ stored: 'from-an-earlier-chart\n' })
   const controller = keeper(1)
-  await controller.tend()
+  await controller.reconcile()
   cluster.stored = undefined
   clock.advance(30_000)
-  await controller.tend()
+  await controller.reconcile()
   assert.equal(cluster.stored, 'from-an-earlier-chart')
 })
 
 test('a new secret is a warning if members are already running', async () => {
   const { cluster, keeper } = setUp({ phase: 'Running' })
-  await keeper(1).tend()
+  await keeper(1).reconcile()
   assert.equal(cluster.events[0]?.type, 'Warning')
 })
 
 test('an unusable secret is reported once and is not overwritten', async () => {
   const { cluster, keeper } = setUp({ stored: 'short' })
   const controller = keeper(1)
-  await controller.tend()
-  await controller.tend()
+  await controller.reconcile()
+  await controller.reconcile()
   assert.deepEqual([controller.secret, cluster.stored, cluster.events.length], [undefined, 'short', 1])
   assert.match(cluster.events[0]?.message ?? '', /k-lifecycle.* 5 characters: use 16 or more/)
 })

@@ -44,7 +44,7 @@ export class LifecycleSecretKeeper {
   }
 
   /** Reads or creates the Secret if a check is due. A failure is reported once, and the next call retries. */
-  async tend(): Promise<void> {
+  async reconcile(): Promise<void> {
     const { clock, kube } = this.#options
     // A new secret is reported differently if members are running, so the pods must be known first.
     if (!kube.seen().synced || clock.monotonicMs() - this.#checkedMs < checkIntervalMs) return

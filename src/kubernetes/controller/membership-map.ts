@@ -48,12 +48,12 @@ export function readBootstrapRecord(
   return { phase: 'cluster', nonce: '', slot: set.start, volumeId: '', clusterId: parseId(annotated) }
 }
 
-/** Returns the ConfigMap's data with the bootstrap record replaced, or cleared if `latch` is undefined. */
+/** Returns the ConfigMap's data with the bootstrap record replaced, or cleared if `record` is undefined. */
 export function withBootstrapRecord(
   map: KubeMembership | undefined,
-  latch: BootstrapRecord | undefined,
+  record: BootstrapRecord | undefined,
 ): Record<string, string> {
-  const text = latch === undefined ? '' : JSON.stringify({ ...latch, clusterId: latch.clusterId.toString(16) })
+  const text = record === undefined ? '' : JSON.stringify({ ...record, clusterId: record.clusterId.toString(16) })
   return { ...map?.data, [bootstrapRecordKey]: text }
 }
 
@@ -74,8 +74,8 @@ function parseId(text: string): bigint {
 
 /** Formats the one-line summary annotation: `3/3 voters, leader keelson-0, synced`. */
 export function summaryLine(setName: string, { summary }: Plan): string {
-  const { voters, desired, learners, leaderSlot, synced } = summary
-  const leader = leaderSlot === undefined ? 'no leader' : `leader ${setName}-${leaderSlot}`
+  const { voters, desired, learners, leaderOrdinal, synced } = summary
+  const leader = leaderOrdinal === undefined ? 'no leader' : `leader ${setName}-${leaderOrdinal}`
   const learning = learners === 0 ? '' : `, ${learners} learning`
   return `${voters}/${desired} voters${learning}, ${leader}, ${synced ? 'synced' : 'not synced'}`
 }
@@ -100,22 +100,22 @@ export function statusYaml(setName: string, plan: Plan, since: (condition: Condi
   const status: MembershipStatus = {
     summary: summaryLine(setName, plan),
     conditions: plan.conditions.map((condition) => ({ ...condition, lastTransitionTime: since(condition) })),
-    members: plan.slots
+    members: plan.pods
       .filter(({ state }) => state !== 'absent')
       .map(({ ordinal, state, member, seen }) => ({
         pod: `${setName}-${ordinal}`,
         state,
         memberId: member?.id.toString(16) ?? '',
-        role: roleOf(member, ordinal === plan.summary.leaderSlot),
+        role: getRole(member, ordinal === plan.summary.leaderOrdinal),
         node: seen.pod?.node ?? '',
       })),
   }
   return stringify(status)
 }
 
-function roleOf(member: ObservedMember | undefined, leads: boolean): string {
+function getRole(member: ObservedMember | undefined, isLeader: boolean): string {
   if (member === undefined) return ''
-  return leads ? 'leader' : member.isLearner ? 'learner' : 'voter'
+  return isLeader ? 'leader' : member.isLearner ? 'learner' : 'voter'
 }
 
 /** Parses the status that a controller has written. Returns undefined if there is none yet. */

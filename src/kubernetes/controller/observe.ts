@@ -57,12 +57,12 @@ interface PodResponse {
 
 export class Observer {
   readonly #options: ObserverOptions
-  readonly #sightings: FirstSeen
+  readonly #firstSeen: FirstSeen
   readonly #rejections = new Map<string, { readonly why: string; readonly atMs: number }>()
 
   constructor(options: ObserverOptions) {
     this.#options = options
-    this.#sightings = new FirstSeen(() => options.clock.monotonicMs())
+    this.#firstSeen = new FirstSeen(() => options.clock.monotonicMs())
   }
 
   /**
@@ -81,15 +81,17 @@ export class Observer {
     if (!synced) throw new Error('the API server has not listed everything yet')
     const membership = await kube.readMembership()
     const responses = set === undefined ? new Map<number, PodResponse>() : await this.#fetchStatuses(pods, set)
-    const found = await this.#cluster(responses)
-    const latch = set === undefined ? undefined : readBootstrapRecord(membership, set)
-    const slots =
-      set === undefined ? new Map<number, ObservedReplica>() : this.#slots(set, pods, claims, responses, found?.cluster)
+    const found = await this.#fetchCluster(responses)
+    const bootstrapRecord = set === undefined ? undefined : readBootstrapRecord(membership, set)
+    const byOrdinal =
+      set === undefined
+        ? new Map<number, ObservedReplica>()
+        : this.#observeReplicas(set, pods, claims, responses, found?.cluster)
     return {
       observed: {
         set: set === undefined ? undefined : toObservedSet(this.#options.statefulSet, set),
-        latch,
-        slots,
+        bootstrapRecord,
+        byOrdinal,
         cluster: found?.cluster,
         nonce: entropy.bytes(8).toString('hex'),
         policy: this.#options.policy,
@@ -107,7 +109,7 @@ export class Observer {
 
   async #fetchStatuses(pods: readonly KubePod[], set: KubeSet): Promise<Map<number, PodResponse>> {
     const { lifecycle, logger, peerUrl } = this.#options
-    const asked = pods.map(async (pod): Promise<[number, PodResponse] | undefined> => {
+    const requests = pods.map(async (pod): Promise<[number, PodResponse] | undefined> => {
       const ordinal = parsePodName(pod.name)?.ordinal
       if (ordinal === undefined || pod.ip === '' || !pod.running) return undefined
       const url = peerUrl(ordinal, set)
@@ -118,11 +120,14 @@ export class Observer {
         return [ordinal, { url, status: undefined }]
       }
     })
-    return new Map((await Promise.all(asked)).filter((each) => each !== undefined))
+    return new Map((await Promise.all(requests)).filter((each) => each !== undefined))
   }
 
-  /** Fetches the member list from a pod that claims to be the leader. The claim counts only if a quorum confirms it. */
-  async #cluster(
+  /**
+   * Fetches the member list from a pod that reports itself as the leader, provided that a quorum confirms its
+   * leadership.
+   */
+  async #fetchCluster(
     responses: ReadonlyMap<number, PodResponse>,
   ): Promise<{ cluster: ObservedCluster; leaderUrl: string } | undefined> {
     const { lifecycle, logger } = this.#options
@@ -132,7 +137,7 @@ export class Observer {
         const { clusterId, digest, members, leader } = await lifecycle.members(url)
         if (leader !== status.memberId) continue
         const standing = new Map(status.standing.map(({ id, steady, match }) => [id, { steady, match }]))
-        const list = { clusterId, digest, members: members.map((row) => this.#member(row)) }
+        const list = { clusterId, digest, members: members.map((row) => this.#toMember(row)) }
         const corrupt = new Set(status.corrupt)
         return { cluster: { ...list, leader, commit: status.commit, standing, corrupt }, leaderUrl: url }
       } catch (error) {
@@ -142,13 +147,13 @@ export class Observer {
     return undefined
   }
 
-  #member({ id, name, peerUrls, isLearner, volumeId }: MemberRow): ObservedMember {
-    const slot = podFromPeerUrl(peerUrls[0] ?? '')
-    const ours = slot?.set === this.#options.statefulSet
-    return { id, slot: ours ? slot.ordinal : undefined, isLearner, started: name !== '', volumeId, peerUrls }
+  #toMember({ id, name, peerUrls, isLearner, volumeId }: MemberRow): ObservedMember {
+    const pod = podFromPeerUrl(peerUrls[0] ?? '')
+    const ordinal = pod?.set === this.#options.statefulSet ? pod.ordinal : undefined
+    return { id, ordinal, isLearner, started: name !== '', volumeId, peerUrls }
   }
 
-  #slots(
+  #observeReplicas(
     set: KubeSet,
     pods: readonly KubePod[],
     claims: readonly KubeClaim[],
@@ -165,19 +170,19 @@ export class Observer {
         return ordinal !== undefined && claim.name === `${claimPrefix}${ordinal}` ? [[ordinal, claim] as const] : []
       }),
     )
-    const memberSlots = cluster?.members.flatMap(({ slot }) => (slot === undefined ? [] : [slot])) ?? []
-    const ordinals = new Set([...desiredOrdinals(set), ...podAt.keys(), ...claimAt.keys(), ...memberSlots])
+    const memberOrdinals = cluster?.members.flatMap(({ ordinal }) => (ordinal === undefined ? [] : [ordinal])) ?? []
+    const ordinals = new Set([...desiredOrdinals(set), ...podAt.keys(), ...claimAt.keys(), ...memberOrdinals])
     ordinals.delete(-1)
-    const seen = new Map<number, ObservedReplica>()
+    const replicas = new Map<number, ObservedReplica>()
     for (const ordinal of ordinals) {
       const pod = podAt.get(ordinal)
       const wire = responses.get(ordinal)?.status
-      const status = wire === undefined ? undefined : this.#status(wire)
-      const member = cluster?.members.find(({ slot }) => slot === ordinal)
+      const status = wire === undefined ? undefined : this.#toStatus(wire)
+      const member = cluster?.members.find((each) => each.ordinal === ordinal)
       const lost = member?.started === true && status?.phase === 'awaitingAdmission'
       const match = member?.isLearner === true ? cluster?.standing.get(member.id)?.match : undefined
-      const { since } = this.#sightings
-      seen.set(ordinal, {
+      const { since } = this.#firstSeen
+      replicas.set(ordinal, {
         pod: pod === undefined ? undefined : toObservedPod(pod, clock.wallMs()),
         podGoneForMs: since(`gone/${ordinal}`, pod === undefined ? 'gone' : undefined),
         podMissingForMs: since(
@@ -192,13 +197,13 @@ export class Observer {
         peerUrl: peerUrl(ordinal, set),
       })
     }
-    return seen
+    return replicas
   }
 
-  #status(wire: LifecycleStatusResponse): ObservedStatus {
+  #toStatus(wire: LifecycleStatusResponse): ObservedStatus {
     const { reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = wire
     const phase = phases[wire.phase] ?? 'starting'
-    const list = members.map((row) => this.#member(row))
+    const list = members.map((row) => this.#toMember(row))
     return { phase, reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members: list }
   }
 }
@@ -215,7 +220,7 @@ const phases: Readonly<Record<number, Phase>> = {
 
 export function toObservedSet(name: string, set: KubeSet): ObservedSet {
   const { uid, createdMs, start, replicas, deleting, updateRevision, annotations } = set
-  const order = (key: string): string | undefined => annotations[key] || undefined
+  const getAnnotation = (key: string): string | undefined => annotations[key] || undefined
   return {
     name,
     uid,
@@ -224,9 +229,9 @@ export function toObservedSet(name: string, set: KubeSet): ObservedSet {
     replicas,
     deleting,
     paused: (annotations[metadataKeys.paused] ?? 'false') !== 'false',
-    forgetCluster: order(metadataKeys.forgetCluster),
-    recoverQuorum: order(metadataKeys.recoverQuorum),
-    recoverQuorumConfirm: order(metadataKeys.recoverQuorumConfirm),
+    forgetCluster: getAnnotation(metadataKeys.forgetCluster),
+    recoverQuorum: getAnnotation(metadataKeys.recoverQuorum),
+    recoverQuorumConfirm: getAnnotation(metadataKeys.recoverQuorumConfirm),
     updateRevision,
     volumes: set.volume && { template: set.volume, wanted: wantedVolume(annotations, set.volume) },
   }

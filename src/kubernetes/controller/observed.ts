@@ -11,9 +11,9 @@ import type { KubeClaim, PodProblem, VolumeSpec } from './kube.ts'
 export interface ObservedState {
   /** Undefined if the StatefulSet does not exist. */
   readonly set: ObservedSet | undefined
-  readonly latch: BootstrapRecord | undefined
-  /** By pod ordinal: every ordinal that is desired or has a pod, a claim or a member. */
-  readonly slots: ReadonlyMap<number, ObservedReplica>
+  readonly bootstrapRecord: BootstrapRecord | undefined
+  /** Contains every pod ordinal that is desired or has a pod, a claim or a member. */
+  readonly byOrdinal: ReadonlyMap<number, ObservedReplica>
   /** Undefined if no quorum responded. */
   readonly cluster: ObservedCluster | undefined
   /** 64 random bits in hex, used as the nonce if this pass records a bootstrap permit. */
@@ -70,6 +70,7 @@ export interface BootstrapRecord {
   /** `permit`: only this volume may bootstrap a cluster. `cluster`: the cluster has been bootstrapped. */
   readonly phase: 'permit' | 'cluster'
   readonly nonce: string
+  /** The ordinal of the pod that gets the permit. */
   readonly slot: number
   readonly volumeId: string
   /** 0n while the phase is `permit`. */
@@ -128,9 +129,9 @@ export interface ObservedStatus {
 export interface ObservedMember {
   readonly id: bigint
   /**
-   * The pod ordinal. Undefined if the peer URL is not a pod of this StatefulSet, and such a member is never changed.
+   * Undefined if the peer URL is not a pod of this StatefulSet. The controller never changes such a member.
    */
-  readonly slot: number | undefined
+  readonly ordinal: number | undefined
   readonly isLearner: boolean
   /** True once the member has published its name. */
   readonly started: boolean

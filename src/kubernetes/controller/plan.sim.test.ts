@@ -172,7 +172,7 @@ class World {
   // --- the controller's observations and actions ---
 
   observe(): ObservedState {
-    const slots: ObservedState['slots'] = new Map(
+    const byOrdinal: ObservedState['byOrdinal'] = new Map(
       Array.from({ length: 8 }, (_, slot) => {
         const pod = this.pods.get(slot)
         const status = this.#status(slot)
@@ -208,8 +208,8 @@ class World {
     )
     return {
       set: this.#set(),
-      latch: this.latch,
-      slots,
+      bootstrapRecord: this.latch,
+      byOrdinal,
       cluster: this.#cluster(),
       recreating: false,
       refused: new Map(),
@@ -244,7 +244,7 @@ class World {
   }
 
   #listed(): ObservedMember[] {
-    return this.members.map((m) => ({ ...m, peerUrls: [`http://k-${m.slot}.x:2380`] }))
+    return this.members.map((m) => ({ ...m, ordinal: m.slot, peerUrls: [`http://k-${m.slot}.x:2380`] }))
   }
 
   #cluster(): ObservedState['cluster'] {

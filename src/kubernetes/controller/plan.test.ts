@@ -681,7 +681,7 @@ test('a permit names its volume, and its token combines the StatefulSet uid and 
 
 test('a recovery runs once its code is confirmed', () => {
   const asked = draw({ slots: 'Vaa', replicas: 3, set: { recoverQuorum: 'k-0' } })
-  const status = asked.slots.get(0)?.status
+  const status = asked.byOrdinal.get(0)?.status
   assert.ok(status !== undefined)
   const code = recoveryCode(status)
   const message = plan(asked).notices.find(({ reason }) => reason === 'RecoverQuorumCode')?.message ?? ''
@@ -703,7 +703,7 @@ test('QuorumLost gives a ready-to-run command that names the pod with the newest
 
 test('a member outside the StatefulSet is counted, reported and left alone', () => {
   const drawn = draw({ slots: 'LV', replicas: 2 })
-  const stranger = { ...(drawn.cluster?.members[0] ?? assert.fail()), id: 77n, slot: undefined }
+  const stranger = { ...(drawn.cluster?.members[0] ?? assert.fail()), id: 77n, ordinal: undefined }
   const cluster = { ...(drawn.cluster ?? assert.fail()), members: [...(drawn.cluster?.members ?? []), stranger] }
   const made = plan({ ...drawn, cluster })
   assert.equal(made.step, undefined)

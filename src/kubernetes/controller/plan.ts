@@ -1,9 +1,9 @@
 /**
  * The planner: a pure function from the observed state to the next step.
  *
- * The goal is that the voters of the cluster are exactly the members of the pods with ordinals `start` to `start +
- * replicas - 1`, regardless of what happened before. Each pass observes everything again and takes at most one step,
- * and the next pass observes its effect.
+ * The goal is that the voters of the cluster are exactly the members of the pods with ordinals from `start` to
+ * `start + replicas - 1`, regardless of what happened before. Each pass observes everything again and takes at most one
+ * step, and the next pass observes its effect.
  *
  * The order of the rules is the core of the design:
  *
@@ -48,7 +48,7 @@ import { planRollingUpdate, replaceBroken } from './rolling-update.ts'
 import { checkVoterStillNeeded, growVolume, replaceVolume, volumeNotices } from './volumes.ts'
 
 /** A surplus pod with more grace period left than this can wait until a lost replica has been replaced. */
-const graceFloorMs = 120_000
+const minGraceLeftMs = 120_000
 /** A learner without progress for this long is reported but not removed. */
 const stuckAfterMs = 10 * 60_000
 /** A voter that has been unresponsive for this long is reported but not removed. */
@@ -58,28 +58,28 @@ const awayAfterMs = 60_000
  * The result of a rule that matched: a step to take, or a blocked step with its reason. Later rules are not evaluated.
  */
 type Decision = { readonly step?: Step; readonly held?: BlockedStep; readonly notices?: readonly Notice[] }
-type Rule = (view: PlanContext) => Decision | undefined
+type Rule = (context: PlanContext) => Decision | undefined
 
 interface PlanContext {
   readonly observed: ObservedState
   readonly set: ObservedSet
   readonly cluster: ObservedCluster
-  readonly slots: readonly PodView[]
+  readonly pods: readonly PodView[]
   readonly voters: VoterActivity
 }
 
 export function plan(observed: ObservedState): Plan {
   const { set, cluster } = observed
-  const slots = classifyReplicas(observed)
+  const pods = classifyReplicas(observed)
   const ids = observedClusterIds(observed)
   const splitBrain = ids.size > 1
-  const decision = decide(observed, slots, splitBrain)
+  const decision = decide(observed, pods, splitBrain)
   const voters = cluster === undefined ? undefined : getVoterActivity(cluster)
-  const summary = summarize(observed, slots, voters, splitBrain)
-  const notices = [...(decision.notices ?? []), ...statusNotices(observed, slots, summary)]
-  if (set?.deleting === false) notices.push(...podNotices(set, slots), ...volumeNotices(observed, slots))
+  const summary = summarize(observed, pods, voters, splitBrain)
+  const notices = [...(decision.notices ?? []), ...statusNotices(observed, pods, summary)]
+  if (set?.deleting === false) notices.push(...podNotices(set, pods), ...volumeNotices(observed, pods))
   if (splitBrain) notices.push(splitBrainNotice(ids))
-  const result = { step: decision.step, held: decision.held, slots, notices, summary }
+  const result = { step: decision.step, held: decision.held, pods, notices, summary }
   return { ...result, conditions: computeConditions(observed, result) }
 }
 
@@ -87,21 +87,23 @@ export function plan(observed: ObservedState): Plan {
  * Amends the plan after the leader has rejected its step. The leader has fresher information and may run a release with
  * different rules.
  */
-export function withLeaderRejection(observed: ObservedState, planned: Plan, slot: number, why: string): Plan {
-  const seen = observed.cluster && getVoterActivity(observed.cluster)
-  const numbers =
-    seen === undefined || /\d/.test(why) ? '' : `; ${seen.active.size} of ${seen.voters.length} voters are active`
-  const { held, notices } = scaleHeld(slot, 'changed', `the leader rejected the change: ${why}${numbers}`)
+export function withLeaderRejection(observed: ObservedState, planned: Plan, ordinal: number, why: string): Plan {
+  const activity = observed.cluster && getVoterActivity(observed.cluster)
+  const counts =
+    activity === undefined || /\d/.test(why)
+      ? ''
+      : `; ${activity.active.size} of ${activity.voters.length} voters are active`
+  const { held, notices } = scaleHeld(ordinal, 'changed', `the leader rejected the change: ${why}${counts}`)
   const result = { ...planned, step: undefined, held, notices: [...planned.notices, ...notices] }
   return { ...result, conditions: computeConditions(observed, result) }
 }
 
-function scaleHeld(slot: number, what: string, text: string): { held: BlockedStep; notices: Notice[] } {
-  const notice = warning('ScaleHeld', `${slot}/${text}`, `pod ${slot} cannot be ${what} now: ${text}`)
-  return { held: { reason: 'quorum', slot, text }, notices: [notice] }
+function scaleHeld(ordinal: number, action: string, text: string): { held: BlockedStep; notices: Notice[] } {
+  const notice = warning('ScaleHeld', `${ordinal}/${text}`, `pod ${ordinal} cannot be ${action} now: ${text}`)
+  return { held: { reason: 'quorum', slot: ordinal, text }, notices: [notice] }
 }
 
-function decide(observed: ObservedState, slots: readonly PodView[], splitBrain: boolean): Decision {
+function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: boolean): Decision {
   const { set, cluster } = observed
   // Recreation has top priority, because no pod is replaced while there is no StatefulSet.
   if (observed.recreating && observed.policy.replaceVolumes) return { step: { kind: 'recreateSet' } }
@@ -109,16 +111,16 @@ function decide(observed: ObservedState, slots: readonly PodView[], splitBrain: 
   if (set === undefined || set.deleting || splitBrain) return {}
   if (set.paused) return {}
   if (set.replicas === 0) return { notices: [hibernatedNotice(observed)] }
-  const growth = growVolume(observed, slots)
+  const growth = growVolume(observed, pods)
   if (growth !== undefined) return { step: growth }
-  const broken = observed.policy.managedUpdates ? replaceBroken(set, slots) : undefined
+  const broken = observed.policy.managedUpdates ? replaceBroken(set, pods) : undefined
   if (broken !== undefined) return { step: broken }
   if (cluster === undefined) return bootstrap(observed, set) ?? recover(observed, set) ?? {}
   const bootstrapping = bootstrap(observed, set)
   if (bootstrapping?.step !== undefined) return bootstrapping
-  const view: PlanContext = { observed, set, cluster, slots, voters: getVoterActivity(cluster) }
+  const context: PlanContext = { observed, set, cluster, pods, voters: getVoterActivity(cluster) }
   for (const rule of rules) {
-    const decision = rule(view)
+    const decision = rule(context)
     if (decision !== undefined) return decision
   }
   return {}
@@ -138,21 +140,21 @@ const rules: readonly Rule[] = [
 ]
 
 /** Removes members that no pod can claim, because they block other pods from joining. */
-function removeOrphan(view: PlanContext): Decision | undefined {
-  const orphan = view.slots.find(({ state }) => state === 'orphan')
-  if (orphan !== undefined) return remove(view, orphan, 'orphan')
-  const unstarted = view.slots.find(({ wanted, member }) => !wanted && member?.started === false && member.isLearner)
-  return unstarted === undefined ? undefined : remove(view, unstarted, 'scaleDown')
+function removeOrphan(context: PlanContext): Decision | undefined {
+  const orphan = context.pods.find(({ state }) => state === 'orphan')
+  if (orphan !== undefined) return remove(context, orphan, 'orphan')
+  const unstarted = context.pods.find(({ wanted, member }) => !wanted && member?.started === false && member.isLearner)
+  return unstarted === undefined ? undefined : remove(context, unstarted, 'scaleDown')
 }
 
 /** Removes a member whose data is lost or corrupt, so that its pod can rejoin as a new member. */
-function removeLost(view: PlanContext): Decision | undefined {
-  const lost = view.slots.find(({ state, seen }) => state === 'dataLost' && seen.lostForMs >= lostAfterMs)
-  if (lost !== undefined) return remove(view, lost, 'dataLost')
-  const corrupt = view.slots.find(({ state }) => state === 'corrupt')
-  if (corrupt !== undefined) return remove(view, corrupt, 'corrupt')
-  const unreachable = view.slots.find((slot) => slot.state === 'away' && isReplaceableUnreachable(view, slot))
-  return unreachable === undefined ? undefined : remove(view, unreachable, 'unreachable')
+function removeLost(context: PlanContext): Decision | undefined {
+  const lost = context.pods.find(({ state, seen }) => state === 'dataLost' && seen.lostForMs >= lostAfterMs)
+  if (lost !== undefined) return remove(context, lost, 'dataLost')
+  const corrupt = context.pods.find(({ state }) => state === 'corrupt')
+  if (corrupt !== undefined) return remove(context, corrupt, 'corrupt')
+  const unreachable = context.pods.find((view) => view.state === 'away' && isReplaceableUnreachable(context, view))
+  return unreachable === undefined ? undefined : remove(context, unreachable, 'unreachable')
 }
 
 /** True if the policy allows replacing this pod: it has long been unresponsive, and Kubernetes has no node for it. */
@@ -161,21 +163,24 @@ function isReplaceableUnreachable({ observed }: PlanContext, { seen: { pod, sile
   return replaceUnreachableMs > 0 && silentForMs >= replaceUnreachableMs && (pod?.node ?? '') === ''
 }
 
-const replacing: ReadonlySet<PodState> = new Set(['vacant', 'joining', 'catchingUp'])
+const replacingStates: ReadonlySet<PodState> = new Set(['vacant', 'joining', 'catchingUp'])
 
 /** Replaces lost replicas before removing surplus ones, as long as the surplus pods can wait. */
-function replaceBeforeShrinking(view: PlanContext): Decision | undefined {
-  const surplus = view.slots.filter(({ state }) => state === 'surplusLive')
+function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
+  const surplus = context.pods.filter(({ state }) => state === 'surplusLive')
   if (surplus.length === 0) return undefined
-  if (surplus.some(({ seen }) => (seen.pod?.graceLeftMs ?? Number.POSITIVE_INFINITY) <= graceFloorMs)) return undefined
+  if (surplus.some(({ seen }) => (seen.pod?.graceLeftMs ?? Number.POSITIVE_INFINITY) <= minGraceLeftMs))
+    return undefined
   // If no desired pod lacks a voter, shrink first. Growing would only enlarge the quorum.
-  const wanted = desiredOrdinals(view.set).length
-  if (wanted <= wantedVoters(view)) return undefined
-  const decision = view.slots.some((slot) => slot.wanted && replacing.has(slot.state)) ? grow(view) : undefined
+  const wanted = desiredOrdinals(context.set).length
+  if (wanted <= wantedVoters(context)) return undefined
+  const decision = context.pods.some((view) => view.wanted && replacingStates.has(view.state))
+    ? grow(context)
+    : undefined
   // Wait for a learner that is catching up, but do not let a change that the guard blocks delay the removals.
   if (decision !== undefined && decision.held?.reason !== 'quorum') return decision
-  const incoming = view.slots.find(({ wanted, state }) => wanted && (state === 'pending' || state === 'joining'))
-  if (incoming === undefined || view.voters.voters.length > wanted) return undefined
+  const incoming = context.pods.find(({ wanted, state }) => wanted && (state === 'pending' || state === 'joining'))
+  if (incoming === undefined || context.voters.voters.length > wanted) return undefined
   const text = `${wanted} voters are desired, and pod ${incoming.ordinal} has not joined yet to replace a surplus voter`
   return { held: { reason: 'catchUp', slot: incoming.ordinal, text } }
 }
@@ -184,27 +189,28 @@ function replaceBeforeShrinking(view: PlanContext): Decision | undefined {
  * Removes dead members first, then learners, then the highest ordinal. The leader is last, after it has transferred
  * leadership.
  */
-function shrink(view: PlanContext): Decision | undefined {
-  const surplus = view.slots.filter(({ state }) => state === 'surplusDead' || state === 'surplusLive')
+function shrink(context: PlanContext): Decision | undefined {
+  const surplus = context.pods.filter(({ state }) => state === 'surplusDead' || state === 'surplusLive')
   if (surplus.length === 0) return undefined
   const rank = ({ state, member, ordinal }: PodView): [number, number, number] => [
-    member?.id === view.cluster.leader ? 1 : 0,
+    member?.id === context.cluster.leader ? 1 : 0,
     state === 'surplusDead' ? 0 : member?.isLearner === true ? 1 : 2,
     -ordinal,
   ]
   const [first] = surplus.toSorted((a, b) => compare(rank(a), rank(b)))
   if (first === undefined) return undefined
-  if (first.member?.id === view.cluster.leader && view.cluster.members.length > 1) return moveLeader(view, first)
-  return remove(view, first, 'scaleDown')
+  if (first.member?.id === context.cluster.leader && context.cluster.members.length > 1)
+    return moveLeader(context, first)
+  return remove(context, first, 'scaleDown')
 }
 
 /**
  * Updates a peer URL after its scheme, domain or Service has changed. The member list is updated before the pods are.
  */
-function updatePeerUrl(view: PlanContext): Decision | undefined {
-  for (const { ordinal, wanted, member, seen } of view.slots) {
+function updatePeerUrl(context: PlanContext): Decision | undefined {
+  for (const { ordinal, wanted, member, seen } of context.pods) {
     if (!wanted || member === undefined || member.peerUrls.join() === seen.peerUrl) continue
-    const { digest } = view.cluster
+    const { digest } = context.cluster
     const step: Step = { kind: 'update', slot: ordinal, memberId: member.id, peerUrl: seen.peerUrl, expected: digest }
     return { step }
   }
@@ -212,11 +218,11 @@ function updatePeerUrl(view: PlanContext): Decision | undefined {
 }
 
 /** Promotes the learner if it has caught up. Otherwise adds a learner for the lowest vacant ordinal. */
-function grow(view: PlanContext): Decision | undefined {
-  const { cluster, slots, voters } = view
-  const learner = slots.find(({ wanted, state, member }) => wanted && state === 'catchingUp' && member?.isLearner)
-  if (learner?.member !== undefined) return promote(view, learner, learner.member.id)
-  const vacant = slots.find(({ state }) => state === 'vacant')
+function grow(context: PlanContext): Decision | undefined {
+  const { cluster, pods, voters } = context
+  const learner = pods.find(({ wanted, state, member }) => wanted && state === 'catchingUp' && member?.isLearner)
+  if (learner?.member !== undefined) return promote(context, learner, learner.member.id)
+  const vacant = pods.find(({ state }) => state === 'vacant')
   if (vacant?.seen.status === undefined) return undefined
   const learners = cluster.members.filter(({ isLearner }) => isLearner).length
   const text = checkLearnerAddition(voters, learners)
@@ -232,29 +238,29 @@ function grow(view: PlanContext): Decision | undefined {
   return { step }
 }
 
-function changeVolume(view: PlanContext): Decision | undefined {
-  const step = replaceVolume(view)
+function changeVolume(context: PlanContext): Decision | undefined {
+  const step = replaceVolume(context)
   return step && { step }
 }
 
-function update({ observed, set, cluster, slots, voters }: PlanContext): Decision | undefined {
-  return observed.policy.managedUpdates ? planRollingUpdate({ set, slots, voters, leader: cluster.leader }) : undefined
+function update({ observed, set, cluster, pods, voters }: PlanContext): Decision | undefined {
+  return observed.policy.managedUpdates ? planRollingUpdate({ set, pods, voters, leader: cluster.leader }) : undefined
 }
 
 /**
  * Deletes the volume of an undesired ordinal, or one that no node can reach, once a quorum confirms that no member uses
  * it.
  */
-function reclaim(view: PlanContext): Decision | undefined {
-  const { observed, cluster, slots } = view
-  const isUseless = (slot: PodView): boolean =>
-    slot.state === 'absent'
-      ? observed.policy.pvcReclaim === 'Delete' && slot.seen.podGoneForMs >= goneAfterMs
-      : slot.state === 'pending' && isReplaceableUnreachable(view, slot)
-  for (const slot of slots.toReversed()) {
-    const { claim } = slot.seen
-    if (claim === undefined || claim.deleting || !isUseless(slot)) continue
-    return { step: { kind: 'deleteClaim', slot: slot.ordinal, claim, expected: cluster.digest } }
+function reclaim(context: PlanContext): Decision | undefined {
+  const { observed, cluster, pods } = context
+  const isReclaimable = (view: PodView): boolean =>
+    view.state === 'absent'
+      ? observed.policy.pvcReclaim === 'Delete' && view.seen.podGoneForMs >= goneAfterMs
+      : view.state === 'pending' && isReplaceableUnreachable(context, view)
+  for (const view of pods.toReversed()) {
+    const { claim } = view.seen
+    if (claim === undefined || claim.deleting || !isReclaimable(view)) continue
+    return { step: { kind: 'deleteClaim', slot: view.ordinal, claim, expected: cluster.digest } }
   }
   return undefined
 }
@@ -262,18 +268,19 @@ function reclaim(view: PlanContext): Decision | undefined {
 function promote({ cluster, voters }: PlanContext, { ordinal }: PodView, memberId: bigint): Decision {
   const { standing, leader, commit } = cluster
   const lastIndex = Math.max(commit, standing.get(leader)?.match ?? 0)
-  const behind = checkLearnerCaughtUp(standing.get(memberId), { commit, lastIndex })
-  if (behind !== undefined) return { held: { reason: 'catchUp', slot: ordinal, text: behind } }
+  const lagReason = checkLearnerCaughtUp(standing.get(memberId), { commit, lastIndex })
+  if (lagReason !== undefined) return { held: { reason: 'catchUp', slot: ordinal, text: lagReason } }
   const text = checkPromotionQuorum(voters)
   if (text !== undefined) return scaleHeld(ordinal, 'promoted', text)
   return { step: { kind: 'promote', slot: ordinal, memberId, expected: cluster.digest } }
 }
 
-function remove(view: PlanContext, { ordinal, member }: PodView, cause: RemovalCause): Decision | undefined {
-  const { cluster, voters } = view
+function remove(context: PlanContext, { ordinal, member }: PodView, cause: RemovalCause): Decision | undefined {
+  const { cluster, voters } = context
   if (member === undefined) return undefined
   const text =
-    checkVoterRemoval(voters, member.id) ?? (cause === 'scaleDown' ? checkVoterStillNeeded(view, member.id) : undefined)
+    checkVoterRemoval(voters, member.id) ??
+    (cause === 'scaleDown' ? checkVoterStillNeeded(context, member.id) : undefined)
   if (text === undefined) {
     return { step: { kind: 'remove', slot: ordinal, memberId: member.id, cause, expected: cluster.digest } }
   }
@@ -281,8 +288,8 @@ function remove(view: PlanContext, { ordinal, member }: PodView, cause: RemovalC
 }
 
 /** Transfers leadership to the active voter with the lowest desired ordinal, and waits if there is none. */
-function moveLeader({ cluster, set, slots, voters }: PlanContext, from: PodView): Decision {
-  const transferee = slots.find(
+function moveLeader({ cluster, set, pods, voters }: PlanContext, from: PodView): Decision {
+  const transferee = pods.find(
     ({ wanted, member, ordinal }) =>
       wanted &&
       isDesiredOrdinal(set, ordinal) &&
@@ -300,7 +307,7 @@ function moveLeader({ cluster, set, slots, voters }: PlanContext, from: PodView)
 
 function classifyReplicas(observed: ObservedState): PodView[] {
   const { set, cluster } = observed
-  return [...observed.slots]
+  return [...observed.byOrdinal]
     .sort(([a], [b]) => a - b)
     .map(([ordinal, seen]) => {
       const wanted = set !== undefined && isDesiredOrdinal(set, ordinal)
@@ -308,34 +315,34 @@ function classifyReplicas(observed: ObservedState): PodView[] {
     })
 }
 
-function wantedVoters({ slots }: Pick<PlanContext, 'slots'>): number {
-  return slots.filter(({ wanted, member }) => wanted && member?.isLearner === false).length
+function wantedVoters({ pods }: Pick<PlanContext, 'pods'>): number {
+  return pods.filter(({ wanted, member }) => wanted && member?.isLearner === false).length
 }
 
-const settled: ReadonlySet<PodState> = new Set(['voter', 'away', 'absent'])
+const settledStates: ReadonlySet<PodState> = new Set(['voter', 'away', 'absent'])
 
 function summarize(
   { set, cluster }: ObservedState,
-  slots: readonly PodView[],
+  pods: readonly PodView[],
   voters: VoterActivity | undefined,
   splitBrain: boolean,
 ): Summary {
   const desired = set?.replicas ?? 0
   const synced =
     cluster !== undefined &&
-    slots.every(({ state }) => settled.has(state) || state === 'released') &&
-    wantedVoters({ slots }) === desired
+    pods.every(({ state }) => settledStates.has(state) || state === 'released') &&
+    wantedVoters({ pods }) === desired
   const learner = cluster?.members.find(({ isLearner }) => isLearner)
   const match = learner === undefined ? undefined : (cluster?.standing.get(learner.id)?.match ?? 0)
   return {
     desired,
     voters: voters?.voters.length ?? 0,
     learners: cluster?.members.filter(({ isLearner }) => isLearner).length ?? 0,
-    away: slots.filter(({ state }) => state === 'away').length,
+    away: pods.filter(({ state }) => state === 'away').length,
     quorumMargin: voters === undefined ? undefined : quorumMargin(voters),
     splitBrain,
     synced,
-    leaderSlot: cluster?.members.find(({ id }) => id === cluster.leader)?.slot,
+    leaderOrdinal: cluster?.members.find(({ id }) => id === cluster.leader)?.ordinal,
     learnerLagEntries: match === undefined ? 0 : Math.max(0, (cluster?.commit ?? 0) - match),
   }
 }
@@ -350,7 +357,7 @@ function compare(a: readonly number[], b: readonly number[]): number {
 
 // --- events for operators ---
 
-function statusNotices({ set, cluster }: ObservedState, slots: readonly PodView[], summary: Summary): Notice[] {
+function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[], summary: Summary): Notice[] {
   if (set === undefined || set.replicas === 0) return []
   const notices: Notice[] = []
   const warn = (reason: Notice['reason'], key: string, message: string): void => {
@@ -365,7 +372,7 @@ function statusNotices({ set, cluster }: ObservedState, slots: readonly PodView[
         : `as with ${odd}, writes stop when ${n - majoritySize(n) + 1} are unavailable`
     warn('EvenMemberCount', String(n), `${n} voters: ${text}; ${odd} or ${n + 1} would be better`)
   }
-  for (const { ordinal, state, seen, member } of slots) {
+  for (const { ordinal, state, seen, member } of pods) {
     if (state === 'away' && seen.silentForMs >= awayAfterMs) {
       const where = seen.pod === undefined ? 'it does not exist' : `its node is ${seen.pod.node || 'not assigned yet'}`
       const force = seen.pod?.terminating === true ? ' If that node is permanently lost, force-delete the pod.' : ''
@@ -397,32 +404,32 @@ function statusNotices({ set, cluster }: ObservedState, slots: readonly PodView[
       )
     }
   }
-  const foreign = cluster?.members.filter(({ slot }) => slot === undefined) ?? []
+  const foreign = cluster?.members.filter(({ ordinal }) => ordinal === undefined) ?? []
   for (const { id, peerUrls } of foreign) {
     const text = `member ${id.toString(16)} at ${peerUrls.join()} belongs to no pod of this StatefulSet: it still counts as a member, and the controller does not change it`
     warn('ForeignMember', id.toString(16), text)
   }
   const byNode = new Map<string, PodView[]>()
-  for (const slot of slots) {
-    const node = slot.seen.pod?.node ?? ''
-    if (slot.state === 'voter' && node !== '') byNode.set(node, [...(byNode.get(node) ?? []), slot])
+  for (const view of pods) {
+    const node = view.seen.pod?.node ?? ''
+    if (view.state === 'voter' && node !== '') byNode.set(node, [...(byNode.get(node) ?? []), view])
   }
   for (const [node, colocated] of byNode) {
     if (colocated.length < 2 || summary.voters < 3) continue
-    const which = colocated.map(({ ordinal }) => ordinal).join(' and ')
+    const ordinals = colocated.map(({ ordinal }) => ordinal).join(' and ')
     warn(
       'SharedNode',
-      `${node}/${which}`,
-      `pods ${which} share node ${node}: a node failure would take them down together`,
+      `${node}/${ordinals}`,
+      `pods ${ordinals} share node ${node}: a node failure would take them down together`,
     )
   }
   return notices
 }
 
-function hibernatedNotice({ slots, latch }: ObservedState): Notice {
-  const claims = [...slots.values()].filter(({ claim }) => claim !== undefined).length
+function hibernatedNotice({ byOrdinal, bootstrapRecord }: ObservedState): Notice {
+  const claims = [...byOrdinal.values()].filter(({ claim }) => claim !== undefined).length
   const message = `scaled to 0: membership and ${claims} volumes are kept; scale back to wake the cluster`
-  return { type: 'Normal', reason: 'Hibernated', message, key: `Hibernated/${latch?.clusterId ?? 0n}` }
+  return { type: 'Normal', reason: 'Hibernated', message, key: `Hibernated/${bootstrapRecord?.clusterId ?? 0n}` }
 }
 
 function splitBrainNotice(ids: ReadonlyMap<bigint, string>): Notice {

@@ -6,8 +6,8 @@ import { goneAfterMs, type PodView } from './pod-state.ts'
 /** A new pod normally waits a while for its volume, its node and its image. */
 const pendingAfterMs = 30_000
 
-export function podNotices(set: ObservedSet, slots: readonly PodView[]): Notice[] {
-  return slots.flatMap(({ wanted, ordinal, seen: { pod, podMissingForMs, status, silentForMs } }) => {
+export function podNotices(set: ObservedSet, pods: readonly PodView[]): Notice[] {
+  return pods.flatMap(({ wanted, ordinal, seen: { pod, podMissingForMs, status, silentForMs } }) => {
     if (!wanted) return []
     const name = `${set.name}-${ordinal}`
     if (podMissingForMs >= goneAfterMs) {

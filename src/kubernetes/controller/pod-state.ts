@@ -45,6 +45,7 @@ export const lostAfterMs = 10_000
 /** A missing pod counts as permanently gone after this long. */
 export const goneAfterMs = 30_000
 
+/** One pod ordinal with its observations, its member and the resulting state. The pod itself may not exist. */
 export interface PodView {
   readonly ordinal: number
   readonly wanted: boolean
@@ -60,7 +61,7 @@ export function classifyPod(options: {
   readonly cluster: ObservedCluster | undefined
 }): PodView {
   const { ordinal, wanted, seen, cluster } = options
-  const member = cluster?.members.find(({ slot }) => slot === ordinal)
+  const member = cluster?.members.find((each) => each.ordinal === ordinal)
   const state = wanted ? classifyDesired(seen, member, cluster) : classifySurplus(seen, member)
   return { ordinal, wanted, state, seen, member }
 }

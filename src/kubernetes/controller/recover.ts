@@ -19,7 +19,7 @@ import {
 } from './observed.ts'
 
 interface ReachableMember {
-  readonly slot: number
+  readonly ordinal: number
   readonly status: ObservedStatus
 }
 
@@ -27,8 +27,8 @@ export function recover(
   observed: ObservedState,
   set: ObservedSet,
 ): { readonly step?: Step; readonly notices: readonly Notice[] } | undefined {
-  const reachable = [...observed.slots].flatMap(([slot, { status }]): ReachableMember[] =>
-    status !== undefined && status.memberId !== 0n && status.members.length > 0 ? [{ slot, status }] : [],
+  const reachable = [...observed.byOrdinal].flatMap(([ordinal, { status }]): ReachableMember[] =>
+    status !== undefined && status.memberId !== 0n && status.members.length > 0 ? [{ ordinal, status }] : [],
   )
   const [newest] = reachable.toSorted((a, b) => compareLogs(b.status, a.status))
   if (newest === undefined) return undefined
@@ -40,21 +40,21 @@ export function recover(
   return handleRecoveryRequest({ set, podName: set.recoverQuorum, reachable, newest, voters, notices })
 }
 
-/** If too few pods are desired for a quorum of the existing voters, reports the replica count that is needed. */
+/** Reports the required replica count if the current count is too low for a quorum of the existing voters. */
 function wakeNotice(set: ObservedSet, voters: readonly ObservedMember[]): Notice | undefined {
-  const slots = voters.flatMap(({ slot }) => (slot === undefined ? [] : [slot])).sort((a, b) => a - b)
-  const elsewhere = voters.length - slots.length
+  const ordinals = voters.flatMap(({ ordinal }) => (ordinal === undefined ? [] : [ordinal])).sort((a, b) => a - b)
+  const foreignCount = voters.length - ordinals.length
   const needed = majoritySize(voters.length)
-  const have = elsewhere + slots.filter((slot) => isDesiredOrdinal(set, slot)).length
-  const highest = slots[needed - elsewhere - 1]
-  const lowest = slots[0]
-  if (have >= needed || highest === undefined || lowest === undefined) return undefined
-  const wake =
+  const available = foreignCount + ordinals.filter((ordinal) => isDesiredOrdinal(set, ordinal)).length
+  const highest = ordinals[needed - foreignCount - 1]
+  const lowest = ordinals[0]
+  if (available >= needed || highest === undefined || lowest === undefined) return undefined
+  const remedy =
     lowest < set.start
       ? `spec.ordinals.start=${lowest}, with ${highest - lowest + 1} replicas or more,`
       : `kubectl scale statefulset ${set.name} --replicas=${highest - set.start + 1} or more`
-  const message = `${needed} of ${voters.length} voters are needed, but only ${have} can run with ${set.replicas} replicas: \
-${wake} wakes the cluster. Nothing was changed`
+  const message = `${needed} of ${voters.length} voters are needed, but only ${available} can run with ${set.replicas} replicas: \
+${remedy} wakes the cluster. Nothing was changed`
   return { type: 'Warning', reason: 'WakeBlocked', message, key: `WakeBlocked/${set.replicas}/${voters.length}` }
 }
 
@@ -68,7 +68,7 @@ function lostNotice({
   const needed = majoritySize(voters.length)
   // With enough reachable voters, an election is in progress.
   if (responding >= needed) return undefined
-  const message = `${responding} of ${voters.length} voters respond, ${needed} are needed. The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.slot}`
+  const message = `${responding} of ${voters.length} voters respond, ${needed} are needed. The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
   return { type: 'Warning', reason: 'QuorumLost', message, key: `QuorumLost/${responding}/${voters.length}` }
 }
 
@@ -92,7 +92,7 @@ function handleRecoveryRequest({ set, podName, reachable, newest, voters, notice
     }
     return { notices: [...notices, notice] }
   }
-  const chosen = reachable.find(({ slot }) => podName === `${set.name}-${slot}`)
+  const chosen = reachable.find(({ ordinal }) => podName === `${set.name}-${ordinal}`)
   if (chosen === undefined) return reject('that pod does not respond, or has no member')
   if (chosen.status.phase !== 'running') return reject(`that pod is ${chosen.status.phase}: ${chosen.status.reason}`)
   const responding = countReachableVoters(reachable, voters)
@@ -100,12 +100,12 @@ function handleRecoveryRequest({ set, podName, reachable, newest, voters, notice
     return reject(`${responding} of ${voters.length} voters respond: a quorum can form`)
   if (compareLogs(newest.status, chosen.status) > 0) {
     return reject(
-      `${set.name}-${newest.slot} holds a newer log (${formatLogPosition(newest.status)} compared with ${formatLogPosition(chosen.status)})`,
+      `${set.name}-${newest.ordinal} holds a newer log (${formatLogPosition(newest.status)} compared with ${formatLogPosition(chosen.status)})`,
     )
   }
   const code = recoveryCode(chosen.status)
   if (set.recoverQuorumConfirm === code) {
-    const step: Step = { kind: 'recover', slot: chosen.slot, memberId: chosen.status.memberId, code }
+    const step: Step = { kind: 'recover', slot: chosen.ordinal, memberId: chosen.status.memberId, code }
     return { step, notices }
   }
   const others = voters.filter(({ id }) => id !== chosen.status.memberId).map(({ id }) => id.toString(16))
@@ -121,8 +121,8 @@ export function recoveryCode({ clusterId, memberId, lastTerm, lastIndex }: Obser
 }
 
 function countReachableVoters(reachable: readonly ReachableMember[], voters: readonly ObservedMember[]): number {
-  const good = reachable.filter(({ status: { phase } }) => phase !== 'corrupt' && phase !== 'foreignData')
-  return voters.filter(({ id }) => good.some(({ status }) => status.memberId === id)).length
+  const usable = reachable.filter(({ status: { phase } }) => phase !== 'corrupt' && phase !== 'foreignData')
+  return voters.filter(({ id }) => usable.some(({ status }) => status.memberId === id)).length
 }
 
 function formatLogPosition({ lastTerm, lastIndex }: ObservedStatus): string {

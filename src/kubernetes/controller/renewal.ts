@@ -25,7 +25,7 @@ export interface StoredCertificates {
   readonly pair: KeyPair | undefined
   readonly trusted: TrustBundle
   /** True if the operator has requested a new certificate regardless of the current one's age. */
-  readonly ordered: boolean
+  readonly renewalRequested: boolean
 }
 
 export interface TrustBundle {
@@ -55,23 +55,23 @@ function propagationMs({ certificateMs }: CertificateLifetimes): number {
  * @throws Error if a stored certificate or key cannot be parsed
  */
 export function planRenewal(
-  { authority: pair, trusted, ...kept }: StoredCertificates,
-  wanted: RenewalOptions,
-): { readonly make: 'authority' | 'certificate' | undefined; readonly trusted: TrustBundle } {
-  const { nowMs, hosts } = wanted
+  { authority: pair, trusted, ...stored }: StoredCertificates,
+  options: RenewalOptions,
+): { readonly toIssue: 'authority' | 'certificate' | undefined; readonly trusted: TrustBundle } {
+  const { nowMs, hosts } = options
   const authority = pair && new X509Certificate(pair.cert)
-  if (authority === undefined || isDue(authority, nowMs)) return { make: 'authority', trusted }
+  if (authority === undefined || isDue(authority, nowMs)) return { toIssue: 'authority', trusted }
   const known = certificatesIn(trusted.pem).filter(({ validTo }) => Date.parse(validTo) > nowMs)
   const others = known.filter(({ fingerprint256 }) => fingerprint256 !== authority.fingerprint256)
   const isNew = others.length === known.length || Number.isNaN(trusted.sinceMs)
   const next = { pem: [authority, ...others].join(''), sinceMs: isNew ? nowMs : trusted.sinceMs }
-  const certificate = usable(kept.pair, known, nowMs)
+  const certificate = findUsableCertificate(stored.pair, known, nowMs)
   // Without a usable certificate no members are connected, so there is no reason to wait.
-  if (certificate === undefined) return { make: 'certificate', trusted: next }
-  const due = kept.ordered || isDue(certificate, nowMs) || !coversHosts(certificate, hosts)
+  if (certificate === undefined) return { toIssue: 'certificate', trusted: next }
+  const due = stored.renewalRequested || isDue(certificate, nowMs) || !coversHosts(certificate, hosts)
   // A member that accepts the current certificate also accepts a new one from the same CA.
-  const spread = certificate.verify(authority.publicKey) || nowMs - next.sinceMs >= propagationMs(wanted)
-  return { make: due && spread ? 'certificate' : undefined, trusted: next }
+  const isCaPropagated = certificate.verify(authority.publicKey) || nowMs - next.sinceMs >= propagationMs(options)
+  return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
 }
 
 function certificatesIn(pem: string): readonly X509Certificate[] {
@@ -85,18 +85,18 @@ function isDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean 
 }
 
 /** Returns the certificate if it is unexpired, matches its key and was issued by a trusted CA. */
-function usable(
+function findUsableCertificate(
   pair: KeyPair | undefined,
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): X509Certificate | undefined {
   if (pair === undefined) return undefined
   const certificate = new X509Certificate(pair.cert)
-  const good =
+  const isUsable =
     Date.parse(certificate.validTo) > nowMs &&
     certificate.checkPrivateKey(createPrivateKey(pair.key)) &&
     trusted.some((authority) => certificate.checkIssued(authority) && certificate.verify(authority.publicKey))
-  return good ? certificate : undefined
+  return isUsable ? certificate : undefined
 }
 
 function coversHosts({ subjectAltName = '' }: X509Certificate, hosts: readonly string[]): boolean {
@@ -109,8 +109,8 @@ function coversHosts({ subjectAltName = '' }: X509Certificate, hosts: readonly s
  * would be renewed endlessly.
  */
 function canonical(hosts: readonly string[]): string {
-  const spelled = hosts.map((host) =>
+  const normalized = hosts.map((host) =>
     isIPv6(host) ? new SocketAddress({ address: host, family: 'ipv6' }).address : host,
   )
-  return [...new Set(spelled)].toSorted().join()
+  return [...new Set(normalized)].toSorted().join()
 }

@@ -48,8 +48,8 @@ export class Reporter {
     const annotations: Record<string, string> = {}
     const line = summaryLine(statefulSet, plan)
     if (set.annotations[metadataKeys.membership] !== line) annotations[metadataKeys.membership] = line
-    const { latch } = observation.observed
-    const recordedId = latch?.phase === 'cluster' ? latch.clusterId.toString(16) : undefined
+    const { bootstrapRecord } = observation.observed
+    const recordedId = bootstrapRecord?.phase === 'cluster' ? bootstrapRecord.clusterId.toString(16) : undefined
     if (recordedId !== undefined && set.annotations[metadataKeys.clusterId] !== recordedId)
       annotations[metadataKeys.clusterId] = recordedId
     if (Object.keys(annotations).length > 0) await kube.annotateSet(annotations)
@@ -66,22 +66,22 @@ export class Reporter {
   /** Reports each notice once, and again only if it has cleared in between. */
   #reportNotices(notices: readonly Notice[]): void {
     const { kube, logger } = this.#options
-    const now = new Set<string>()
+    const currentKeys = new Set<string>()
     for (const { type, reason, message, key } of notices) {
-      now.add(key)
+      currentKeys.add(key)
       if (this.#reported.has(key)) continue
       logger[type === 'Warning' ? 'warn' : 'info'](message, { reason })
       kube.postEvent({ type, reason, message })
       this.#reported.add(key)
     }
-    this.#reported = now
+    this.#reported = currentKeys
   }
 
   async #labelPods(observation: Observation, plan: Plan): Promise<void> {
     const { kube } = this.#options
     for (const pod of observation.pods) {
-      const slot = plan.slots.find(({ ordinal }) => ordinal === parsePodName(pod.name)?.ordinal)
-      const role = slot === undefined ? '' : roleOf(slot, observation)
+      const view = plan.pods.find(({ ordinal }) => ordinal === parsePodName(pod.name)?.ordinal)
+      const role = view === undefined ? '' : getRoleLabel(view, observation)
       if (role !== '' && pod.labels[metadataKeys.role] !== role)
         await kube.labelPod(pod.name, { [metadataKeys.role]: role })
     }
@@ -91,11 +91,11 @@ export class Reporter {
     const { kube, statefulSet } = this.#options
     // The bootstrap record is written first. Before that there is nothing to report, unless pods are failing.
     const degraded = plan.conditions.some(({ type, status }) => type === 'Degraded' && status === 'True')
-    if (observed.latch === undefined && membership === undefined && !degraded) return
+    if (observed.bootstrapRecord === undefined && membership === undefined && !degraded) return
     const status = statusYaml(statefulSet, plan, (condition) => this.#since(condition))
     if (getStatusText(membership) === status) return
     // Recreate a deleted ConfigMap with the bootstrap record from the annotation.
-    const data = membership?.data ?? withBootstrapRecord(undefined, observed.latch)
+    const data = membership?.data ?? withBootstrapRecord(undefined, observed.bootstrapRecord)
     // Ignore a write conflict: the next pass writes the status again.
     await kube.writeMembership(withStatus(data, status), membership)
   }
@@ -109,7 +109,7 @@ export class Reporter {
   }
 }
 
-function roleOf({ state, member, seen }: PodView, { observed }: Observation): string {
+function getRoleLabel({ state, member, seen }: PodView, { observed }: Observation): string {
   if (member === undefined || seen.status === undefined) return state === 'vacant' ? 'joining' : ''
   if (member.id === observed.cluster?.leader) return 'leader'
   return member.isLearner ? 'learner' : state === 'joining' ? 'joining' : 'voter'
@@ -156,7 +156,7 @@ function eventForStep(step: Step, plan: Plan): { reason: NoticeReason; message: 
         message: `pod ${step.slot} was promoted to voter${id}: ${plan.summary.voters + 1} voters`,
       }
     case 'remove': {
-      const wasLearner = plan.slots.some(({ member }) => member?.id === step.memberId && member.isLearner)
+      const wasLearner = plan.pods.some(({ member }) => member?.id === step.memberId && member.isLearner)
       const left = `${plan.summary.voters - (wasLearner ? 0 : 1)} voters are left`
       if (step.cause === 'scaleDown')
         return { reason: 'MemberRemoved', message: `pod ${step.slot} was removed${id}: ${left}` }

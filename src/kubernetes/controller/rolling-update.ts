@@ -22,10 +22,10 @@ function isOutdated({ updateRevision }: ObservedSet, { wanted, seen: { pod } }: 
 }
 
 /** Restarts an outdated pod that is broken. This needs no quorum, because such a pod does not contribute to one. */
-export function replaceBroken(set: ObservedSet, slots: readonly PodView[]): Step | undefined {
-  const broken = slots.find((slot) => {
-    const { pod, status, silentForMs } = slot.seen
-    if (!isOutdated(set, slot) || pod?.ready !== false) return false
+export function replaceBroken(set: ObservedSet, pods: readonly PodView[]): Step | undefined {
+  const broken = pods.find((view) => {
+    const { pod, status, silentForMs } = view.seen
+    if (!isOutdated(set, view) || pod?.ready !== false) return false
     return status === undefined ? silentForMs >= brokenAfterMs : status.memberId === 0n
   })
   return broken && restart(broken)
@@ -33,29 +33,29 @@ export function replaceBroken(set: ObservedSet, slots: readonly PodView[]): Step
 
 export function planRollingUpdate({
   set,
-  slots,
+  pods,
   voters,
   leader,
 }: {
   readonly set: ObservedSet
-  readonly slots: readonly PodView[]
+  readonly pods: readonly PodView[]
   readonly voters: VoterActivity
   readonly leader: bigint
 }): { readonly step?: Step; readonly held?: BlockedStep } | undefined {
-  const outdated = slots.filter((slot) => isOutdated(set, slot))
+  const outdated = pods.filter((view) => isOutdated(set, view))
   if (outdated.length === 0) return undefined
-  const missing = slots.find((slot) => slot.wanted && !isReadyVoter(slot, voters))
+  const missing = pods.find((view) => view.wanted && !isReadyVoter(view, voters))
   if (missing !== undefined) {
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} has not rejoined yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }
   }
   const follower = outdated.findLast(({ member }) => member?.id !== leader)
   if (follower !== undefined) return { step: restart(follower) }
-  const transferee = slots.find(({ wanted, member }) => wanted && member?.id !== leader)
+  const transferee = pods.find(({ wanted, member }) => wanted && member?.id !== leader)
   if (transferee?.member !== undefined)
     return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
-  const [alone] = outdated
-  return alone && { step: restart(alone) }
+  const [onlyPod] = outdated
+  return onlyPod && { step: restart(onlyPod) }
 }
 
 /** True if the member is an active voter and its pod is ready and not terminating. */

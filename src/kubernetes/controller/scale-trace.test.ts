@@ -16,10 +16,10 @@ function made(about: { desired: number; step?: Step; held?: Plan['held'] }): Pla
     quorumMargin: 0,
     splitBrain: false,
     synced: step === undefined && held === undefined,
-    leaderSlot: 0,
+    leaderOrdinal: 0,
     learnerLagEntries: 0,
   }
-  return { step, held, summary, slots: [], notices: [], conditions: [] }
+  return { step, held, summary, pods: [], notices: [], conditions: [] }
 }
 
 test('reconcile passes share a trace until membership converges or the replica count changes', async () => {

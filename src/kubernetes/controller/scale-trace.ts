@@ -25,9 +25,9 @@ export interface ScaleTraceOptions {
 export class ScaleTrace {
   readonly #options: ScaleTraceOptions
   /** When the first change was observed after membership last converged. */
-  #seenMs: number | undefined
+  #changeObservedMs: number | undefined
   /** The first pass that acted on the change, and the replica count it aimed for. */
-  #first: { readonly span: SpanParent; readonly desired: number } | undefined
+  #firstPass: { readonly span: SpanParent; readonly desired: number } | undefined
   #hold: { readonly held: BlockedStep; readonly sinceMs: number } | undefined
 
   constructor(options: ScaleTraceOptions) {
@@ -36,7 +36,7 @@ export class ScaleTrace {
 
   /** Called when Kubernetes reports a change. */
   onChange(): void {
-    this.#seenMs ??= this.#options.nowMs()
+    this.#changeObservedMs ??= this.#options.nowMs()
   }
 
   onPlan({ step, held, summary }: Plan): void {
@@ -45,20 +45,20 @@ export class ScaleTrace {
       this.#hold = held && { held, sinceMs: this.#options.nowMs() }
     }
     if (step !== undefined || held !== undefined || !summary.synced) return
-    this.#seenMs = undefined
-    this.#first = undefined
+    this.#changeObservedMs = undefined
+    this.#firstPass = undefined
   }
 
   /** @param act executes the step, and receives the `traceparent` under which members record their spans */
   async step(
     step: Step,
-    made: Plan,
+    plan: Plan,
     act: (traceparent: string | undefined) => Promise<StepOutcome>,
   ): Promise<StepOutcome> {
-    const pass = this.#beginPass(made.summary, step.kind)
+    const pass = this.#beginPass(plan.summary, step.kind)
     const span = pass?.child(`membership.${snakeCase(step.kind)}`, {
       kind: 'client',
-      attributes: stepAttributes(step, made),
+      attributes: stepAttributes(step, plan),
     })
     const end = (outcome: string, error?: Error): void => {
       for (const each of [span, pass]) {
@@ -85,10 +85,10 @@ export class ScaleTrace {
       'keelson.step': step,
     }
     // A different replica count starts a new trace, even if the previous scaling operation is unfinished.
-    if (this.#first?.desired === desired) return this.#first.span.child('membership.reconcile', { attributes })
-    const startMs = this.#seenMs ?? this.#options.nowMs()
+    if (this.#firstPass?.desired === desired) return this.#firstPass.span.child('membership.reconcile', { attributes })
+    const startMs = this.#changeObservedMs ?? this.#options.nowMs()
     const span = this.#options.tracer.start('membership.reconcile', { always: true, startMs, attributes })
-    this.#first = span && { span, desired }
+    this.#firstPass = span && { span, desired }
     return span
   }
 
@@ -98,7 +98,7 @@ export class ScaleTrace {
     const attributes = { 'keelson.slot': held.slot, 'keelson.reason': held.reason, 'keelson.why': held.text }
     const options: SpanOptions = { startMs: sinceMs, attributes }
     const span =
-      this.#first?.span.child('membership.hold', options) ??
+      this.#firstPass?.span.child('membership.hold', options) ??
       this.#options.tracer.start('membership.hold', { ...options, always: true })
     span?.end()
   }

@@ -25,34 +25,38 @@ const claimMissingMs = 5_000
 
 /** A desired pod whose claim does not match the spec. */
 interface ClaimMismatch {
-  readonly slot: PodView
+  readonly view: PodView
   readonly claim: KubeClaim
   readonly wanted: VolumeSpec
   /** The difference that requires a new volume, or undefined if expansion is enough. */
-  readonly needsNew: string | undefined
+  readonly replaceReason: string | undefined
   /** The expansion step, or undefined if the claim is large enough or cannot be expanded now. */
   readonly growth: Step | undefined
 }
 
-function findMismatches(observed: ObservedState, slots: readonly PodView[]): ClaimMismatch[] {
+function findMismatches(observed: ObservedState, pods: readonly PodView[]): ClaimMismatch[] {
   const wanted = observed.set?.volumes?.wanted
-  return slots.flatMap((slot) => {
-    const { claim } = slot.seen
-    if (wanted === undefined || !slot.wanted || claim === undefined) return []
+  return pods.flatMap((view) => {
+    const { claim } = view.seen
+    if (wanted === undefined || !view.wanted || claim === undefined) return []
     if (isSatisfied(claim, wanted)) return []
     const growth: Step | undefined = needsOtherRequest(claim, wanted.size)
-      ? { kind: 'growClaim', slot: slot.ordinal, claim, size: wanted.size }
+      ? { kind: 'growClaim', slot: view.ordinal, claim, size: wanted.size }
       : undefined
     // Match the message of the PersistentVolumeClaimResize admission plugin. An exceeded quota has the same status
     // code, but would reject a new claim too.
-    const fixed = getRejectionReason(observed, growth)?.includes('must support resize') === true
-    const needsNew =
-      describeKindMismatch(claim.volume, wanted) ?? (fixed ? `its class cannot expand it to ${wanted.size}` : undefined)
-    return [{ slot, claim, wanted, needsNew, growth }]
+    const cannotExpand = getRejectionReason(observed, growth)?.includes('must support resize') === true
+    const replaceReason =
+      describeKindMismatch(claim.volume, wanted) ??
+      (cannotExpand ? `its class cannot expand it to ${wanted.size}` : undefined)
+    return [{ view, claim, wanted, replaceReason, growth }]
   })
 }
 
-/** True if the claim needs no action: it is of the wanted kind, and it has or is getting the wanted size. */
+/**
+ * True if the claim needs no action: it has the desired class and access modes, and has or is growing to the desired
+ * size.
+ */
 function isSatisfied(claim: KubeClaim, wanted: VolumeSpec): boolean {
   const { volume, capacity = volume.size } = claim
   return !isInfeasible(claim) && (fits(volume, wanted) || fits({ ...volume, size: capacity }, wanted))
@@ -77,7 +81,7 @@ function fits(volume: VolumeSpec, wanted: VolumeSpec): boolean {
   return describeKindMismatch(volume, wanted) === undefined && !isSmaller(volume.size, wanted.size)
 }
 
-/** The claim has grown beyond what is asked for now: its data may not fit into a new one. */
+/** True if the claim has grown beyond the desired size, so that its data may not fit into a new volume. */
 function wouldShrink({ claim, wanted }: ClaimMismatch): boolean {
   return claim.capacity !== undefined && !claim.deleting && isSmaller(wanted.size, grownSize(claim))
 }
@@ -102,38 +106,38 @@ function isDue({ refused }: ObservedState, step: Step): boolean {
   return (refused.get(rejectionKey(step))?.forMs ?? retryRejectedMs) >= retryRejectedMs
 }
 
-/** Expanding a volume needs no quorum, because full volumes may be the reason that quorum was lost. */
-export function growVolume(observed: ObservedState, slots: readonly PodView[]): Step | undefined {
-  return findMismatches(observed, slots).find(({ growth }) => growth !== undefined && isDue(observed, growth))?.growth
+/** Plans an expansion even without a quorum, because full volumes may be the reason that the quorum was lost. */
+export function growVolume(observed: ObservedState, pods: readonly PodView[]): Step | undefined {
+  return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isDue(observed, growth))?.growth
 }
 
 interface VolumePlanInput {
   readonly observed: ObservedState
   readonly set: ObservedSet
   readonly cluster: ObservedCluster
-  readonly slots: readonly PodView[]
+  readonly pods: readonly PodView[]
   readonly voters: VoterActivity
 }
 
-export function replaceVolume(scene: VolumePlanInput): Step | undefined {
-  const { observed, set, cluster, slots } = scene
+export function replaceVolume(input: VolumePlanInput): Step | undefined {
+  const { observed, set, cluster, pods } = input
   if (!observed.policy.replaceVolumes || set.volumes === undefined) return undefined
-  const old = findMismatches(observed, slots).filter(({ needsNew }) => needsNew !== undefined)
-  if (old.some(wouldShrink)) return undefined
-  if (old.length > 0 && !fits(set.volumes.template, set.volumes.wanted)) {
+  const toReplace = findMismatches(observed, pods).filter(({ replaceReason }) => replaceReason !== undefined)
+  if (toReplace.some(wouldShrink)) return undefined
+  if (toReplace.length > 0 && !fits(set.volumes.template, set.volumes.wanted)) {
     const step: Step = { kind: 'copySet', volume: set.volumes.wanted }
     return isDue(observed, step) ? step : undefined
   }
-  const begun = slots.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
-  if (begun !== undefined) return releaseClaim(scene, begun)
+  const inProgress = pods.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
+  if (inProgress !== undefined) return releaseClaim(input, inProgress)
   // An unbound claim, such as one whose class does not exist, is deleted first. Otherwise the order depends only on the
   // ordinal, so a controller that has not yet observed its last deletion picks the same claim again.
-  const unbound = old.find(
-    ({ claim, slot }) => claim.capacity === undefined && isUnscheduled(slot) && !isFromDesiredTemplate(set, claim),
+  const unbound = toReplace.find(
+    ({ claim, view }) => claim.capacity === undefined && isUnscheduled(view) && !isFromDesiredTemplate(set, claim),
   )
-  const next = unbound ?? old.findLast(({ claim }) => !isFromDesiredTemplate(set, claim))
-  if (next === undefined || (unbound === undefined && !canTakeOffline(scene, next.slot))) return undefined
-  return { kind: 'deleteClaim', slot: next.slot.ordinal, claim: next.claim, expected: cluster.digest, replaced: true }
+  const next = unbound ?? toReplace.findLast(({ claim }) => !isFromDesiredTemplate(set, claim))
+  if (next === undefined || (unbound === undefined && !canTakeOffline(input, next.view))) return undefined
+  return { kind: 'deleteClaim', slot: next.view.ordinal, claim: next.claim, expected: cluster.digest, replaced: true }
 }
 
 /**
@@ -148,13 +152,13 @@ function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): 
  * Restarts the pod of a deleted claim. The claim exists as long as its pod does, and Kubernetes reliably creates a new
  * claim only for a new pod.
  */
-function releaseClaim(scene: VolumePlanInput, slot: PodView): Step | undefined {
-  const { pod, claim, silentForMs } = slot.seen
+function releaseClaim(input: VolumePlanInput, view: PodView): Step | undefined {
+  const { pod, claim, silentForMs } = view.seen
   if (pod === undefined || pod.terminating) return undefined
-  const goes = isUnscheduled(slot)
+  const shouldRestart = isUnscheduled(view)
     ? claim === undefined && silentForMs >= claimMissingMs
-    : claim !== undefined && canTakeOffline(scene, slot)
-  return goes ? { kind: 'restart', slot: slot.ordinal, podUid: pod.uid, forVolume: true } : undefined
+    : claim !== undefined && canTakeOffline(input, view)
+  return shouldRestart ? { kind: 'restart', slot: view.ordinal, podUid: pod.uid, forVolume: true } : undefined
 }
 
 function isUnscheduled({ seen: { pod, status } }: PodView): boolean {
@@ -162,12 +166,12 @@ function isUnscheduled({ seen: { pod, status } }: PodView): boolean {
 }
 
 /** True if all other members are voters, keep their claims, and are not about to be restarted by a rolling update. */
-function canTakeOffline({ set, slots, voters }: VolumePlanInput, spared: PodView): boolean {
-  const stays = (slot: PodView): boolean =>
-    isReadyVoter(slot, voters) && slot.seen.pod?.revision === set.updateRevision && slot.seen.claim?.deleting === false
+function canTakeOffline({ set, pods, voters }: VolumePlanInput, target: PodView): boolean {
+  const stays = (view: PodView): boolean =>
+    isReadyVoter(view, voters) && view.seen.pod?.revision === set.updateRevision && view.seen.claim?.deleting === false
   // Voters beyond the desired ordinals also count towards the quorum, and replacing the member requires a quorum.
-  const othersActive = voters.voters.every((id) => id === spared.member?.id || voters.active.has(id))
-  const othersStay = slots.every((slot) => slot === spared || (slot.wanted ? stays(slot) : slot.member === undefined))
+  const othersActive = voters.voters.every((id) => id === target.member?.id || voters.active.has(id))
+  const othersStay = pods.every((view) => view === target || (view.wanted ? stays(view) : view.member === undefined))
   return set.replicas >= votersMin && othersActive && othersStay
 }
 
@@ -176,29 +180,29 @@ function canTakeOffline({ set, slots, voters }: VolumePlanInput, spared: PodView
  * data with its pod, so the quorum must not depend on that member.
  */
 export function checkVoterStillNeeded(
-  { slots, voters }: Pick<VolumePlanInput, 'slots' | 'voters'>,
+  { pods, voters }: Pick<VolumePlanInput, 'pods' | 'voters'>,
   id: bigint,
 ): string | undefined {
-  const losing = slots.filter(({ wanted, member, seen }) => wanted && member !== undefined && seen.claim?.deleting)
-  const active = new Set([...voters.active].filter((voter) => !losing.some(({ member }) => member?.id === voter)))
-  if (losing.length === 0 || checkVoterRemoval({ ...voters, active }, id) === undefined) return undefined
-  const claims = losing.map(({ seen }) => seen.claim?.name).join(', ')
+  const losingData = pods.filter(({ wanted, member, seen }) => wanted && member !== undefined && seen.claim?.deleting)
+  const active = new Set([...voters.active].filter((voter) => !losingData.some(({ member }) => member?.id === voter)))
+  if (losingData.length === 0 || checkVoterRemoval({ ...voters, active }, id) === undefined) return undefined
+  const claims = losingData.map(({ seen }) => seen.claim?.name).join(', ')
   return `the quorum would depend on a volume that is being deleted (${claims}). Scale back up until it is replaced`
 }
 
 /** Warnings about blocked volume changes that need operator action. */
-export function volumeNotices(observed: ObservedState, slots: readonly PodView[]): Notice[] {
+export function volumeNotices(observed: ObservedState, pods: readonly PodView[]): Notice[] {
   const size = observed.set?.volumes?.wanted.size
   const texts =
     size !== undefined && Number.isNaN(parseQuantity(size))
       ? [`"${size}" is not a size that Kubernetes accepts: use a quantity such as 20Gi`]
-      : findMismatches(observed, slots).flatMap((mismatch) => describeBlocker(observed, mismatch) ?? [])
+      : findMismatches(observed, pods).flatMap((mismatch) => describeBlocker(observed, mismatch) ?? [])
   return [...new Set(texts)].map((text) => warning('VolumeChangeBlocked', text, text))
 }
 
 function describeBlocker(observed: ObservedState, mismatch: ClaimMismatch): string | undefined {
-  const { claim, wanted, needsNew, growth } = mismatch
-  if (needsNew === undefined) {
+  const { claim, wanted, replaceReason, growth } = mismatch
+  if (replaceReason === undefined) {
     const why = getRejectionReason(observed, growth)
     if (why !== undefined) return `${claim.name} cannot grow to ${wanted.size}: ${why}`
     if (growth !== undefined || claim.expansion?.state !== 'infeasible') return undefined
@@ -206,7 +210,7 @@ function describeBlocker(observed: ObservedState, mismatch: ClaimMismatch): stri
     const cause = `the storage driver reports that as infeasible${message && ` (${message})`}`
     return `${claim.name} cannot grow to ${size}: ${cause}. Set persistence.size to a smaller size above ${claim.capacity}`
   }
-  const need = `${claim.name} needs a new volume: ${needsNew}`
+  const need = `${claim.name} needs a new volume: ${replaceReason}`
   if (isFromDesiredTemplate(observed.set, claim))
     return `${need}. The claim differs from the template it was created from, so it is left alone`
   if (!observed.policy.replaceVolumes)
@@ -224,30 +228,33 @@ function growthHint({ name, expansion }: KubeClaim): string {
   return `see kubectl describe pvc ${name}`
 }
 
-export function volumeCondition(observed: ObservedState, slots: readonly PodView[]): Condition {
-  const not = (reason: string, message: string): Condition => ({
+export function volumeCondition(observed: ObservedState, pods: readonly PodView[]): Condition {
+  const notSynced = (reason: string, message: string): Condition => ({
     type: 'VolumesSynced',
     status: 'False',
     reason,
     message,
   })
-  const [blocked] = volumeNotices(observed, slots)
-  if (blocked !== undefined) return not('Blocked', blocked.message)
-  const left = findMismatches(observed, slots)
-  if (left.some(({ needsNew }) => needsNew !== undefined)) {
-    return not('Replacing', `${left.length} left; the next is replaced when all other pods are up-to-date voters`)
+  const [blocked] = volumeNotices(observed, pods)
+  if (blocked !== undefined) return notSynced('Blocked', blocked.message)
+  const mismatches = findMismatches(observed, pods)
+  if (mismatches.some(({ replaceReason }) => replaceReason !== undefined)) {
+    return notSynced(
+      'Replacing',
+      `${mismatches.length} left; the next is replaced when all other pods are up-to-date voters`,
+    )
   }
   for (const {
     wanted,
     ordinal,
     seen: { claim },
-  } of slots) {
+  } of pods) {
     const size = observed.set?.volumes?.wanted.size
     if (!wanted || size === undefined) continue
     if (claim?.capacity === undefined || claim.deleting)
-      return not('Provisioning', `pod ${ordinal} is waiting for a volume`)
+      return notSynced('Provisioning', `pod ${ordinal} is waiting for a volume`)
     if (isSmaller(claim.capacity, size)) {
-      return not('Growing', `${claim.name} has ${claim.capacity} of ${size}: ${growthHint(claim)}`)
+      return notSynced('Growing', `${claim.name} has ${claim.capacity} of ${size}: ${growthHint(claim)}`)
     }
   }
   return { type: 'VolumesSynced', status: 'True', reason: 'Synced', message: '' }

@@ -44,11 +44,11 @@ export async function resolvePeerUrls(url: string, resolver: Dns, suffixes: read
 
 /** Resolves IPv4 and IPv6 addresses, formatted for use in a URL. */
 async function resolveAddresses(name: string, resolver: Dns): Promise<string[]> {
-  const [four, six] = await Promise.all([
+  const [ipv4, ipv6] = await Promise.all([
     resolveOrEmpty(() => resolver.resolve4(name)),
     resolveOrEmpty(() => resolver.resolve6(name)),
   ])
-  return [...four, ...six.map((address) => `[${address}]`)]
+  return [...ipv4, ...ipv6.map((address) => `[${address}]`)]
 }
 
 /**
@@ -61,6 +61,6 @@ export function toAdvertisedHost(target: string, domain: string): string {
 }
 
 /** Treats a missing name or an unresponsive DNS server as an empty result. Callers that need a peer retry. */
-async function resolveOrEmpty<T>(ask: () => Promise<T[]>): Promise<T[]> {
-  return ask().catch(() => [])
+async function resolveOrEmpty<T>(query: () => Promise<T[]>): Promise<T[]> {
+  return query().catch(() => [])
 }

@@ -5,6 +5,7 @@
 import { type Intent, intents } from './safe-stop.ts'
 
 export interface IntentRequest {
+  /** The pod name. */
   readonly slot: string
   /** In hex, or '' if the pod is not a member. */
   readonly memberId: string
@@ -19,13 +20,13 @@ export interface IntentResponse {
 /** @throws Error if there is no response or the response is invalid */
 export async function fetchIntent(
   controllerUrl: string,
-  question: IntentRequest,
+  request: IntentRequest,
   timeoutMs: number,
 ): Promise<IntentResponse> {
   const response = await fetch(new URL('/v1/intent', controllerUrl), {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(question),
+    body: JSON.stringify(request),
     signal: AbortSignal.timeout(timeoutMs),
   })
   const text = await response.text()

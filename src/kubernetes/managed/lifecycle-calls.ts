@@ -25,6 +25,7 @@ import type { RestartPermits } from './restart-permits.ts'
 
 /** The part of the status that does not come from the running member. */
 export interface LocalPodStatus {
+  /** The pod name. */
   readonly slot: string
   readonly volumeId: string
   readonly clusterId: bigint
@@ -39,7 +40,7 @@ export interface LifecycleOptions {
   readonly self: () => LocalPodStatus
   /** Returns undefined while no member is running. */
   readonly member: () => Member | undefined
-  readonly desk: () => RestartPermits | undefined
+  readonly restartPermits: () => RestartPermits | undefined
   /**
    * Bootstraps a cluster on this volume.
    * @throws RequestError if this volume may not bootstrap now
@@ -64,7 +65,7 @@ const lifecycleCalls = [
 export type LifecycleCall = (typeof lifecycleCalls)[number]
 
 export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<LifecycleCall, PeerRpc>> {
-  const running = (): Member => {
+  const requireMember = (): Member => {
     const member = options.member()
     if (member === undefined) throw new RequestError('Stopped')
     return member
@@ -75,22 +76,24 @@ export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<Li
   })
   return {
     lifecycleStatus: rpc('lifecycleStatus', async () => LifecycleStatusResponse.encode(status(options))),
-    lifecycleMembers: rpc('lifecycleMembers', async (body) => members(running(), LifecycleMembersRequest.decode(body))),
+    lifecycleMembers: rpc('lifecycleMembers', async (body) =>
+      members(requireMember(), LifecycleMembersRequest.decode(body)),
+    ),
     lifecyclePermit: rpc('lifecyclePermit', async (body) => {
       const { volumeId, token } = LifecyclePermitRequest.decode(body)
       await options.permit(volumeId, token)
       return LifecyclePermitResponse.encode({})
     }),
-    lifecycleChange: rpc('lifecycleChange', async (body) => running().cluster.changes.handlePeerRequest(body)),
+    lifecycleChange: rpc('lifecycleChange', async (body) => requireMember().cluster.changes.handlePeerRequest(body)),
     lifecycleMoveLeader: rpc('lifecycleMoveLeader', async (body) => {
-      await running().leadership.transferTo(LifecycleMoveLeaderRequest.decode(body).to, Number.POSITIVE_INFINITY)
+      await requireMember().leadership.transferTo(LifecycleMoveLeaderRequest.decode(body).to, Number.POSITIVE_INFINITY)
       return LifecycleMoveLeaderResponse.encode({})
     }),
     lifecycleLeave: rpc('lifecycleLeave', async (body) => {
-      const view = running().cluster.leaderView()
+      const view = requireMember().cluster.leaderView()
       if (view === undefined) throw new RequestError('NotLeader')
       const { memberId } = LifecycleLeaveRequest.decode(body)
-      const reason = options.desk()?.requestPermit(memberId, view.voters)
+      const reason = options.restartPermits()?.requestPermit(memberId, view.voters)
       return LifecycleLeaveResponse.encode({ granted: reason === undefined, reason: reason ?? '' })
     }),
     lifecycleRecover: rpc('lifecycleRecover', async (body) => {
@@ -101,8 +104,8 @@ export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<Li
   }
 }
 
-function status({ self, member: find }: LifecycleOptions): Parameters<typeof LifecycleStatusResponse.encode>[0] {
-  const member = find()
+function status({ self, member: getMember }: LifecycleOptions): Parameters<typeof LifecycleStatusResponse.encode>[0] {
+  const member = getMember()
   if (member === undefined) return self()
   const { leader, term, commit, applied, lastIndex, lastTerm } = member.consensus.fullStatus()
   const standing = [...(member.cluster.leaderView()?.standing ?? [])].map(([id, { steady, match }]) => ({
@@ -113,8 +116,8 @@ function status({ self, member: find }: LifecycleOptions): Parameters<typeof Lif
   const corrupt = member.maintenance
     .alarms()
     .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))
-  const about = { leader, term, commit, applied, lastIndex, lastTerm, standing, corrupt }
-  return { ...self(), ...about, members: member.machine.membership.members() }
+  const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, corrupt }
+  return { ...self(), ...raftStatus, members: member.machine.membership.members() }
 }
 
 /** Lists the members after a linearizable read, so a response proves that the responder's cluster has a quorum. */

@@ -74,7 +74,7 @@ export class ManagedPod {
   #host: Host | undefined
   #restartPermits: RestartPermits | undefined
   /** The reason that shutdown is delayed, or undefined before the termination signal. */
-  #leaving: string | undefined
+  #shutdownDelayReason: string | undefined
   #removed = false
 
   constructor(options: ManagedOptions) {
@@ -87,24 +87,24 @@ export class ManagedPod {
 
   /**
    * Resolves with an opened but unstarted member as soon as one may run on this volume.
-   * @param outside a reason for quarantine that the previous start found
+   * @param initialQuarantine a reason for quarantine that the previous start found
    */
-  async openMember(outside?: Quarantine): Promise<Host> {
+  async openMember(initialQuarantine?: Quarantine): Promise<Host> {
     this.#detectLostSignal().catch(this.#options.host.onFatal)
-    let why = outside
+    let quarantine = initialQuarantine
     for (;;) {
-      const { word, recover } = await this.#inspectVolume(why)
-      why = undefined
-      const fresh = word?.kind === 'permit' || word?.kind === 'admitted'
+      const { admission, recover } = await this.#inspectVolume(quarantine)
+      quarantine = undefined
+      const isNewMember = admission?.kind === 'permit' || admission?.kind === 'admitted'
       try {
-        const host = await this.#open(word, recover)
+        const host = await this.#open(admission, recover)
         const reason = await this.#checkLogRegression(host)
         if (reason === undefined) return host
         await host.stop()
-        why = { phase: SlotPhase.CORRUPT, reason }
+        quarantine = { phase: SlotPhase.CORRUPT, reason }
       } catch (error) {
-        if (fresh || !isCorruption(error)) throw error
-        why = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
+        if (isNewMember || !isCorruption(error)) throw error
+        quarantine = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
         this.#options.host.logger.error('member data is unusable; staying outside the cluster', {
           error,
         })
@@ -113,20 +113,22 @@ export class ManagedPod {
   }
 
   /** Inspects the volume and waits in quarantine for as long as necessary. */
-  async #inspectVolume(outside: Quarantine | undefined): Promise<{ word: Admission | undefined; recover: boolean }> {
+  async #inspectVolume(
+    initialQuarantine: Quarantine | undefined,
+  ): Promise<{ admission: Admission | undefined; recover: boolean }> {
     const { files, config } = this.#options.host
     const directory = await lockDataDirectory(files, config.dataDir, '')
     try {
-      for (let why = outside; ; ) {
+      for (let quarantine = initialQuarantine; ; ) {
         const volume = await this.#readVolume(directory)
         this.#volume = volume
-        why ??= await this.#checkQuarantine(directory, volume)
-        if (why === undefined) return { word: undefined, recover: volume.recover !== '' }
-        const word = await this.#wait(why, volume)
-        if (word.kind === 'permit' || word.kind === 'admitted') return { word, recover: false }
-        if (word.kind === 'removed') await this.#setAside(directory, volume)
-        else await this.#write({ ...volume, removed: false })
-        why = undefined
+        quarantine ??= await this.#checkQuarantine(directory, volume)
+        if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
+        const admission = await this.#waitInQuarantine(quarantine, volume)
+        if (admission.kind === 'permit' || admission.kind === 'admitted') return { admission, recover: false }
+        if (admission.kind === 'removed') await this.#setAside(directory, volume)
+        else await this.#saveVolume({ ...volume, removed: false })
+        quarantine = undefined
       }
     } finally {
       await directory.release()
@@ -149,7 +151,7 @@ export class ManagedPod {
       // discarded.
       await rm(directory.member, { recursive: true, force: true })
       await files.makeDirectory(directory.member)
-      await this.#write({ ...volume, beginning: false })
+      await this.#saveVolume({ ...volume, beginning: false })
     }
     if (await Wal.exists(files, directory.wal)) {
       return volume.removed
@@ -158,18 +160,18 @@ export class ManagedPod {
     }
     if (volume.removed) {
       // The data was moved aside, but the process exited before updating the volume record.
-      await this.#write(newVolume(entropy, this.#options.slot))
+      await this.#saveVolume(newVolume(entropy, this.#options.slot))
     } else if (volume.clusterId !== 0n) {
       return { phase: SlotPhase.CORRUPT, reason: `the log of member ${hexId(volume.memberId)} is missing` }
     }
     return { phase: SlotPhase.AWAITING_ADMISSION, reason: 'the volume is empty' }
   }
 
-  async #wait({ phase, reason }: Quarantine, volume: VolumeRecord): Promise<Admission> {
+  async #waitInQuarantine({ phase, reason }: Quarantine, volume: VolumeRecord): Promise<Admission> {
     const { host, signal, peers, onRestart } = this.#options
     const { config, clock, entropy, logger, tls } = host
     // A quarantined pod holds no data that the cluster needs, so it may exit once its ordinal is no longer desired.
-    const asking = clock.every(intentPollMs, () => {
+    const intentPoll = clock.every(intentPollMs, () => {
       void this.#queryIntent().then((response) => {
         if (response !== undefined && response.intent !== 'restart') {
           onRestart(`this pod is not wanted: ${response.intent}`)
@@ -190,7 +192,7 @@ export class ManagedPod {
       entropy,
       logger,
       signal,
-    }).finally(() => asking.cancel())
+    }).finally(() => intentPoll.cancel())
   }
 
   /**
@@ -202,7 +204,7 @@ export class ManagedPod {
     await rm(aside, { recursive: true, force: true })
     await files.rename(member, aside)
     await files.syncDirectory(path)
-    await this.#write(newVolume(entropy, this.#options.slot))
+    await this.#saveVolume(newVolume(entropy, this.#options.slot))
     await files.makeDirectory(member)
     logger.warn('moved aside the data of a removed member', {
       directory: aside,
@@ -210,16 +212,16 @@ export class ManagedPod {
     })
   }
 
-  async #write(volume: VolumeRecord): Promise<void> {
+  async #saveVolume(volume: VolumeRecord): Promise<void> {
     const { files, config } = this.#options.host
     await writeVolume(files, config.dataDir, volume)
     this.#volume = volume
   }
 
-  async #open(word: Admission | undefined, recover: boolean): Promise<Host> {
+  async #open(admission: Admission | undefined, recover: boolean): Promise<Host> {
     const { host: options, slot, backup } = this.#options
     const own = { name: slot, peerUrls: options.config.advertisePeerUrls }
-    const begin = {
+    const bootstrapConfig = {
       initialCluster: [own],
       initialClusterState: 'new' as const,
       join: [],
@@ -227,16 +229,16 @@ export class ManagedPod {
     }
     const config = {
       ...options.config,
-      ...begin,
-      ...(word?.kind === 'permit' ? { initialClusterToken: word.token } : {}),
-      ...(word?.kind === 'admitted' ? { admitted: word } : {}),
+      ...bootstrapConfig,
+      ...(admission?.kind === 'permit' ? { initialClusterToken: admission.token } : {}),
+      ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
     }
     const volume = this.#volume ?? newVolume(options.entropy, slot)
-    if (word !== undefined) await this.#write({ ...volume, beginning: true })
+    if (admission !== undefined) await this.#saveVolume({ ...volume, beginning: true })
     const host = await Host.open({
       ...options,
       config,
-      backup: word?.kind === 'permit' ? backup : undefined,
+      backup: admission?.kind === 'permit' ? backup : undefined,
       bootstrapProblem: async () => undefined,
       lifecycle: this.#handlers(),
       onRemoved: () => this.#onRemoved(),
@@ -248,8 +250,9 @@ export class ManagedPod {
       (id) => (id === host.memberId ? 0 : host.peers?.connectedSinceMs(id)),
     )
     const { clusterId, memberId } = host
-    if (word !== undefined || volume.clusterId !== clusterId || volume.memberId !== memberId || volume.recover !== '') {
-      await this.#write({ ...volume, clusterId, memberId, beginning: false, recover: '' })
+    const idsDiffer = volume.clusterId !== clusterId || volume.memberId !== memberId
+    if (admission !== undefined || idsDiffer || volume.recover !== '') {
+      await this.#saveVolume({ ...volume, clusterId, memberId, beginning: false, recover: '' })
     }
     this.#scheduleCleanup()
     return host
@@ -258,44 +261,44 @@ export class ManagedPod {
   #handlers() {
     return lifecycleHandlers({
       signing: this.#signing,
-      self: () => this.#self(),
+      self: () => this.#localStatus(),
       member: () => this.#host?.running,
-      desk: () => this.#restartPermits,
+      restartPermits: () => this.#restartPermits,
       permit: () => Promise.reject(new RequestError('MembersChanged')),
       recover: async (memberId, code) => {
         const volume = this.#volume
         if (volume === undefined || memberId !== volume.memberId) throw new RequestError('MemberNotFound')
         if (this.#host?.hasLeader() === true) throw new RequestError('QuorumAtRisk')
-        await this.#write({ ...volume, recover: code })
+        await this.#saveVolume({ ...volume, recover: code })
         this.#options.onRestart('to force a single-member cluster, as the operator requested')
       },
     })
   }
 
-  #self(): LocalPodStatus {
+  #localStatus(): LocalPodStatus {
     const { slot, host } = this.#options
     const { volumeId = '', clusterId = 0n, memberId = 0n } = this.#volume ?? {}
-    const phase = this.#leaving === undefined ? SlotPhase.RUNNING : SlotPhase.LEAVING
+    const phase = this.#shutdownDelayReason === undefined ? SlotPhase.RUNNING : SlotPhase.LEAVING
     return {
       slot,
       volumeId,
       clusterId,
       memberId,
       phase,
-      reason: this.#leaving ?? '',
+      reason: this.#shutdownDelayReason ?? '',
       version: host.config.serverVersion,
     }
   }
 
   /**
-   * Records the removal on the volume, so that the next start has it confirmed instead of being rejected by peers
-   * forever.
+   * Records the removal on the volume. The next start then asks a quorum to confirm the removal, instead of running as
+   * a member that its peers would reject forever.
    */
   #onRemoved(): void {
     if (this.#removed || this.#volume === undefined) return
     this.#removed = true
     const { onFatal, onRemoved } = this.#options.host
-    this.#write({ ...this.#volume, removed: true }).then(onRemoved, onFatal)
+    this.#saveVolume({ ...this.#volume, removed: true }).then(onRemoved, onFatal)
   }
 
   /**
@@ -308,7 +311,7 @@ export class ManagedPod {
     const others = host.cluster
       .members()
       .flatMap(({ id, peerUrls }) => (id === host.memberId ? [] : peerUrls.slice(0, 1)))
-    const asked = others.map(async (url) => {
+    const matchIndexes = others.map(async (url) => {
       try {
         const { clusterId, standing } = await this.#lifecycle.status(url)
         return clusterId === host.clusterId ? (standing.find(({ id }) => id === host.memberId)?.match ?? 0) : 0
@@ -317,10 +320,10 @@ export class ManagedPod {
         return 0
       }
     })
-    const late = new Promise<number[]>((resolve) => clock.setTimer(regressionTimeoutMs, () => resolve([])))
-    const known = Math.max(0, ...(await Promise.race([Promise.all(asked), late])))
-    if (known <= lastIndex) return undefined
-    return `the log ends at index ${lastIndex}, but this member acknowledged index ${known}: an older copy of its volume was restored`
+    const timeout = new Promise<number[]>((resolve) => clock.setTimer(regressionTimeoutMs, () => resolve([])))
+    const acknowledgedIndex = Math.max(0, ...(await Promise.race([Promise.all(matchIndexes), timeout])))
+    if (acknowledgedIndex <= lastIndex) return undefined
+    return `the log ends at index ${lastIndex}, but this member acknowledged index ${acknowledgedIndex}: an older copy of its volume was restored`
   }
 
   /** Deletes data that was moved aside, once this pod is a voter again. */
@@ -330,19 +333,19 @@ export class ManagedPod {
       const member = this.#host?.running
       if (member === undefined || member.isLearner || !member.hasLeader()) return
       timer.cancel()
-      const tidy = async (): Promise<void> => {
+      const cleanUp = async (): Promise<void> => {
         for (const name of await files.list(config.dataDir)) {
           if (name.startsWith('removed-')) await rm(join(config.dataDir, name), { recursive: true, force: true })
         }
       }
-      tidy().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))
+      cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))
     })
     this.#options.signal.addEventListener('abort', () => timer.cancel(), { once: true })
   }
 
   /** Call after the termination signal. Resolves when the process may exit. */
   async linger(): Promise<'stop' | 'removed'> {
-    this.#leaving = ''
+    this.#shutdownDelayReason = ''
     const { host, graceMs, leaveTimeoutMs } = this.#options
     await this.#host?.running?.leadership.handOver()
     return waitUntilSafeToStop({
@@ -350,12 +353,12 @@ export class ManagedPod {
       logger: host.logger,
       graceMs,
       leaveTimeoutMs,
-      askIntent: async () => (await this.#queryIntent())?.intent,
-      askLeave: () => this.#requestRestartPermit(),
+      queryIntent: async () => (await this.#queryIntent())?.intent,
+      requestRestartPermit: () => this.#requestRestartPermit(),
       isRemoved: () => this.#removed,
       removeSelf: () => this.#removeSelf(),
       onWait: (why) => {
-        this.#leaving = why
+        this.#shutdownDelayReason = why
       },
     })
   }
@@ -368,7 +371,7 @@ export class ManagedPod {
   async #detectLostSignal(): Promise<void> {
     const { host, controllerUrls, signal, onLostSignal } = this.#options
     if (controllerUrls.length === 0) return
-    while (!signal.aborted && this.#leaving === undefined) {
+    while (!signal.aborted && this.#shutdownDelayReason === undefined) {
       const response = await this.#queryIntent()
       if (response !== undefined) {
         if (response.ending) onLostSignal()

@@ -57,7 +57,7 @@ export type Admission =
 const pollIntervalMs = 1_000
 const rpcTimeoutMs = 2_000
 /** Lets the response to a bootstrap permit reach the controller before the port closes. */
-const lingerMs = 50
+const permitResponseDelayMs = 50
 
 /** Resolves with the admission decision. Rejects on shutdown or if the peer port cannot be bound. */
 export async function waitInQuarantine(options: QuarantineOptions): Promise<Admission> {
@@ -66,7 +66,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
   logger.info('outside the cluster', { slot, 'volume-id': volumeId, phase: phaseNames[phase], reason })
   let onPermit: (token: string) => void = () => undefined
   const permitted = new Promise<Admission>((resolve) => {
-    onPermit = (token) => clock.setTimer(lingerMs, () => resolve({ kind: 'permit', token }))
+    onPermit = (token) => clock.setTimer(permitResponseDelayMs, () => resolve({ kind: 'permit', token }))
   })
   const transport = new PeerTransport<never>({
     // Handshakes from members are rejected, because the member they expect is not running here yet.
@@ -92,7 +92,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
         signing,
         self: () => ({ slot, volumeId, clusterId, memberId, phase, reason, version }),
         member: () => undefined,
-        desk: () => undefined,
+        restartPermits: () => undefined,
         permit: async (forVolume, token) => {
           if (phase !== SlotPhase.AWAITING_ADMISSION || forVolume !== volumeId) throw new RequestError('MembersChanged')
           onPermit(token)
@@ -102,25 +102,29 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
     },
   })
   const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
-  const over = new AbortController()
-  const ended = new Promise<never>((_, reject) => {
-    signal.addEventListener('abort', () => reject(new RequestError('Stopped')), { signal: over.signal })
+  const finished = new AbortController()
+  const stopped = new Promise<never>((_, reject) => {
+    signal.addEventListener('abort', () => reject(new RequestError('Stopped')), { signal: finished.signal })
     if (signal.aborted) reject(new RequestError('Stopped'))
   })
   try {
     for (const { url } of await transport.listen(options.listenPeerUrls))
       logger.info('now serving peer', { address: url })
-    const asking = pollForAdmission(options, client, over.signal)
-    return await Promise.race([permitted, asking, ended])
+    const polled = pollForAdmission(options, client, finished.signal)
+    return await Promise.race([permitted, polled, stopped])
   } finally {
-    over.abort()
+    finished.abort()
     client.close()
     await transport.close()
   }
 }
 
 /** Polls all peers every second. Never resolves for foreign data, which needs an operator. */
-async function pollForAdmission(options: QuarantineOptions, client: PeerClient, over: AbortSignal): Promise<Admission> {
+async function pollForAdmission(
+  options: QuarantineOptions,
+  client: PeerClient,
+  finished: AbortSignal,
+): Promise<Admission> {
   const { volume, clock, logger, findPeers, signing } = options
   const lifecycle = new LifecycleClient({ client, signing, timeoutMs: rpcTimeoutMs })
   const warned = new Set<string>()
@@ -135,7 +139,7 @@ async function pollForAdmission(options: QuarantineOptions, client: PeerClient, 
       logger.debug('failed to get the member list from a peer', fields)
     }
   }
-  while (!over.aborted) {
+  while (!finished.aborted) {
     const urls = options.phase === SlotPhase.FOREIGN_DATA ? [] : await findPeers()
     const responses = await Promise.all(
       urls
@@ -148,8 +152,8 @@ async function pollForAdmission(options: QuarantineOptions, client: PeerClient, 
         ),
     )
     for (const response of responses) {
-      const word = response === undefined ? undefined : decideAdmission(options, response)
-      if (word !== undefined) return word
+      const admission = response === undefined ? undefined : decideAdmission(options, response)
+      if (admission !== undefined) return admission
     }
     await sleep(clock, pollIntervalMs)
   }

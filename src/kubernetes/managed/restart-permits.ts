@@ -22,7 +22,7 @@ export class RestartPermits {
   }
 
   /** Returns the reason that the member must keep running, or undefined if the permit is granted. */
-  requestPermit(id: bigint, seen: VoterActivity): string | undefined {
+  requestPermit(id: bigint, activity: VoterActivity): string | undefined {
     const now = this.#nowMs()
     this.#requestedAtMs.set(id, now)
     for (const [other, at] of this.#requestedAtMs) if (now - at > requestTtlMs) this.#requestedAtMs.delete(other)
@@ -30,8 +30,8 @@ export class RestartPermits {
     const leaving = new Set([...this.#requestedAtMs.keys(), ...this.#granted.keys()].filter((other) => other !== id))
     // Members without a permit keep running, so they count as staying. If every member wants to stop, there is no
     // reason to wait.
-    const allLeaving = [...seen.active].every((voter) => voter === id || leaving.has(voter))
-    const rejection = checkTemporaryLeave(seen, id, allLeaving ? leaving : new Set(this.#granted.keys()))
+    const allLeaving = [...activity.active].every((voter) => voter === id || leaving.has(voter))
+    const rejection = checkTemporaryLeave(activity, id, allLeaving ? leaving : new Set(this.#granted.keys()))
     if (rejection === undefined) this.#granted.set(id, now)
     return rejection
   }

@@ -46,9 +46,9 @@ async function run({
     logger,
     graceMs: 600_000,
     leaveTimeoutMs: 60_000,
-    askIntent: async () => intent(second()),
+    queryIntent: async () => intent(second()),
     onWait: () => undefined,
-    askLeave: async () => leave(second()),
+    requestRestartPermit: async () => leave(second()),
     isRemoved: () => removed || second() >= removedAt,
     removeSelf: async () => {
       tries++

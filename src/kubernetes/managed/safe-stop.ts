@@ -4,7 +4,7 @@
  *
  * Kubernetes does not tell a pod why it is deleted and gives no advance notice. Only the current `spec.replicas`
  * distinguishes a restart from a scale-down. Mistaking a restart for a removal is the most costly error here, so a
- * member never removes itself unless the controller has said to.
+ * member never removes itself unless the controller has responded with `decommission`.
  */
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -21,12 +21,12 @@ export interface SafeStopOptions {
   /** How long a restart waits for a permit. */
   readonly leaveTimeoutMs: number
   /** Resolves within a few seconds, to undefined if the controller does not respond. */
-  readonly askIntent: () => Promise<Intent | undefined>
+  readonly queryIntent: () => Promise<Intent | undefined>
   /**
    * Resolves within a few seconds to the reason that this member must keep running, or to undefined if it may stop or
    * there is no leader.
    */
-  readonly askLeave: () => Promise<string | undefined>
+  readonly requestRestartPermit: () => Promise<string | undefined>
   /** True if this member has applied its own removal or was notified of it. */
   readonly isRemoved: () => boolean
   /** Requests this member's removal, subject to the quorum guard. */
@@ -59,7 +59,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
   }
   for (;;) {
     if (options.isRemoved()) return 'removed'
-    const intent = await options.askIntent()
+    const intent = await options.queryIntent()
     const now = clock.monotonicMs()
     if (intent !== undefined) {
       if (intent !== lastIntent) logger.info('received pod termination intent', { intent })
@@ -69,7 +69,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
     if (intent === 'uninstall' || intent === 'hibernate') return 'stop'
     if (intent === 'restart') {
       restartSinceMs ??= now
-      const rejection = await options.askLeave()
+      const rejection = await options.requestRestartPermit()
       if (rejection === undefined || now - restartSinceMs >= leaveTimeoutMs) return 'stop'
       reportWait(`the leader asks to wait: ${rejection}`)
     } else {
@@ -81,7 +81,7 @@ export async function waitUntilSafeToStop(options: SafeStopOptions): Promise<'st
         reportWait('the controller is not responding; this member is waiting to be removed')
         if (now - sinceMs >= graceMs - removeSelfBeforeMs) await options.removeSelf()
       } else {
-        const rejection = await options.askLeave()
+        const rejection = await options.requestRestartPermit()
         if (rejection === undefined || now - sinceMs >= graceMs - giveUpBeforeMs) return 'stop'
         reportWait(`the controller is not responding and the leader asks to wait: ${rejection}`)
       }

@@ -14,13 +14,18 @@ export const controllerTable = {
   voters: gauge('keelson_controller_voters', 'Number of voters in the cluster.'),
   learners: gauge('keelson_controller_learners', 'Number of learners in the cluster.'),
   membersAway: gauge('keelson_controller_members_away', 'Number of desired voters that are unreachable.'),
-  slotState: gauge('keelson_controller_slot_state', 'Number of pods in each state.', ['state']),
+  podsByState: gauge('keelson_controller_slot_state', 'Number of pods in each state.', ['state']),
   membershipSynced: gauge('keelson_controller_membership_synced', 'Whether the voters match the desired pods: 1 or 0.'),
   changes: counter('keelson_controller_changes_total', 'Reconcile steps executed, by type and result.', [
     'type',
     'result',
   ]),
-  changeDuration: histogram('keelson_controller_change_duration_seconds', 'One step.', changeSeconds, ['type']),
+  changeDuration: histogram(
+    'keelson_controller_change_duration_seconds',
+    'Time to execute one reconcile step.',
+    changeSeconds,
+    ['type'],
+  ),
   heldSeconds: gauge(
     'keelson_controller_held_seconds',
     'Time for which the next step has been blocked, by reason; 0 if it is not blocked.',
@@ -57,7 +62,11 @@ export const controllerTable = {
     ['answer'],
   ),
   reconciles: counter('keelson_controller_reconcile_total', 'Reconcile passes, by result.', ['result']),
-  reconcileDuration: histogram('keelson_controller_reconcile_duration_seconds', 'One pass.', changeSeconds),
+  reconcileDuration: histogram(
+    'keelson_controller_reconcile_duration_seconds',
+    'Duration of one reconcile pass.',
+    changeSeconds,
+  ),
   kubeApiErrors: counter('keelson_controller_kube_api_errors_total', 'Failed calls to the Kubernetes API server.', [
     'verb',
     'resource',
