@@ -24,7 +24,7 @@ const maxPartsInFlight = 2
 const connectTimeoutMs = 10_000
 const socketTimeoutMs = 60_000
 /** The maximum number of dropped connections during one read. */
-const brokenReadsMax = 3
+const maxFailedReads = 3
 
 interface ObjectLocation {
   readonly Bucket: string
@@ -45,7 +45,8 @@ export class S3Store implements SnapshotStore {
   static open(name: string, flags: StoreFlags, environment: { readonly [name: string]: string | undefined }): S3Store {
     parseObjectName(name)
     const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''
-    // Only `[host]:port` defaults to http. A bare name is usually a public service, and must not get a snapshot in plain text by accident.
+    // Only `[host]:port` defaults to http. A host without a port is usually a public service, to which a snapshot must
+    // not be sent unencrypted by accident.
     const endpoint = /:\d+$/.test(given) ? completeUrl(given, thisMachine) : given
     if (endpoint !== '') checkEndpoint(endpoint)
     const region = flags['s3-region'] || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION']
@@ -70,10 +71,10 @@ export class S3Store implements SnapshotStore {
     return new S3Store(client)
   }
 
-  async write(name: string, pieces: AsyncIterable<Buffer>): Promise<void> {
+  async write(name: string, chunks: AsyncIterable<Buffer>): Promise<void> {
     const upload = new Upload({
       client: this.#client,
-      params: { ...parseObjectName(name), Body: Readable.from(pieces), ContentType: 'application/octet-stream' },
+      params: { ...parseObjectName(name), Body: Readable.from(chunks), ContentType: 'application/octet-stream' },
       partSize: partBytes,
       queueSize: maxPartsInFlight,
     })
@@ -81,31 +82,31 @@ export class S3Store implements SnapshotStore {
   }
 
   async open(name: string): Promise<StoredSnapshot> {
-    const place = parseObjectName(name)
+    const location = parseObjectName(name)
     // Use GET instead of HEAD, because a failed HEAD returns only a status code.
-    const first = await this.#get({ ...place, Range: 'bytes=0-0' })
+    const first = await this.#get({ ...location, Range: 'bytes=0-0' })
     first.Body?.destroy()
     const bytes = Number(first.ContentRange?.split('/')[1])
     if (!Number.isSafeInteger(bytes)) throw new Error(`the S3 service did not report the size of ${name}`)
     // Reads fail if the object has been replaced in the meantime.
-    const read = (buffer: Buffer, at: number) => this.#read({ ...place, IfMatch: first.ETag }, { buffer, at, bytes })
+    const read = (buffer: Buffer, at: number) => this.#read({ ...location, IfMatch: first.ETag }, { buffer, at, bytes })
     return { bytes, read, close: async () => {} }
   }
 
   /** Reads a byte range, resuming after a dropped connection. */
   async #read(
-    place: ObjectLocation & { readonly IfMatch: string | undefined },
+    location: ObjectLocation & { readonly IfMatch: string | undefined },
     { buffer, at, bytes }: { readonly buffer: Buffer; readonly at: number; readonly bytes: number },
   ): Promise<number> {
     const wanted = Math.min(buffer.length, bytes - at)
-    for (let done = 0, broken = 0; done < wanted; broken++) {
-      const { Body: body } = await this.#get({ ...place, Range: `bytes=${at + done}-${at + wanted - 1}` })
+    for (let done = 0, failedReads = 0; done < wanted; failedReads++) {
+      const { Body: body } = await this.#get({ ...location, Range: `bytes=${at + done}-${at + wanted - 1}` })
       try {
-        for await (const piece of body as AsyncIterable<Buffer>) done += piece.copy(buffer, done)
+        for await (const chunk of body as AsyncIterable<Buffer>) done += chunk.copy(buffer, done)
       } catch (error) {
-        if (broken >= brokenReadsMax) throw error
+        if (failedReads >= maxFailedReads) throw error
       }
-      if (broken > brokenReadsMax)
+      if (failedReads > maxFailedReads)
         throw new Error(`the S3 service keeps truncating its responses after ${at + done} of ${bytes} bytes`)
     }
     return wanted
@@ -144,11 +145,11 @@ function parseName(name: string): ObjectLocation {
 
 /** @throws Failure if the name does not refer to an object */
 function parseObjectName(name: string): ObjectLocation {
-  const place = parseName(name)
-  if (place.Key === '' || place.Key.endsWith('/')) {
+  const location = parseName(name)
+  if (location.Key === '' || location.Key.endsWith('/')) {
     throw badArguments(`${name} is not an object name: expected s3://BUCKET/KEY`)
   }
-  return place
+  return location
 }
 
 function checkEndpoint(endpoint: string): void {

@@ -9,7 +9,7 @@ import { type FlagSpecs, type FlagValues, text } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
 
 /** The size of one read. For S3, each read is a request. */
-const pieceBytes = 8 << 20
+const chunkBytes = 8 << 20
 
 export interface StoredSnapshot extends Pick<OpenFile, 'read' | 'close'> {
   readonly bytes: number
@@ -17,7 +17,7 @@ export interface StoredSnapshot extends Pick<OpenFile, 'read' | 'close'> {
 
 export interface SnapshotStore {
   /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
-  write(name: string, pieces: AsyncIterable<Buffer>): Promise<void>
+  write(name: string, chunks: AsyncIterable<Buffer>): Promise<void>
   /**
    * The caller must close the result.
    * @throws Error if the snapshot does not exist
@@ -71,19 +71,19 @@ export async function openSnapshotStore(
     const { S3Store } = await import('./s3-store.ts')
     return S3Store.open(name, flags, environment)
   }
-  const useless = Object.keys(storeFlags).find(
+  const s3Flag = Object.keys(storeFlags).find(
     (flag) => flags[flag as keyof StoreFlags] !== storeFlags[flag as keyof StoreFlags].fallback,
   )
-  if (useless !== undefined) throw badArguments(`--${useless} is for names that begin with s3://, not for ${name}`)
+  if (s3Flag !== undefined) throw badArguments(`--${s3Flag} is for names that begin with s3://, not for ${name}`)
   return files
 }
 
 /** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
 export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
-  const buffer = Buffer.allocUnsafe(Math.min(pieceBytes, snapshot.bytes))
+  const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
   for (let at = 0; at < snapshot.bytes; ) {
     const read = await snapshot.read(buffer, at)
-    if (read === 0) throw new Error(`it ends after ${at} of ${snapshot.bytes} bytes`)
+    if (read === 0) throw new Error(`the snapshot ends after ${at} of ${snapshot.bytes} bytes`)
     at += read
     yield buffer.subarray(0, read)
   }
@@ -106,12 +106,12 @@ export async function localCopy(
   const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
   try {
     const snapshot = await store.open(name)
-    using progress = showProgress({ doing: `fetching ${name}`, total: snapshot.bytes })
+    using progress = showProgress({ label: `fetching ${name}`, total: snapshot.bytes })
     const file = await open(copy.path, 'wx', 0o600)
     try {
-      for await (const piece of readSnapshotChunks(snapshot)) {
-        await writeAll(file, piece)
-        progress.add(piece.length)
+      for await (const chunk of readSnapshotChunks(snapshot)) {
+        await writeAll(file, chunk)
+        progress.add(chunk.length)
       }
     } finally {
       await file.close()
@@ -129,12 +129,12 @@ async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
 }
 
 const files: SnapshotStore = {
-  async write(name, pieces) {
+  async write(name, chunks) {
     const part = `${name}.part`
     const file = await open(part, 'w', 0o600)
     try {
       try {
-        for await (const piece of pieces) await writeAll(file, piece)
+        for await (const chunk of chunks) await writeAll(file, chunk)
         await file.sync()
       } finally {
         await file.close()

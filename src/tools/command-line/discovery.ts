@@ -33,13 +33,13 @@ type Resolve = (service: string) => Promise<readonly SrvRecord[]>
  */
 export async function discoverEndpoints(
   { domain, name, insecure }: Discovery,
-  say: (line: string) => void,
+  warn: (line: string) => void,
   resolve: Resolve = resolveSrv,
 ): Promise<readonly string[]> {
   const found = await discoverMembers({ domain, name, service: 'etcd-client' }, resolve)
   const used = found.filter(({ scheme }) => insecure || scheme === 'https')
   for (const member of found) {
-    if (!used.includes(member)) say(`ignoring discovered insecure endpoint "${endpointOf(member)}"`)
+    if (!used.includes(member)) warn(`ignoring discovered insecure endpoint "${endpointOf(member)}"`)
   }
   return used.map(endpointOf)
 }
@@ -64,9 +64,9 @@ export async function discoverMembers(
   const failures: Error[] = []
   const found: Discovered[] = []
   for (const { scheme, records: kind } of services) {
-    const question = `_${kind}${name === '' ? '' : `-${name}`}._tcp.${domain}`
+    const srvName = `_${kind}${name === '' ? '' : `-${name}`}._tcp.${domain}`
     try {
-      const records = await resolve(question)
+      const records = await resolve(srvName)
       const ordered = records.toSorted((a, b) => a.priority - b.priority || b.weight - a.weight)
       for (const { name: host, port, priority, weight } of ordered) {
         found.push({ scheme, host: host.replace(/\.$/, ''), port, priority, weight })

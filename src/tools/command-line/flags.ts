@@ -1,7 +1,7 @@
 /**
- * Parses flags as etcdctl does (GNU style, as in Go's `pflag`). Flags may appear anywhere among the arguments, as `--x
- * v`, `--x=v`, `-w v` or `-wv`. Booleans are `--x` or `--x=false`, and `--` ends the flags. An unknown flag is rejected
- * with the closest match as a suggestion.
+ * Parses flags as etcdctl does (GNU style, as in Go's `pflag`). Flags may appear anywhere among the arguments, as
+ * `--x v`, `--x=v`, `-w v` or `-wv`. Booleans are `--x` or `--x=false`, and `--` ends the flags. An unknown flag is
+ * rejected with the closest match as a suggestion.
  */
 
 import { errorMessage } from '../../base/error-message.ts'
@@ -25,7 +25,7 @@ export interface FlagSpec<T> {
   /** True if the value is a file path. */
   readonly isFile?: boolean
   /** @throws Error with the reason why the value is invalid */
-  parse(text: string, before: T | undefined): T
+  parse(text: string, previous: T | undefined): T
 }
 
 export type FlagSpecs = { readonly [name: string]: FlagSpec<unknown> }
@@ -74,7 +74,7 @@ export function integer(help: string, fallback = 0): FlagSpec<number> {
     ...(fallback === 0 ? {} : { shownFallback: String(fallback) }),
     parse: (given) => {
       const value = Number(parseInt64(given))
-      if (!Number.isSafeInteger(value)) throw new Error(`${given} is beyond ${Number.MAX_SAFE_INTEGER}`)
+      if (!Number.isSafeInteger(value)) throw new Error(`${given} exceeds the maximum of ${Number.MAX_SAFE_INTEGER}`)
       return value
     },
   }
@@ -92,7 +92,7 @@ export function list(help: string, fallback: readonly string[]): FlagSpec<readon
     fallback,
     help,
     shownFallback: `[${fallback.join(',')}]`,
-    parse: (given, before) => [...(before ?? []), ...given.split(',').filter((each) => each !== '')],
+    parse: (given, previous) => [...(previous ?? []), ...given.split(',').filter((each) => each !== '')],
   }
 }
 
@@ -117,7 +117,7 @@ export function parseFlags(words: readonly string[], specs: FlagSpecs): Parsed {
       const spec = specs[name]
       if (spec === undefined) throw unknownFlag(name, specs)
       const value = inline ?? (spec.word === '' ? 'true' : rest.shift())
-      if (value === undefined) throw usage(`flag needs an argument: ${shown}`)
+      if (value === undefined) throw usageFailure(`flag needs an argument: ${shown}`)
       values[name] = parseValue(spec, shown, value, values[name])
       given.add(name)
     }
@@ -127,11 +127,11 @@ export function parseFlags(words: readonly string[], specs: FlagSpecs): Parsed {
 }
 
 /** Parses the value of a flag or environment variable. */
-export function parseValue(spec: FlagSpec<unknown>, shown: string, value: string, before: unknown): unknown {
+export function parseValue(spec: FlagSpec<unknown>, shown: string, value: string, previous: unknown): unknown {
   try {
-    return spec.parse(value, before)
+    return spec.parse(value, previous)
   } catch (cause) {
-    throw usage(`invalid argument ${quote(value)} for ${quote(shown)} flag: ${errorMessage(cause)}`, { cause })
+    throw usageFailure(`invalid argument ${quote(value)} for ${quote(shown)} flag: ${errorMessage(cause)}`, { cause })
   }
 }
 
@@ -149,7 +149,7 @@ function splitFlagArgument(
   for (let at = 1; at < word.length; at++) {
     const letter = word[at] ?? ''
     const found = Object.entries(specs).find(([, { short }]) => short === letter)
-    if (found === undefined) throw usage(`unknown shorthand flag: '${letter}' in ${word}`)
+    if (found === undefined) throw usageFailure(`unknown shorthand flag: '${letter}' in ${word}`)
     const [name, spec] = found
     const after = word.slice(at + 1)
     const shown = withShort(name, specs)
@@ -174,14 +174,14 @@ function withShort(name: string, specs: FlagSpecs): string {
 
 function unknownFlag(name: string, specs: FlagSpecs): Failure {
   const near = nearest(name, Object.keys(specs))
-  return usage(`unknown flag: --${name}${near === undefined ? '' : `\nDid you mean --${near}?`}`)
+  return usageFailure(`unknown flag: --${name}${near === undefined ? '' : `\nDid you mean --${near}?`}`)
 }
 
 /** An invalid command line. The command's usage is printed with the error. */
 export class UsageFailure extends Failure {}
 
-function usage(words: string, options?: ErrorOptions): UsageFailure {
-  return new UsageFailure(ExitCode.Error, words, options)
+function usageFailure(message: string, options?: ErrorOptions): UsageFailure {
+  return new UsageFailure(ExitCode.Error, message, options)
 }
 
 /** Formats a command's flags for help, one per line. */

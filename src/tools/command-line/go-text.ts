@@ -22,7 +22,7 @@ export function quote(text: string | Uint8Array): string {
  * the line.
  */
 export function escapeForTerminal(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
   const plain = text.replace(/[\0-\x1f\x7f-\x9f]/g, (control) => `\\x${hexByte(control.charCodeAt(0))}`)
   return plain.replace(/\p{Bidi_Control}/gu, escapeRune)
 }

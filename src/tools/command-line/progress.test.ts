@@ -2,32 +2,32 @@ import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
 import { progressText, showProgress, timeText } from './progress.ts'
 
-const doing = 'saving x'
+const label = 'saving x'
 
 const rows = [
   {
     name: 'a known total shows percentage, throughput and remaining time',
-    state: { doing, total: 200_000_000, count: 50_000_000, ms: 5_000 },
+    state: { label, total: 200_000_000, count: 50_000_000, ms: 5_000 },
     want: 'saving x  [#####---------------]   25 %  50 MB of 200 MB  10 MB/s  15s left',
   },
   {
     name: 'nothing yet, and so no guess',
-    state: { doing, total: 1000, count: 0, ms: 0 },
+    state: { label, total: 1000, count: 0, ms: 0 },
     want: 'saving x  [--------------------]    0 %  0 B of 1.0 kB  0 B/s',
   },
   {
     name: 'exceeding the total shows 100 %',
-    state: { doing, total: 1000, count: 2000, ms: 1_000 },
+    state: { label, total: 1000, count: 2000, ms: 1_000 },
     want: 'saving x  [####################]  100 %  2.0 kB of 1.0 kB  2.0 kB/s',
   },
   {
     name: 'an unknown total has no bar',
-    state: { doing: 'mirroring', unit: 'keys' as const, count: 300, ms: 2_000 },
+    state: { label: 'mirroring', unit: 'keys' as const, count: 300, ms: 2_000 },
     want: 'mirroring  300 keys  150 keys/s',
   },
   {
     name: 'work that only takes time',
-    state: { doing: 'defragmenting a:1', unit: 'seconds' as const, count: 0, ms: 65_900 },
+    state: { label: 'defragmenting a:1', unit: 'seconds' as const, count: 0, ms: 65_900 },
     want: 'defragmenting a:1  1m05s',
   },
 ]
@@ -47,7 +47,7 @@ function output(isTTY: boolean, columns: number) {
 test('progress: a terminal gets one line, truncated to its width and cleared at the end', (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] })
   const terminal = output(true, 20)
-  const progress = showProgress({ doing: 'copying something', total: 10 }, terminal)
+  const progress = showProgress({ label: 'copying something', total: 10 }, terminal)
   progress.add(5)
   t.mock.timers.tick(100)
   progress[Symbol.dispose]()
@@ -58,7 +58,7 @@ test('progress: a terminal gets one line, truncated to its width and cleared at 
 test('progress: nothing is written to a pipe', () => {
   const timers = mock.method(globalThis, 'setInterval')
   const pipe = output(false, 80)
-  const progress = showProgress({ doing: 'copying', total: 10 }, pipe)
+  const progress = showProgress({ label: 'copying', total: 10 }, pipe)
   progress.add(10)
   progress.clear()
   progress[Symbol.dispose]()

@@ -10,7 +10,7 @@ import { formatByteSize } from '../../base/format-size.ts'
 
 export interface ProgressOptions {
   /** The label at the start of the line, such as `saving backup.snap`. */
-  readonly doing: string
+  readonly label: string
   /** The unit being counted. Bytes are shown as sizes, and seconds only as elapsed time. */
   readonly unit?: 'bytes' | 'keys' | 'seconds'
   /** The total amount. If undefined, no bar is drawn. */
@@ -88,25 +88,25 @@ class ProgressLine implements Progress {
 
 /** Formats the progress line after `ms` milliseconds. */
 export function progressText({
-  doing,
+  label,
   unit = 'bytes',
   total,
   count,
   ms,
 }: ProgressOptions & { readonly count: number; readonly ms: number }): string {
   const seconds = Math.floor(ms / 1000)
-  if (unit === 'seconds' && total === undefined) return `${doing}  ${timeText(seconds)}`
+  if (unit === 'seconds' && total === undefined) return `${label}  ${timeText(seconds)}`
   const amount = (value: number) =>
     unit === 'bytes' ? formatByteSize(value) : unit === 'seconds' ? timeText(value) : `${value} ${unit}`
   const perSecond = ms > 0 ? (count * 1000) / ms : 0
   const rate = unit === 'seconds' ? [] : [`${amount(Math.round(perSecond))}/s`]
-  if (total === undefined || total <= 0) return [doing, amount(count), ...rate].join('  ')
-  const share = Math.min(1, count / total)
-  const full = Math.floor(share * barCells)
+  if (total === undefined || total <= 0) return [label, amount(count), ...rate].join('  ')
+  const fraction = Math.min(1, count / total)
+  const full = Math.floor(fraction * barCells)
   const bar = `[${'#'.repeat(full)}${'-'.repeat(barCells - full)}]`
-  const percent = `${String(Math.floor(share * 100)).padStart(3)} %`
-  const left = perSecond > 0 && share < 1 ? [`${timeText(Math.ceil((total - count) / perSecond))} left`] : []
-  return [doing, bar, percent, `${amount(count)} of ${amount(total)}`, ...rate, ...left].join('  ')
+  const percent = `${String(Math.floor(fraction * 100)).padStart(3)} %`
+  const left = perSecond > 0 && fraction < 1 ? [`${timeText(Math.ceil((total - count) / perSecond))} left`] : []
+  return [label, bar, percent, `${amount(count)} of ${amount(total)}`, ...rate, ...left].join('  ')
 }
 
 /** Formats a duration as `7s`, `3m05s` or `2h10m`. */

@@ -50,18 +50,18 @@ export const checks: readonly Check[] = [
 ]
 
 function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
-  const [whole, ...away] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
+  const [overall, ...regionFindings] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
   const down = members.filter(({ status }) => status === undefined)
-  return [whole, ...away, ...down.map((view) => downFinding(view, whole.severity !== 'critical'))]
+  return [overall, ...regionFindings, ...down.map((view) => downFinding(view, overall.severity !== 'critical'))]
 }
 
 function memberQuorum(members: readonly MemberView[]): Finding {
   const check = 'quorum'
   const voters = members.filter(({ member }) => !member.isLearner)
-  const reached = voters.filter(({ status }) => status !== undefined).length
+  const reachable = voters.filter(({ status }) => status !== undefined).length
   const needed = majoritySize(voters.length)
-  const responding = `${reached} of ${voters.length} voting members respond`
-  if (reached < needed) {
+  const responding = `${reachable} of ${voters.length} voting members respond`
+  if (reachable < needed) {
     return {
       check,
       severity: 'critical',
@@ -71,11 +71,11 @@ function memberQuorum(members: readonly MemberView[]): Finding {
         'snapshot, or start one survivor with --force-new-cluster',
     }
   }
-  if (reached === needed && voters.length > 1) {
+  if (reachable === needed && voters.length > 1) {
     const advice = 'restart or replace the unreachable members before doing anything else'
     return { check, severity: 'warning', finding: `${responding}: one more failure stops all writes`, advice }
   }
-  const spare = reached - needed
+  const spare = reachable - needed
   const finding = voters.length === 1 ? responding : `${responding}: ${spare} more may fail`
   return { check, severity: 'ok', finding }
 }
@@ -129,8 +129,8 @@ function leader({ view }: Evidence): readonly Finding[] {
     return [{ check, severity: 'critical', finding: 'the cluster has no leader', advice }]
   }
   const others = view.members.filter(({ status }) => status !== undefined && status.leader !== id)
-  const lead = view.members.find(({ member }) => member.id === id)
-  const name = lead === undefined ? id.toString(16) : getMemberDisplayName(lead.member)
+  const leaderView = view.members.find(({ member }) => member.id === id)
+  const name = leaderView === undefined ? id.toString(16) : getMemberDisplayName(leaderView.member)
   if (others.length > 0) {
     const names = others.map(({ member }) => getMemberDisplayName(member)).join(', ')
     const finding = `${names} do not follow ${name}, which the other members report as leader`
@@ -183,26 +183,26 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
   })
 }
 
-function alarms({ view: { members, alarms: set } }: Evidence): readonly Finding[] {
-  if (set === undefined) {
+function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
+  if (raised === undefined) {
     return [{ check: 'alarms', severity: 'note', finding: 'cannot list alarms: this requires a quorum' }]
   }
-  if (set.length === 0) return [{ check: 'alarms', severity: 'ok', finding: 'no alarm is set' }]
-  return set.map(({ memberId, alarm }) => {
+  if (raised.length === 0) return [{ check: 'alarms', severity: 'ok', finding: 'no alarm is set' }]
+  return raised.map(({ memberId, alarm }) => {
     const view = members.find(({ member }) => member.id === memberId)
     const member = view === undefined ? memberId.toString(16) : getMemberDisplayName(view.member)
-    const about = { check: 'alarms', severity: 'critical', member } as const
+    const common = { check: 'alarms', severity: 'critical', member } as const
     if (alarm === AlarmType.NOSPACE) {
       const finding =
         'NOSPACE: the quota or the memory budget was used up, and the cluster rejects writes that add data'
       const advice =
         'delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
-      return { ...about, finding, advice }
+      return { ...common, finding, advice }
     }
     const finding = 'CORRUPT: its data differs from that of the other members'
     const advice =
       'stop and remove the member, delete its data directory, and add it again: it then receives a snapshot'
-    return { ...about, finding, advice }
+    return { ...common, finding, advice }
   })
 }
 
@@ -212,10 +212,10 @@ const lagCritical = 5000
 
 function lag({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'lag'
-  const reached = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
-  const index = Math.max(0, ...reached.map(({ status }) => status.raftIndex))
-  const revision = Math.max(0, ...reached.map(({ status }) => status.header?.revision ?? 0))
-  const behind = reached.flatMap(({ member, status }): Finding[] => {
+  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+  const index = Math.max(0, ...reachable.map(({ status }) => status.raftIndex))
+  const revision = Math.max(0, ...reachable.map(({ status }) => status.header?.revision ?? 0))
+  const behind = reachable.flatMap(({ member, status }): Finding[] => {
     const entries = index - status.raftAppliedIndex
     if (entries < lagNote) return []
     const revisions = revision - (status.header?.revision ?? 0)
@@ -224,7 +224,7 @@ function lag({ view: { members } }: Evidence): readonly Finding[] {
     const advice = 'run the check again; if the member does not catch up, its disk, CPU or network is too slow'
     return [{ check, severity, member: getMemberDisplayName(member), finding, advice }]
   })
-  if (behind.length > 0 || reached.length === 0) return behind
+  if (behind.length > 0 || reachable.length === 0) return behind
   return [{ check, severity: 'ok', finding: `all reachable members are within ${lagNote} entries of index ${index}` }]
 }
 
@@ -284,15 +284,15 @@ const unusedBytesMin = 64 * 1024 ** 2
 
 function defrag({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'defrag'
-  const reached = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
-  const wasteful = reached.flatMap(({ member, status }): Finding[] => {
+  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+  const wasteful = reachable.flatMap(({ member, status }): Finding[] => {
     const unused = status.dbSize - status.dbSizeInUse
     if (unused < unusedBytesMin || unused < status.dbSize / 2) return []
     const finding = `${formatByteSize(unused)} of its ${formatByteSize(status.dbSize)} on disk is unused`
     const advice = 'Keelson members reclaim the space automatically; for etcd members, run keelsonctl defrag --rolling'
     return [{ check, severity: 'note', member: getMemberDisplayName(member), finding, advice }]
   })
-  if (wasteful.length > 0 || reached.length === 0) return wasteful
+  if (wasteful.length > 0 || reachable.length === 0) return wasteful
   return [{ check, severity: 'ok', finding: 'no defragmentation is needed' }]
 }
 
@@ -336,8 +336,8 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
     const syncs = view.metrics?.sum(`${fsync}_count`) ?? fsyncsMin
     return [{ member: view.member, ms: seconds * 1000, syncs, isNew: (hoursUp(view) ?? 1) < 1 }]
   })
-  const silent = members.filter(({ status, metrics }) => status !== undefined && metrics === undefined)
-  const unknown: Finding[] = silent.map(({ member, endpoint }) => ({
+  const withoutMetrics = members.filter(({ status, metrics }) => status !== undefined && metrics === undefined)
+  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) => ({
     check,
     severity: 'note',
     member: getMemberDisplayName(member),
@@ -346,15 +346,15 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
   }))
   const slow = times.flatMap(({ member, ms, syncs, isNew }): Finding[] => {
     if (ms <= fsyncWarnMs) return []
-    const about = { check, member: getMemberDisplayName(member) }
+    const common = { check, member: getMemberDisplayName(member) }
     if (syncs < fsyncsMin) {
       const finding = `has synced its WAL only ${syncs} times since startup: too few to assess the disk`
-      return [{ ...about, severity: 'note', finding, advice: 'run the check again after it has handled more writes' }]
+      return [{ ...common, severity: 'note', finding, advice: 'run the check again after it has handled more writes' }]
     }
     const finding = `has a p99 WAL sync latency of ${ms.toFixed(0)} ms since startup`
     const advice = 'put the WAL on a dedicated disk: every write waits for it'
     // A machine is often busy while programs start, so latency in the first hour is never critical.
-    return [{ ...about, severity: ms > fsyncCriticalMs && !isNew ? 'critical' : 'warning', finding, advice }]
+    return [{ ...common, severity: ms > fsyncCriticalMs && !isNew ? 'critical' : 'warning', finding, advice }]
   })
   if (slow.length > 0 || times.length === 0) return [...slow, ...unknown]
   const most = Math.max(...times.map(({ ms }) => ms))
@@ -363,8 +363,8 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
 
 function versions({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'versions'
-  const reached = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
-  const target = reached.find(({ status }) => status.downgradeInfo?.enabled === true)?.status.downgradeInfo
+  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+  const target = reachable.find(({ status }) => status.downgradeInfo?.enabled === true)?.status.downgradeInfo
     ?.targetVersion
   const downgrading: Finding[] =
     target === undefined
@@ -377,7 +377,7 @@ function versions({ view: { members } }: Evidence): readonly Finding[] {
             advice: 'replace the members one at a time, or run keelsonctl downgrade cancel',
           },
         ]
-  const found = [...new Set(reached.map(({ status }) => status.version))].toSorted()
+  const found = [...new Set(reachable.map(({ status }) => status.version))].toSorted()
   if (found.length > 1) {
     const finding = `the members run ${found.join(' and ')}`
     const advice = 'finish the upgrade: the cluster uses only the features of its oldest member'
@@ -406,7 +406,7 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
   const sorted = offsets.map(({ ms }) => ms).toSorted((a, b) => a - b)
   const median = sorted[Math.floor(sorted.length / 2)] ?? 0
   const advice = 'run chrony or another NTP client on that machine: certificates, tokens and logs depend on the clock'
-  const wrong = offsets.flatMap(({ member, ms }): Finding[] => {
+  const skewed = offsets.flatMap(({ member, ms }): Finding[] => {
     const off = Math.abs(ms - median)
     if (off < clockWarnMs) return []
     const finding = `its clock is ${(off / 1000).toFixed(0)} s ${ms > median ? 'ahead' : 'behind'}, compared with the others`
@@ -420,7 +420,7 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
       },
     ]
   })
-  if (wrong.length > 0) return wrong
+  if (skewed.length > 0) return skewed
   if (Math.abs(median) >= clockWarnMs) {
     const finding = `the members' clocks agree, but are ${(Math.abs(median) / 1000).toFixed(0)} s ${median > 0 ? 'ahead of' : 'behind'} the local clock`
     return [{ check, severity: 'note', finding, advice: 'correct the clock of this machine' }]
@@ -428,9 +428,9 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
   return [{ check, severity: 'ok', finding: 'the clocks of all members agree to within two seconds' }]
 }
 
-function certificates({ certificates: shown, nowMs }: Evidence): readonly Finding[] {
+function certificates({ certificates: presented, nowMs }: Evidence): readonly Finding[] {
   const check = 'certificates'
-  const findings = shown.flatMap(({ shownBy, subject, validToMs, trouble }): Finding[] => {
+  const findings = presented.flatMap(({ shownBy, subject, validToMs, trouble }): Finding[] => {
     if (validToMs === undefined) {
       return [{ check, severity: 'note', finding: `no certificate could be read at ${shownBy}: ${trouble}` }]
     }
@@ -441,8 +441,8 @@ function certificates({ certificates: shown, nowMs }: Evidence): readonly Findin
     const advice = 'renew it: Keelson members reload certificate files without a restart'
     return [{ check, severity: days < 7 ? 'critical' : 'warning', finding, advice }]
   })
-  if (findings.length > 0 || shown.length === 0) return findings
-  const soonest = Math.min(...shown.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
+  if (findings.length > 0 || presented.length === 0) return findings
+  const soonest = Math.min(...presented.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
   return [
     { check, severity: 'ok', finding: `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days` },
   ]
@@ -495,13 +495,13 @@ function hashes({ hashes: found }: Evidence): readonly Finding[] {
 /** Reports nothing if no member has the fast path enabled. */
 function fastPath({ view }: Evidence): readonly Finding[] {
   const check = 'fast-path'
-  const reached = view.members.filter(({ status }) => status !== undefined)
-  const lacking = reached.filter(({ status }) => status?.fastPath === undefined)
-  if (lacking.length === reached.length) return []
-  if (lacking.length > 0) {
+  const reachable = view.members.filter(({ status }) => status !== undefined)
+  const withoutFastPath = reachable.filter(({ status }) => status?.fastPath === undefined)
+  if (withoutFastPath.length === reachable.length) return []
+  if (withoutFastPath.length > 0) {
     const finding = 'runs without --enable-fast-path, unlike other members: all writes take the classic path'
     const advice = 'set the flag on all members or on none'
-    return lacking.map(({ member }) => ({
+    return withoutFastPath.map(({ member }) => ({
       check,
       severity: 'warning',
       member: getMemberDisplayName(member),
@@ -509,8 +509,8 @@ function fastPath({ view }: Evidence): readonly Finding[] {
       advice,
     }))
   }
-  const gate = reached.find(({ member }) => member.id === findReportedLeader(view))?.status?.fastPath
-  if (gate === undefined) return []
-  if (gate.open) return [{ check, severity: 'ok', finding: 'the fast path is open' }]
-  return [{ check, severity: 'note', finding: `the fast path is closed: ${gate.reason}` }]
+  const leaderFastPath = reachable.find(({ member }) => member.id === findReportedLeader(view))?.status?.fastPath
+  if (leaderFastPath === undefined) return []
+  if (leaderFastPath.open) return [{ check, severity: 'ok', finding: 'the fast path is open' }]
+  return [{ check, severity: 'note', finding: `the fast path is closed: ${leaderFastPath.reason}` }]
 }

@@ -12,27 +12,27 @@ export function votingRegions(regions: readonly Region[]): readonly Region[] {
 /** The first finding covers the whole cluster. The others cover regions that currently cannot vote. */
 export function regionQuorum(regions: readonly Region[], members: readonly MemberView[]): [Finding, ...Finding[]] {
   const counts = votingRegions(regions).map((region) => countVoters(region, members))
-  const margins = counts.filter(({ trouble }) => trouble === undefined).map(({ margin }) => margin)
+  const margins = counts.filter(({ problem }) => problem === undefined).map(({ margin }) => margin)
   const advice =
     'start its members and check its network links; if the region is permanently lost, run keelsonctl region remove'
-  const away = counts.flatMap(({ trouble }): Finding[] =>
-    trouble === undefined ? [] : [{ check: 'regions', severity: 'warning', finding: trouble, advice }],
+  const regionFindings = counts.flatMap(({ problem }): Finding[] =>
+    problem === undefined ? [] : [{ check: 'regions', severity: 'warning', finding: problem, advice }],
   )
-  return [verdict(margins, counts.length), ...away]
+  return [clusterQuorum(margins, counts.length), ...regionFindings]
 }
 
 /** `margin` is the number of further failures that would cost the region its majority. */
-function countVoters(region: Region, members: readonly MemberView[]): { margin: number; trouble: string | undefined } {
+function countVoters(region: Region, members: readonly MemberView[]): { margin: number; problem: string | undefined } {
   const voters = members.filter(({ member }) => !member.isLearner && region.members.some(({ id }) => id === member.id))
-  const reached = voters.filter(({ status }) => status !== undefined).length
-  const margin = voters.length === 0 ? 0 : reached - majoritySize(voters.length) + 1
-  const responding = `${reached} of its ${voters.length} voting members respond`
-  if (margin <= 0) return { margin, trouble: `the region ${region.name} has no majority: ${responding}` }
+  const reachable = voters.filter(({ status }) => status !== undefined).length
+  const margin = voters.length === 0 ? 0 : reachable - majoritySize(voters.length) + 1
+  const responding = `${reachable} of its ${voters.length} voting members respond`
+  if (margin <= 0) return { margin, problem: `the region ${region.name} has no majority: ${responding}` }
   const noSpeaker = `no speaker of the region ${region.name} is reachable, although ${responding}`
-  return { margin, trouble: region.speaker === 0n ? noSpeaker : undefined }
+  return { margin, problem: region.speaker === 0n ? noSpeaker : undefined }
 }
 
-function verdict(margins: readonly number[], regions: number): Finding {
+function clusterQuorum(margins: readonly number[], regions: number): Finding {
   const check = 'quorum'
   const needed = majoritySize(regions)
   const up = `${margins.length} of ${regions} voting regions are up`

@@ -68,7 +68,7 @@ async function fill(
   count: number,
   signal: AbortSignal,
 ) {
-  using progress = showProgress({ doing: 'writing', unit: 'keys', total: count })
+  using progress = showProgress({ label: 'writing', unit: 'keys', total: count })
   const half = pairBytes / 2
   return runPuts({ clients, prefix, keyBytes: half, valueBytes: half, count, signal, onPut: () => progress.add(1) })
 }

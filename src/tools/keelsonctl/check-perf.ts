@@ -27,7 +27,7 @@ const loads: { readonly [load in Load]: { readonly perSecond: number; readonly c
 const keyBytes = 256
 const valueBytes = 1024
 
-const shareMin = 0.9
+const minThroughputRatio = 0.9
 const slowestSecondsMax = 0.5
 const deviationSecondsMax = 0.1
 
@@ -46,9 +46,9 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
     await requireEmptyPrefix(clients.first, prefix)
     using interrupt = new Interrupt()
     // Avoid AbortSignal.timeout: if only AbortSignal.any references it, it is garbage collected and never fires.
-    const timeUp = new AbortController()
-    setTimeout(() => timeUp.abort(), flags.duration).unref()
-    const signal = AbortSignal.any([interrupt.signal, timeUp.signal])
+    const deadline = new AbortController()
+    setTimeout(() => deadline.abort(), flags.duration).unref()
+    const signal = AbortSignal.any([interrupt.signal, deadline.signal])
     const result = await withBar(flags.duration / 1000, () =>
       runPuts({
         clients: clients.all,
@@ -74,7 +74,7 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
 
 /** Runs `work` with a progress bar of the elapsed time. */
 async function withBar<T>(seconds: number, work: () => Promise<T>): Promise<T> {
-  using progress = showProgress({ doing: 'writing', unit: 'seconds', total: seconds })
+  using progress = showProgress({ label: 'writing', unit: 'seconds', total: seconds })
   const timer = setInterval(() => progress.add(1), 1000)
   try {
     return await work()
@@ -87,25 +87,29 @@ async function reportPerfResult(session: Session, result: LoadResult, wanted: nu
   const { perSecond, slowestSeconds, deviationSeconds, errors } = result
   const lines: string[] = []
   let passed = true
-  const say = (holds: boolean, good: string, bad: string): void => {
-    lines.push(holds ? `PASS: ${good}` : bad)
-    passed &&= holds
+  const addResult = (isPass: boolean, passText: string, failText: string): void => {
+    lines.push(isPass ? `PASS: ${passText}` : failText)
+    passed &&= isPass
   }
   if (errors.size > 0) {
     passed = false
     lines.push('FAIL: too many errors')
     for (const [text, count] of errors) lines.push(`FAIL: ERROR(${text}) -> ${count}`)
   }
-  const rate = Math.floor(perSecond) + 1
-  say(perSecond / wanted > shareMin, `Throughput is ${rate} writes/s`, `FAIL: Throughput too low: ${rate} writes/s`)
+  const throughput = Math.floor(perSecond) + 1
+  addResult(
+    perSecond / wanted > minThroughputRatio,
+    `Throughput is ${throughput} writes/s`,
+    `FAIL: Throughput too low: ${throughput} writes/s`,
+  )
   const slowest = `${slowestSeconds.toFixed(6)}s`
-  say(
+  addResult(
     slowestSeconds <= slowestSecondsMax,
     `Slowest request took ${slowest}`,
     `Slowest request took too long: ${slowest}`,
   )
   const deviation = `${deviationSeconds.toFixed(6)}s`
-  say(deviationSeconds <= deviationSecondsMax, `Stddev is ${deviation}`, `Stddev too high: ${deviation}`)
+  addResult(deviationSeconds <= deviationSecondsMax, `Stddev is ${deviation}`, `Stddev too high: ${deviation}`)
   lines.push(passed ? 'PASS' : 'FAIL')
   await session.out(`${lines.join('\n')}\n`)
   if (!passed) throw new Failure(ExitCode.Error, '')

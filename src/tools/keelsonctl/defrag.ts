@@ -49,7 +49,7 @@ async function defragment(session: Session, client: Client, endpoint: string): P
   const took = () => formatGoDuration(Math.round((performance.now() - start) * 1000) / 1000)
   try {
     {
-      using _ = showProgress({ doing: `defragmenting ${endpoint}`, unit: 'seconds' })
+      using _ = showProgress({ label: `defragmenting ${endpoint}`, unit: 'seconds' })
       await client.maintenance.defragment({ endpoint })
     }
     await session.out(`Finished defragmenting etcd member[${endpoint}]. took ${took()}\n`)

@@ -16,7 +16,7 @@ export const delFlags = {
   range: bool('delete the range [key, range_end) without the 2-second delay'),
 }
 
-const reconsiderMs = 2000
+const rangeDeleteDelayMs = 2000
 
 export const del = command({
   name: 'del',
@@ -32,7 +32,7 @@ export const del = command({
         `Warning: Keys between ${quote(key)} and ${quote(rangeEnd)} will be deleted. Please interrupt the command ` +
           'within next 2 seconds to cancel. You can provide `--range` flag to avoid the delay.',
       )
-      await pause(reconsiderMs)
+      await pause(rangeDeleteDelayMs)
     }
     const response = await (await session.client()).call(KvService.methods.deleteRange, request)
     await session.print(deleteReport(response, { hex: session.globals.hex }))

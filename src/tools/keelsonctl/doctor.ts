@@ -47,7 +47,7 @@ Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. C
     const findings = checks.flatMap((check) => check(evidence))
     const worst = findWorstSeverity(findings)
     await session.print({
-      simple: () => findings.map(textOf),
+      simple: () => findings.map(formatFinding),
       json: () => ({ worst, findings: findings.map((each) => omitZeroValues({ ...each })) }),
       table: () => ({
         headers: ['Check', 'Severity', 'Member', 'Finding', 'What to do'],
@@ -60,7 +60,7 @@ Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. C
   },
 })
 
-function textOf({ check, severity, member, finding, advice }: Finding): string {
+function formatFinding({ check, severity, member, finding, advice }: Finding): string {
   const line = `${shownSeverities[severity].padEnd(8)}  ${check.padEnd(12)}  ${escapeForTerminal(`${member === undefined ? '' : `${member} `}${finding}`)}`
   return advice === undefined ? `${line}\n` : `${line}\n${' '.repeat(24)}-> ${escapeForTerminal(advice)}\n`
 }

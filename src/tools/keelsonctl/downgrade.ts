@@ -10,7 +10,7 @@ const validate = command({
   usage: 'downgrade validate <TARGET_VERSION>',
   summary: 'Validate downgrade capability before starting downgrade',
   flags: {},
-  run: ({ session, args }) => ask(session, 'validate', DowngradeAction.VALIDATE, readVersion(args)),
+  run: ({ session, args }) => sendDowngrade(session, 'validate', DowngradeAction.VALIDATE, readVersion(args)),
 })
 
 const enable = command({
@@ -18,7 +18,7 @@ const enable = command({
   usage: 'downgrade enable <TARGET_VERSION>',
   summary: 'Start a downgrade action to cluster',
   flags: {},
-  run: ({ session, args }) => ask(session, 'enable', DowngradeAction.ENABLE, readVersion(args)),
+  run: ({ session, args }) => sendDowngrade(session, 'enable', DowngradeAction.ENABLE, readVersion(args)),
 })
 
 const cancel = command({
@@ -26,7 +26,7 @@ const cancel = command({
   usage: 'downgrade cancel',
   summary: 'Cancel the ongoing downgrade action to cluster',
   flags: {},
-  run: ({ session }) => ask(session, 'cancel', DowngradeAction.CANCEL, ''),
+  run: ({ session }) => sendDowngrade(session, 'cancel', DowngradeAction.CANCEL, ''),
 })
 
 export const downgrade: Group = {
@@ -41,7 +41,7 @@ function readVersion([version, ...more]: readonly string[]): string {
   return version
 }
 
-async function ask(session: Session, name: string, action: DowngradeAction, target: string): Promise<void> {
+async function sendDowngrade(session: Session, name: string, action: DowngradeAction, target: string): Promise<void> {
   session.rejectFormats('fields', 'table')
   const method = MaintenanceService.methods.downgrade
   const response = await (await session.client()).call(method, { action, version: target })

@@ -37,7 +37,7 @@ async function observe(session: Session, name: string): Promise<void> {
   using interrupt = new Interrupt()
   const election = (await session.client()).election(name)
   for await (const leader of election.observe({ signal: interrupt.signal })) {
-    await session.print(rangeReport(responseOf(leader), { hex: session.globals.hex }))
+    await session.print(rangeReport(toRangeResponse(leader), { hex: session.globals.hex }))
   }
 }
 
@@ -52,6 +52,6 @@ async function campaign(session: Session, name: string, proposal: string): Promi
   if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'elect: session expired', { cause: owner.lost.reason })
 }
 
-function responseOf({ header, kv }: Leader) {
+function toRangeResponse({ header, kv }: Leader) {
   return { header, kvs: [wireKv(kv)], more: false, count: 0 }
 }

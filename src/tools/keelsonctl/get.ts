@@ -43,7 +43,7 @@ export const get = command({
     const { key, options } = readGet({ flags, args })
     checkOutputFormat(flags, session.format)
     const response = flags.stream
-      ? await gather(session, key, options)
+      ? await readStreamedRange(session, key, options)
       : await (await session.client()).call(KvService.methods.range, getRequest(key, options))
     const report = rangeReport(response, { hex: session.globals.hex, valueOnly: flags['print-value-only'] })
     await session.print(report)
@@ -91,12 +91,12 @@ function checkBounds(what: 'Create' | 'Mod', min: number, max: number): void {
 }
 
 /** Merges the chunks of a streamed range into one response. */
-async function gather(session: Session, key: string, options: GetOptions): Promise<RangeResponse> {
+async function readStreamedRange(session: Session, key: string, options: GetOptions): Promise<RangeResponse> {
   const kvs: RangeResponse['kvs'][number][] = []
   let last: GetResult | undefined
-  for await (const piece of (await session.client()).kv.getStream(key, options)) {
-    last = piece
-    for (const kv of piece.kvs) kvs.push(wireKv(kv))
+  for await (const chunk of (await session.client()).kv.getStream(key, options)) {
+    last = chunk
+    for (const kv of chunk.kvs) kvs.push(wireKv(kv))
   }
   return { header: last?.header, kvs, more: last?.more ?? false, count: last?.count ?? 0 }
 }

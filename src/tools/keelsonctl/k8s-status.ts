@@ -134,9 +134,9 @@ function getApiErrorMessage({ body, code }: ApiException<unknown>): string {
 
 function holderText({ spec }: V1Lease, nowMs: number): string {
   const { holderIdentity = '', renewTime, leaseDurationSeconds = 0 } = spec ?? {}
-  const silentSeconds = Math.floor((nowMs - new Date(renewTime ?? 0).getTime()) / 1000)
-  if (holderIdentity !== '' && silentSeconds <= leaseDurationSeconds) return holderIdentity
-  const since = renewTime === undefined ? '' : `, for ${timeText(silentSeconds)}`
+  const secondsSinceRenewal = Math.floor((nowMs - new Date(renewTime ?? 0).getTime()) / 1000)
+  if (holderIdentity !== '' && secondsSinceRenewal <= leaseDurationSeconds) return holderIdentity
+  const since = renewTime === undefined ? '' : `, for ${timeText(secondsSinceRenewal)}`
   return `NOT RUNNING${since}: the status below may be stale`
 }
 
@@ -144,9 +144,9 @@ function memberRows({ members }: StatefulSetReport): readonly (readonly string[]
   return members.map(({ pod, state, role, memberId, node }) => [pod, state, role, memberId, node])
 }
 
-function formatStatus(seen: StatefulSetReport): string {
-  const { namespace, name, controller, summary, conditions } = seen
-  const members = { headers: ['Pod', 'State', 'Role', 'Member', 'Node'], rows: memberRows(seen) }
+function formatStatus(report: StatefulSetReport): string {
+  const { namespace, name, controller, summary, conditions } = report
+  const members = { headers: ['Pod', 'State', 'Role', 'Member', 'Node'], rows: memberRows(report) }
   const states = {
     headers: ['Condition', 'Status', 'Since', 'Reason', 'Message'],
     rows: conditions.map(({ type, status, lastTransitionTime, reason, message }) => {

@@ -87,12 +87,12 @@ class MirrorProgress implements Disposable {
 
   constructor(destination: string) {
     this.#destination = destination
-    this.progress = showProgress({ doing: `copying to ${destination}`, unit: 'keys' })
+    this.progress = showProgress({ label: `copying to ${destination}`, unit: 'keys' })
   }
 
   follow(): void {
     this.progress[Symbol.dispose]()
-    this.progress = showProgress({ doing: `mirroring to ${this.#destination}`, unit: 'keys' })
+    this.progress = showProgress({ label: `mirroring to ${this.#destination}`, unit: 'keys' })
   }
 
   [Symbol.dispose](): void {

@@ -52,14 +52,14 @@ export async function readPut(
   }
   const bytes = value ?? (flags['ignore-value'] ? '' : await readValue?.())
   return putRequest(key, bytes ?? '', {
-    leaseId: leaseOf(flags.lease),
+    leaseId: parseLeaseFlag(flags.lease),
     prevKv: flags['prev-kv'],
     ignoreValue: flags['ignore-value'],
     ignoreLease: flags['ignore-lease'],
   })
 }
 
-function leaseOf(given: string): bigint {
+function parseLeaseFlag(given: string): bigint {
   try {
     return parseLeaseId(given)
   } catch (cause) {

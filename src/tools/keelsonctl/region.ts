@@ -35,7 +35,7 @@ lag in entries behind the most advanced region, and members.`,
     ])
     await session.print({
       simple: () => rows.map((cells) => `${escapeForTerminal(cells.join(', '))}\n`),
-      json: () => jsonOf(regions),
+      json: () => regionsJson(regions),
       table: () => ({ headers: ['Region', 'Role', 'Speaker', 'Commit Index', 'Lag', 'Members'], rows }),
     })
   },
@@ -127,12 +127,12 @@ async function awaitRegions(response: Promise<RegionsResponse>): Promise<readonl
 function report(session: Session, regions: readonly Region[], lines: readonly string[]): Promise<void> {
   return session.print({
     simple: () => lines.map((line) => `${escapeForTerminal(line)}\n`),
-    json: () => jsonOf(regions),
+    json: () => regionsJson(regions),
   })
 }
 
-function jsonOf(regions: readonly Region[]) {
-  const membersOf = ({ members }: Region) =>
+function regionsJson(regions: readonly Region[]) {
+  const membersJson = ({ members }: Region) =>
     members.map(({ id, name, peerUrls }) => ({ ID: id, name, peerURLs: peerUrls }))
-  return { regions: regions.map((region) => ({ ...region, members: membersOf(region) })) }
+  return { regions: regions.map((region) => ({ ...region, members: membersJson(region) })) }
 }

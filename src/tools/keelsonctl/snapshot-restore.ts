@@ -75,7 +75,7 @@ ${storeHelp}`,
       // Imported lazily, because no other command needs these modules.
       const { SnapshotFile } = await import('../../server/member/etcd-files/snapshot-file.ts')
       const { restoreBackup } = await import('../../server/member/start/restore-backup.ts')
-      using progress = showProgress({ doing: `restoring ${path}` })
+      using progress = showProgress({ label: `restoring ${path}` })
       const { memberId, clusterId, revision, rows } = await restoreBackup({
         files: realFiles,
         clock: realClock,

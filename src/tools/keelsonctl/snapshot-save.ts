@@ -87,16 +87,16 @@ function timeText(date: Date): string {
 }
 
 async function write(snapshot: Snapshot, store: SnapshotStore, name: string): Promise<void> {
-  using progress = showProgress({ doing: `saving ${name}` })
-  const pieces = async function* (): AsyncGenerator<Buffer> {
-    for await (const piece of snapshot) {
+  using progress = showProgress({ label: `saving ${name}` })
+  const chunks = async function* (): AsyncGenerator<Buffer> {
+    for await (const chunk of snapshot) {
       if (snapshot.bytes !== undefined) progress.setTotal(snapshot.bytes)
-      progress.add(piece.length)
-      yield piece
+      progress.add(chunk.length)
+      yield chunk
     }
     if (snapshot.digest !== undefined) yield snapshot.digest
   }
-  await store.write(name, pieces())
+  await store.write(name, chunks())
 }
 
 /**
@@ -115,17 +115,17 @@ async function readBack({
   readonly name: string
   readonly signal: AbortSignal
 }): Promise<string> {
-  using progress = showProgress({ doing: `reading back ${name}`, total: snapshot.bytes })
+  using progress = showProgress({ label: `reading back ${name}`, total: snapshot.bytes })
   const stored = await store.open(name)
   try {
     const databaseBytes = stored.bytes - digestBytes
     const hash = createHash('sha256')
     let at = 0
-    for await (const piece of readSnapshotChunks(stored)) {
+    for await (const chunk of readSnapshotChunks(stored)) {
       signal.throwIfAborted()
-      hash.update(piece.subarray(0, Math.max(0, databaseBytes - at)))
-      at += piece.length
-      progress.add(piece.length)
+      hash.update(chunk.subarray(0, Math.max(0, databaseBytes - at)))
+      at += chunk.length
+      progress.add(chunk.length)
     }
     const [found, sent] = [hash.digest('hex'), snapshot.digest?.toString('hex')]
     if (found !== sent) {

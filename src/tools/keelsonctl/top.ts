@@ -50,15 +50,15 @@ as a line of JSON.`,
 async function drawFrames(observer: ClusterObserver, first: ClusterView, intervalMs: number): Promise<void> {
   using interrupt = new Interrupt()
   using screen = new Screen(process.stdin, process.stdout)
-  const end = AbortSignal.any([screen.quit, interrupt.signal])
+  const stopSignal = AbortSignal.any([screen.quit, interrupt.signal])
   const colour = (process.env['NO_COLOR'] ?? '') === ''
   let frame = buildFrame(first, undefined)
   for (let before = first; ; ) {
     const [now, time] = [frame, timeOfDay()]
     screen.draw((columns) => [...renderFrame(now, time, { columns, colour }), '', "press 'q' to quit"])
-    await sleep(realClock, intervalMs, end)
+    await sleep(realClock, intervalMs, stopSignal)
     // Quit immediately, without waiting for an unreachable member.
-    const view = await Promise.race([observer.observe(), aborted(end)])
+    const view = await Promise.race([observer.observe(), aborted(stopSignal)])
     if (view === 'aborted') return
     frame = buildFrame(view, before)
     before = view
@@ -78,7 +78,7 @@ async function printFrames(
     if (interrupt.signal.aborted) return
     const view = await observer.observe()
     const frame = buildFrame(view, before)
-    if (session.format === 'json') await session.out(`${writeJson(jsonOf(frame))}\n`)
+    if (session.format === 'json') await session.out(`${writeJson(frameJson(frame))}\n`)
     else
       await session.out(
         `${renderFrame(frame, timeOfDay(), { columns, colour: false }).join('\n')}\n${once ? '' : '\n'}`,
@@ -89,7 +89,7 @@ async function printFrames(
 }
 
 /** Unknown values are omitted. */
-function jsonOf({ members, ...frame }: Frame) {
+function frameJson({ members, ...frame }: Frame) {
   return { ...frame, members: members.map((member) => ({ ...member })) }
 }
 

@@ -1,4 +1,4 @@
-/** The seven `user` commands. */
+/** The `user` commands. */
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
@@ -27,8 +27,8 @@ const add = command({
       throw badArguments('user add command requires user name as its argument')
     }
     const noPassword = flags['no-password']
-    const [name, written] = noPassword ? [given, ''] : splitUser(given, flags['new-user-password'])
-    const password = written ?? (await readPassword(session, name, flags.interactive))
+    const [name, givenPassword] = noPassword ? [given, ''] : splitUser(given, flags['new-user-password'])
+    const password = givenPassword ?? (await readPassword(session, name, flags.interactive))
     const response = await (await session.client()).call(methods.userAdd, { name, password, options: { noPassword } })
     await session.print(sentenceReport(methods.userAdd, response, [`User ${name} created\n`]))
   },
@@ -159,8 +159,8 @@ function splitUser(given: string, flag: string): [name: string, password: string
  * Reads a password from stdin, with confirmation in interactive mode.
  * @throws Failure if the password is empty or the two entries differ
  */
-async function readPassword(session: Session, name: string, asked: boolean): Promise<string> {
-  if (!asked) return session.promptSecret('')
+async function readPassword(session: Session, name: string, isInteractive: boolean): Promise<string> {
+  if (!isInteractive) return session.promptSecret('')
   const first = await session.promptSecret(`Password of ${name}: `)
   if (first === '') throw badArguments('empty password')
   const second = await session.promptSecret(`Type password of ${name} again for confirmation: `)

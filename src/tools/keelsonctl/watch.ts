@@ -38,9 +38,9 @@ progress notification. KEELSONCTL_WATCH_KEY and KEELSONCTL_WATCH_RANGE_END (or E
   async run({ session, flags, args, dashAt }) {
     session.rejectFormats('table')
     if (flags.interactive) return runInteractive(session)
-    const wanted = readWatch(session, { flags, args, dashAt })
+    const spec = readWatch(session, { flags, args, dashAt })
     const client = await session.client()
-    await show(session, client.watch(wanted.key, wanted.options), wanted.program)
+    await printEvents(session, client.watch(spec.key, spec.options), spec.program)
   },
 })
 
@@ -48,17 +48,17 @@ function readWatch(
   session: Session,
   { flags, args, dashAt }: Pick<Invocation<typeof watchFlags>, 'flags' | 'args' | 'dashAt'>,
 ): WatchSpec {
-  const named = (suffix: string) => {
+  const readVariable = (suffix: string) => {
     const { environment } = session
     return environment[`KEELSONCTL_WATCH_${suffix}`] ?? environment[`ETCDCTL_WATCH_${suffix}`]
   }
   const words = args.slice(0, dashAt ?? args.length)
   const program = dashAt === undefined ? [] : args.slice(dashAt)
-  const fromEnvironment = named('KEY')
+  const fromEnvironment = readVariable('KEY')
   if (fromEnvironment !== undefined && words.length > 0) {
     throw badArguments('bad number of arguments (found conflicting environment key)')
   }
-  const [key, rangeEnd, ...more] = fromEnvironment === undefined ? words : [fromEnvironment, named('RANGE_END')]
+  const [key, rangeEnd, ...more] = fromEnvironment === undefined ? words : [fromEnvironment, readVariable('RANGE_END')]
   if (key === undefined || more.length > 0) throw badArguments('bad number of arguments')
   if (flags.prefix && rangeEnd !== undefined) throw badArguments('`range_end` and `--prefix` are mutually exclusive')
   const range = parseRangeFlags({ prefix: flags.prefix, 'from-key': false }, rangeEnd)
@@ -76,7 +76,7 @@ function readWatch(
   }
 }
 
-async function show(session: Session, watching: Watch, program: readonly string[]): Promise<void> {
+async function printEvents(session: Session, watching: Watch, program: readonly string[]): Promise<void> {
   try {
     for await (const batch of watching) {
       await session.print(watchReport(batch, session.globals.hex))
@@ -130,12 +130,12 @@ async function runInteractive(session: Session): Promise<void> {
     if (line === 'progress') for (const each of watches) each.requestProgress()
     else if (!/^watch(\s|$)/.test(line)) session.printStderr(`Invalid command ${line} (only support watch)`)
     else {
-      const wanted = tryReadLine(session, line)
-      if (wanted === undefined) continue
-      const watching = client.watch(wanted.key, wanted.options)
+      const spec = tryReadLine(session, line)
+      if (spec === undefined) continue
+      const watching = client.watch(spec.key, spec.options)
       watches.push(watching)
       // A failed watch stops the loop above, which throws its error.
-      void show(session, watching, wanted.program).catch((error: unknown) => failed.abort(error))
+      void printEvents(session, watching, spec.program).catch((error: unknown) => failed.abort(error))
     }
   }
 }

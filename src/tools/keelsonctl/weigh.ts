@@ -41,13 +41,13 @@ only since the last compaction and, with --since, only since the member started.
     })
     const { header, weights, total = Weight.create({}), more, sinceRevision } = response
     const rows = [
-      ...weights.map((weight) => [...figuresOf(weight), formatKeyOrValue(session, weight.prefix) || '(no prefix)']),
-      [...figuresOf(total), more ? '(total, with those beyond --limit)' : '(total)'],
+      ...weights.map((weight) => [...weightCells(weight), formatKeyOrValue(session, weight.prefix) || '(no prefix)']),
+      [...weightCells(total), more ? '(total, with those beyond --limit)' : '(total)'],
     ]
     const writes = sinceRevision > 0 ? `Writes after revision ${sinceRevision}` : 'Writes'
     await session.print({
       simple: () => [
-        ...[headers, ...rows].map(lineOf),
+        ...[headers, ...rows].map(formatRow),
         sinceRevision > 0 ? `Writes are those after revision ${sinceRevision}.\n` : '',
       ],
       table: () => ({ headers: headers.map((name) => (name === 'Writes' ? writes : name)), rows }),
@@ -62,11 +62,11 @@ only since the last compaction and, with --since, only since the member started.
   },
 })
 
-function figuresOf({ keys, bytes, historyBytes, writes }: Weight): string[] {
+function weightCells({ keys, bytes, historyBytes, writes }: Weight): string[] {
   return [String(keys), formatByteSize(bytes), formatByteSize(historyBytes), String(writes)]
 }
 
-function lineOf(cells: readonly string[]): string {
+function formatRow(cells: readonly string[]): string {
   return `${cells.map((cell, i) => (i < cells.length - 1 ? cell.padStart(9) : cell)).join('  ')}\n`
 }
 

@@ -63,12 +63,12 @@ async function resolveTargets(
  * keep the gateway from starting.
  */
 async function rejectSelfEndpoint(listen: { host: string; port: number }, targets: readonly Target[]): Promise<void> {
-  const own = await resolveAddresses(listen.host, 'failed to resolve listen host')
+  const listenAddresses = await resolveAddresses(listen.host, 'failed to resolve listen host')
   const isOwn = (address: string): boolean =>
-    own.includes(address) || (isWildcardHost(listen.host) && isLocalAddress(address))
+    listenAddresses.includes(address) || (isWildcardHost(listen.host) && isLocalAddress(address))
   for (const { host, port } of targets.filter((target) => target.port === listen.port)) {
-    const theirs = await resolveAddresses(host, 'failed to resolve endpoint host')
-    const same = theirs.find(isOwn)
+    const targetAddresses = await resolveAddresses(host, 'failed to resolve endpoint host')
+    const same = targetAddresses.find(isOwn)
     if (same !== undefined) {
       const shown = `${formatHostPort({ host, port })}->${formatHostPort({ host: same, port })}`
       throw startupFailure(
@@ -91,6 +91,6 @@ async function resolveAddresses(host: string, what: string): Promise<readonly st
   }
 }
 
-function startupFailure(words: string): Failure {
-  return new Failure(ExitCode.Error, words)
+function startupFailure(message: string): Failure {
+  return new Failure(ExitCode.Error, message)
 }

@@ -93,6 +93,6 @@ export function checkFlags(flags: GrpcProxyFlags): TlsLimits {
   }
 }
 
-export function startupFailure(words: string, options?: ErrorOptions): Failure {
-  return new Failure(ExitCode.Error, words, options)
+export function startupFailure(message: string, options?: ErrorOptions): Failure {
+  return new Failure(ExitCode.Error, message, options)
 }

@@ -44,7 +44,7 @@ export async function runProxy(name: keyof typeof commands, words: readonly stri
 }
 
 async function runUntilSignal(start: () => Promise<() => Promise<void>>, logger: Logger): Promise<number> {
-  const ended = new Promise<TerminationSignal | { readonly fatal: unknown }>((resolve) => {
+  const shutdownRequested = new Promise<TerminationSignal | { readonly fatal: unknown }>((resolve) => {
     listenToSignals(resolve)
     process.on('uncaughtException', (fatal) => resolve({ fatal }))
     process.on('unhandledRejection', (fatal) => resolve({ fatal }))
@@ -52,14 +52,14 @@ async function runUntilSignal(start: () => Promise<() => Promise<void>>, logger:
   try {
     const starting = start()
     // A signal during startup exits immediately, because there is nothing to clean up yet.
-    const stop = await Promise.race([starting, ended])
+    const stop = await Promise.race([starting, shutdownRequested])
     if (typeof stop === 'function') await tellSystemd('READY=1', logger)
-    const end = await ended
-    if (typeof end !== 'string') {
-      logger.fatal('proxy is exiting after a fatal error', { error: end.fatal })
+    const cause = await shutdownRequested
+    if (typeof cause !== 'string') {
+      logger.fatal('proxy is exiting after a fatal error', { error: cause.fatal })
       return 1
     }
-    logger.info('received signal; shutting down', { signal: end })
+    logger.info('received signal; shutting down', { signal: cause })
     if (typeof stop === 'function') await stop()
     return 0
   } catch (error) {

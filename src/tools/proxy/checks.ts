@@ -29,9 +29,9 @@ export async function clusterProblem(client: Client, namespace: string): Promise
 
 /** Tries to create a watch. Returns the reason for failure, or undefined on success. */
 export async function checkWatchHealth(client: Client, namespace: string): Promise<string | undefined> {
-  const timeUp = AbortSignal.timeout(watchTimeoutMs)
+  const timeout = AbortSignal.timeout(watchTimeoutMs)
   try {
-    for await (const _created of client.watch(`${namespace}a`, { signal: timeUp }).wire()) return undefined
+    for await (const _created of client.watch(`${namespace}a`, { signal: timeout }).wire()) return undefined
     return 'WATCH TIMEOUT'
   } catch (error) {
     if (error instanceof Error && 'reason' in error && authErrorReasons.has(error.reason as Reason)) return undefined
@@ -56,15 +56,15 @@ export async function hasRootRole(client: Client, token: string | undefined): Pr
  * @throws the last member's error if none responds
  */
 export async function memberMetrics(endpoints: readonly string[], tls: TlsOptions | undefined): Promise<string> {
-  let last: unknown
+  let lastError: unknown
   for (const endpoint of endpoints) {
     try {
       return await scrape(endpoint, tls)
     } catch (error) {
-      last = error
+      lastError = error
     }
   }
-  throw last
+  throw lastError
 }
 
 async function scrape(endpoint: string, tls: TlsOptions | undefined): Promise<string> {

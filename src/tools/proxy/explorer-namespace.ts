@@ -5,9 +5,9 @@ import { type Rewrite, rewriteEntry } from './forward.ts'
 export function explorerRewrites(namespace: string): [string, Rewrite][] {
   const { tree, search, weigh, history, locks, preview, apply } = ExplorerService.methods
   const strip = (key: string): string => key.slice(namespace.length)
-  const shown = <T extends { readonly key: string }>(item: T): T => ({ ...item, key: strip(item.key) })
-  const weight = (one: Weight): Weight => ({ ...one, prefix: strip(one.prefix) })
-  const below = <R extends { readonly prefix: string; readonly namespaceBytes: number }>(request: R): R => ({
+  const stripKey = <T extends { readonly key: string }>(item: T): T => ({ ...item, key: strip(item.key) })
+  const stripWeight = (weight: Weight): Weight => ({ ...weight, prefix: strip(weight.prefix) })
+  const addPrefix = <R extends { readonly prefix: string; readonly namespaceBytes: number }>(request: R): R => ({
     ...request,
     prefix: namespace + request.prefix,
     namespaceBytes: namespace.length + Math.min(request.namespaceBytes, request.prefix.length),
@@ -19,23 +19,23 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       // The sum must not overflow the 32-bit field.
       namespaceBytes: Math.min(namespace.length + request.namespaceBytes, 0xffff_ffff),
     }),
-    response: (response: EditResponse): EditResponse => ({ ...response, changes: response.changes.map(shown) }),
+    response: (response: EditResponse): EditResponse => ({ ...response, changes: response.changes.map(stripKey) }),
   }
   return [
     rewriteEntry(tree, {
       request: (request) => ({ ...request, prefix: namespace + request.prefix, from: namespace + request.from }),
-      response: (response) => ({ ...response, entries: response.entries.map(shown), next: strip(response.next) }),
+      response: (response) => ({ ...response, entries: response.entries.map(stripKey), next: strip(response.next) }),
     }),
     rewriteEntry(search, {
-      request: below,
-      response: (response) => ({ ...response, matches: response.matches.map(shown) }),
+      request: addPrefix,
+      response: (response) => ({ ...response, matches: response.matches.map(stripKey) }),
     }),
     rewriteEntry(weigh, {
-      request: below,
+      request: addPrefix,
       response: ({ weights, total, ...rest }) => ({
         ...rest,
-        weights: weights.map(weight),
-        total: total && weight(total),
+        weights: weights.map(stripWeight),
+        total: total && stripWeight(total),
       }),
     }),
     rewriteEntry(history, { request: (request) => ({ ...request, key: addNamespace(namespace, request.key) }) }),
@@ -43,7 +43,7 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       request: ({ prefix }) => ({ prefix: namespace + prefix }),
       response: (response) => ({
         ...response,
-        locks: response.locks.map(({ name, claims }) => ({ name: strip(name), claims: claims.map(shown) })),
+        locks: response.locks.map(({ name, claims }) => ({ name: strip(name), claims: claims.map(stripKey) })),
       }),
     }),
     rewriteEntry(preview, edit),

@@ -37,7 +37,7 @@ export class FakeMember implements AsyncDisposable {
       stream: (call) => member.#onStream(call as unknown as WatchStream),
     }
     const range = unaryHandler(KvService.methods.range, (_request, metadata) => {
-      member.#check(tokenOf(metadata))
+      member.#check(getToken(metadata))
       return { header: { revision: member.revision } }
     })
     member.#server = await FakeServer.start(watch, range, ...more)
@@ -57,12 +57,12 @@ export class FakeMember implements AsyncDisposable {
 
   /** Fails all watches, as a stopping member does. */
   breakWatches(): void {
-    for (const { call } of this.watches) call.emit('error', statusOf(new RequestError('Stopped')))
+    for (const { call } of this.watches) call.emit('error', toStatus(new RequestError('Stopped')))
   }
 
   /** Resolves once the condition holds. It is checked whenever a watch opens or closes. */
-  async until(isSo: () => boolean): Promise<void> {
-    while (!isSo()) await new Promise<void>((resolve) => this.#waiting.add(resolve))
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) await new Promise<void>((resolve) => this.#waiting.add(resolve))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,7 +74,7 @@ export class FakeMember implements AsyncDisposable {
   }
 
   #onStream(call: WatchStream): void {
-    const token = tokenOf(call.metadata)
+    const token = getToken(call.metadata)
     let watch: OpenWatch | undefined
     const end = (): void => {
       if (watch !== undefined) this.watches.delete(watch)
@@ -89,14 +89,14 @@ export class FakeMember implements AsyncDisposable {
       const { key, startRevision } = requestUnion.value
       this.starts.push(startRevision)
       if (this.refused.has(token)) {
-        call.emit('error', statusOf(new RequestError('InvalidAuthToken')))
+        call.emit('error', toStatus(new RequestError('InvalidAuthToken')))
         return
       }
-      const begun = { call, key, token }
-      watch = begun
-      this.watches.add(begun)
+      const opened = { call, key, token }
+      watch = opened
+      this.watches.add(opened)
       call.write({ header: { revision: this.revision }, created: true })
-      const sendPast = (): void => this.#send(begun, startRevision)
+      const sendPast = (): void => this.#send(opened, startRevision)
       if (this.held === undefined) sendPast()
       else this.held.push(sendPast)
       this.#changed()
@@ -116,10 +116,10 @@ export class FakeMember implements AsyncDisposable {
   }
 }
 
-function tokenOf(metadata: grpc.Metadata): string {
+function getToken(metadata: grpc.Metadata): string {
   return String(metadata.get('token')[0] ?? '')
 }
 
-function statusOf({ code, message }: RequestError): object {
+function toStatus({ code, message }: RequestError): object {
   return { code, details: message }
 }

@@ -44,19 +44,21 @@ export function createForwardingHandlers<S extends ServiceDefinition>(
   const handlers = Object.entries(definition.methods).map(([key, method]) => {
     const { request, response } = rewrites.get(method.path) ?? {}
     const rewriteRequest = (message: unknown): unknown => (request === undefined ? message : request(message as never))
-    const back = (message: unknown): unknown => (response === undefined ? message : response(message as never))
+    const rewriteResponse = (message: unknown): unknown =>
+      response === undefined ? message : response(message as never)
     if (method.requestStream) return [key, rejectClientStream] as const
     if (method.responseStream) {
       return [
         key,
         (message: unknown, stream: ResponseStream<unknown>) =>
-          void forwardStream(transport, method, rewriteRequest(message), back, stream), // handles its own errors
+          // `forwardStream` handles its own errors.
+          void forwardStream(transport, method, rewriteRequest(message), rewriteResponse, stream),
       ] as const
     }
     return [
       key,
       (message: unknown, call: UnaryCall<unknown>) =>
-        void forwardCall(transport, method, rewriteRequest(message), back, call), // handles its own errors
+        void forwardCall(transport, method, rewriteRequest(message), rewriteResponse, call), // handles its own errors
     ] as const
   })
   // The cast is safe because the handlers were built from this service definition.
@@ -71,17 +73,17 @@ async function forwardCall(
   transport: Transport,
   method: MethodDefinition,
   request: unknown,
-  back: (response: unknown) => unknown,
+  rewriteResponse: (response: unknown) => unknown,
   call: UnaryCall<unknown>,
 ): Promise<void> {
-  const gone = new AbortController()
-  call.onCancel(() => gone.abort(new RequestError('Canceled')))
+  const cancellation = new AbortController()
+  call.onCancel(() => cancellation.abort(new RequestError('Canceled')))
   try {
     // Try every member, then one of them again. After that, a client without a deadline applies its own retry policy.
     const triesMax = transport.endpoints.length + 1
-    const options = { ...inheritCallOptions(call), triesMax, atOnce: true, signal: gone.signal }
+    const options = { ...inheritCallOptions(call), triesMax, atOnce: true, signal: cancellation.signal }
     const response = await transport.call(method, request as never, options)
-    call.reply(back(response))
+    call.reply(rewriteResponse(response))
   } catch (error) {
     call.fail(toClientError(error, call))
   }
@@ -91,23 +93,23 @@ async function forwardStream(
   transport: Transport,
   method: MethodDefinition,
   request: unknown,
-  back: (response: unknown) => unknown,
+  rewriteResponse: (response: unknown) => unknown,
   stream: ResponseStream<unknown>,
 ): Promise<void> {
-  const gone = new AbortController()
+  const cancellation = new AbortController()
   let wake = (): void => undefined
   stream.onDrain(() => wake())
   stream.onEnd(() => {
-    gone.abort(new RequestError('Canceled'))
+    cancellation.abort(new RequestError('Canceled'))
     wake()
   })
   try {
-    const options = { ...inheritCallOptions(stream), signal: gone.signal }
+    const options = { ...inheritCallOptions(stream), signal: cancellation.signal }
     const { stream: source } = await transport.serverStream(method, request as never, options)
-    gone.signal.addEventListener('abort', () => source.cancel(), { once: true })
-    if (gone.signal.aborted) source.cancel()
+    cancellation.signal.addEventListener('abort', () => source.cancel(), { once: true })
+    if (cancellation.signal.aborted) source.cancel()
     for await (const response of source as AsyncIterable<unknown>) {
-      if (stream.write(back(response)) || stream.ended) continue
+      if (stream.write(rewriteResponse(response)) || stream.ended) continue
       // While we wait, flow control applies backpressure to the member.
       await new Promise<void>((resolve) => {
         wake = resolve
@@ -135,8 +137,8 @@ export function inheritCallOptions(call: CallContext): CallOptions {
  */
 export function toClientError(error: unknown, { deadlineMs }: Pick<CallContext, 'deadlineMs'>): unknown {
   if (error instanceof RpcError) return failure(error.code, error.message)
-  const isOurs = error instanceof RequestError && error.reason === 'DeadlineExceeded'
-  if (isOurs && (deadlineMs === undefined || deadlineMs > performance.now()) && error.cause instanceof Error) {
+  const isLocalTimeout = error instanceof RequestError && error.reason === 'DeadlineExceeded'
+  if (isLocalTimeout && (deadlineMs === undefined || deadlineMs > performance.now()) && error.cause instanceof Error) {
     return failure(Code.Unavailable, error.cause.message)
   }
   return error

@@ -53,33 +53,33 @@ export class KeepAliveProxy {
   }
 
   serve(stream: BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponseInit>): void {
-    const line = this.#getUpstream({
+    const upstream = this.#getUpstream({
       token: stream.metadata('token'),
       requireLeader: stream.metadata('hasleader') === 'true',
     })
     let waiting = 0
     let halfClosed = false
     let full = false
-    const flow = (): void => {
+    const updateFlowControl = (): void => {
       if (full || waiting >= maxPendingRenewals) stream.pause()
       else stream.resume()
     }
-    line.clients++
-    stream.onEnd(() => line.leave())
+    upstream.clients++
+    stream.onEnd(() => upstream.leave())
     stream.onDrain(() => {
       full = false
-      flow()
+      updateFlowControl()
     })
     stream.listen({
       onMessage: ({ id }) => {
         waiting++
-        if (waiting === maxPendingRenewals) flow()
-        line.renew(id, (error, response) => {
+        if (waiting === maxPendingRenewals) updateFlowControl()
+        upstream.renew(id, (error, response) => {
           waiting--
           if (stream.ended) return
           if (response === undefined) return stream.end(toClientError(error, stream))
           if (!stream.write(response)) full = true
-          if (full || waiting === maxPendingRenewals - 1) flow()
+          if (full || waiting === maxPendingRenewals - 1) updateFlowControl()
           if (halfClosed && waiting === 0) stream.end()
         })
       },
@@ -90,13 +90,13 @@ export class KeepAliveProxy {
     })
   }
 
-  #getUpstream(name: StreamIdentity): UpstreamKeepAlive {
-    const key = JSON.stringify([name.token ?? null, name.requireLeader])
+  #getUpstream(identity: StreamIdentity): UpstreamKeepAlive {
+    const key = JSON.stringify([identity.token ?? null, identity.requireLeader])
     const known = this.#upstreams.get(key)
     if (known !== undefined) return known
-    const line = new UpstreamKeepAlive(this.#transport, name, () => this.#upstreams.delete(key))
-    this.#upstreams.set(key, line)
-    return line
+    const upstream = new UpstreamKeepAlive(this.#transport, identity, () => this.#upstreams.delete(key))
+    this.#upstreams.set(key, upstream)
+    return upstream
   }
 }
 
@@ -112,9 +112,9 @@ class UpstreamKeepAlive {
   #send: ((id: bigint) => void) | undefined
   #running = false
 
-  constructor(transport: Transport, name: StreamIdentity, onUnused: () => void) {
+  constructor(transport: Transport, identity: StreamIdentity, onUnused: () => void) {
     this.#transport = transport
-    this.#identity = name
+    this.#identity = identity
     this.#onUnused = onUnused
   }
 

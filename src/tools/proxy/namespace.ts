@@ -54,19 +54,19 @@ export class Namespace {
     const { range, rangeStream, put, deleteRange, txn } = KvService.methods
     const { campaign, proclaim, leader, observe, resign } = ElectionService.methods
     const { lock, unlock } = LockService.methods
-    const named = <R extends { readonly name: string }>(request: R): R => ({
+    const prefixName = <R extends { readonly name: string }>(request: R): R => ({
       ...request,
       name: this.#key(request.name),
     })
-    const led = <R extends { readonly leader: LeaderKey | undefined }>(request: R): R => ({
+    const prefixLeader = <R extends { readonly leader: LeaderKey | undefined }>(request: R): R => ({
       ...request,
-      leader: request.leader && { ...named(request.leader), key: this.#key(request.leader.key) },
+      leader: request.leader && { ...prefixName(request.leader), key: this.#key(request.leader.key) },
     })
-    const found = <R extends { readonly kv: KeyValue | undefined }>(response: R): R => ({
+    const stripKv = <R extends { readonly kv: KeyValue | undefined }>(response: R): R => ({
       ...response,
       kv: response.kv && this.#pair(response.kv),
     })
-    const before = <R extends { readonly prevKv: KeyValue | undefined }>(response: R): R => ({
+    const stripPrevKv = <R extends { readonly prevKv: KeyValue | undefined }>(response: R): R => ({
       ...response,
       prevKv: response.prevKv && this.#pair(response.prevKv),
     })
@@ -81,7 +81,7 @@ export class Namespace {
       }),
       rewriteEntry(put, {
         request: (request) => ({ ...request, key: request.key === '' ? '' : this.#key(request.key) }),
-        response: before,
+        response: stripPrevKv,
       }),
       rewriteEntry(deleteRange, {
         request: (request) => this.prefixRange(request),
@@ -94,19 +94,22 @@ export class Namespace {
       rewriteEntry(LeaseService.methods.leaseTimeToLive, {
         response: (response) => ({ ...response, keys: response.keys.map((key) => this.#strip(key)) }),
       }),
-      rewriteEntry(lock, { request: named, response: (response) => ({ ...response, key: this.#strip(response.key) }) }),
+      rewriteEntry(lock, {
+        request: prefixName,
+        response: (response) => ({ ...response, key: this.#strip(response.key) }),
+      }),
       rewriteEntry(unlock, { request: (request) => ({ ...request, key: this.#key(request.key) }) }),
       rewriteEntry(campaign, {
-        request: named,
-        response: ({ header, leader: won }) => ({
+        request: prefixName,
+        response: ({ header, leader: leaderKey }) => ({
           header,
-          leader: won && { ...won, name: this.#strip(won.name), key: this.#strip(won.key) },
+          leader: leaderKey && { ...leaderKey, name: this.#strip(leaderKey.name), key: this.#strip(leaderKey.key) },
         }),
       }),
-      rewriteEntry(proclaim, { request: led }),
-      rewriteEntry(leader, { request: named, response: found }),
-      rewriteEntry(observe, { request: named, response: found }),
-      rewriteEntry(resign, { request: led }),
+      rewriteEntry(proclaim, { request: prefixLeader }),
+      rewriteEntry(leader, { request: prefixName, response: stripKv }),
+      rewriteEntry(observe, { request: prefixName, response: stripKv }),
+      rewriteEntry(resign, { request: prefixLeader }),
       ...explorerRewrites(this.#prefix),
     ])
   }

@@ -11,16 +11,16 @@ export function orderedReads(handlers: Handlers<typeof KvService>): Handlers<typ
   return {
     ...handlers,
     range(request, call) {
-      const show = (response: RangeResponseInit): void => {
+      const respond = (response: RangeResponseInit): void => {
         highestRevision = Math.max(highestRevision, response.header?.revision ?? 0)
         call.reply(response)
       }
-      const isOld = ({ header }: RangeResponseInit): boolean =>
+      const isStale = ({ header }: RangeResponseInit): boolean =>
         request.serializable && (header?.revision ?? 0) < highestRevision
-      const again: UnaryCall<RangeResponseInit> = interceptReply(call, show)
+      const retry: UnaryCall<RangeResponseInit> = interceptReply(call, respond)
       const first = interceptReply(call, (response) => {
-        if (isOld(response)) handlers.range({ ...request, serializable: false }, again)
-        else show(response)
+        if (isStale(response)) handlers.range({ ...request, serializable: false }, retry)
+        else respond(response)
       })
       handlers.range(request, first)
     },

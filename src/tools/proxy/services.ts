@@ -50,26 +50,26 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
   const { transport, timers, observer, proxies } = options
   const namespace = new Namespace(options.namespace)
   const rewrites = namespace.rewrites()
-  const shown = options.namespace === '' ? <T>(event: T): T => event : namespace.event.bind(namespace)
-  const ranges = new WatchedRanges({ transport, timers, shown })
-  const gate = countingInterceptor(observer)
+  const toClientEvent = options.namespace === '' ? <T>(event: T): T => event : namespace.event.bind(namespace)
+  const ranges = new WatchedRanges({ transport, timers, toClientEvent })
+  const interceptor = countingInterceptor(observer)
   const kv = createForwardingHandlers(KvService, transport, rewrites)
   const reflection = reflectionHandlers(() =>
     hosted.map(({ name }) => name).filter((name) => !name.includes('.v1alpha.')),
   )
   const hosted: readonly HostedService[] = [
-    hostService(KvService, options.orderedReads === true ? orderedReads(kv) : kv, gate),
-    hostService(WatchService, watchHandlers({ transport, ranges, namespace }), gate),
-    hostService(LeaseService, leaseHandlers(transport, rewrites), gate),
-    hostService(ClusterService, clusterHandlers(transport, proxies), gate),
-    hostService(MaintenanceService, createForwardingHandlers(MaintenanceService, transport, rewrites), gate),
-    hostService(AuthService, createForwardingHandlers(AuthService, transport, rewrites), gate),
-    hostService(LockService, createForwardingHandlers(LockService, transport, rewrites), gate),
-    hostService(ElectionService, createForwardingHandlers(ElectionService, transport, rewrites), gate),
-    hostService(ExplorerService, createForwardingHandlers(ExplorerService, transport, rewrites), gate),
-    hostService(HealthService, createForwardingHandlers(HealthService, transport, rewrites), gate),
-    hostService(ServerReflectionService, reflection, gate),
-    hostService(legacyReflectionService('v1alpha'), reflection, gate),
+    hostService(KvService, options.orderedReads === true ? orderedReads(kv) : kv, interceptor),
+    hostService(WatchService, watchHandlers({ transport, ranges, namespace }), interceptor),
+    hostService(LeaseService, leaseHandlers(transport, rewrites), interceptor),
+    hostService(ClusterService, clusterHandlers(transport, proxies), interceptor),
+    hostService(MaintenanceService, createForwardingHandlers(MaintenanceService, transport, rewrites), interceptor),
+    hostService(AuthService, createForwardingHandlers(AuthService, transport, rewrites), interceptor),
+    hostService(LockService, createForwardingHandlers(LockService, transport, rewrites), interceptor),
+    hostService(ElectionService, createForwardingHandlers(ElectionService, transport, rewrites), interceptor),
+    hostService(ExplorerService, createForwardingHandlers(ExplorerService, transport, rewrites), interceptor),
+    hostService(HealthService, createForwardingHandlers(HealthService, transport, rewrites), interceptor),
+    hostService(ServerReflectionService, reflection, interceptor),
+    hostService(legacyReflectionService('v1alpha'), reflection, interceptor),
   ]
   return { hosted, ranges }
 }

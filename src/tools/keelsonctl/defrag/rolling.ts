@@ -1,9 +1,9 @@
 /**
  * Decides the next step of `defrag --rolling`.
  *
- * An etcd member serves no requests while it defragments. If it is the leader, the whole cluster cannot write, and with
- * a large database that outlasts leases (gardener/etcd-backup-restore#1061). A member is therefore defragmented only
- * when every voter is healthy, and the leader goes last, after transferring leadership.
+ * An etcd member serves no requests while it defragments. If it is the leader, the whole cluster cannot write. With a
+ * large database, that outage is long enough for leases to expire (gardener/etcd-backup-restore#1061). A member is
+ * therefore defragmented only when every voter is healthy, and the leader goes last, after transferring leadership.
  */
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../doctor/cluster-view.ts'
 
@@ -13,7 +13,7 @@ export type Step =
   | { readonly kind: 'moveLeader'; readonly from: MemberView; readonly to: MemberView }
   | { readonly kind: 'done' }
 
-/** A voter that lags by fewer entries counts as caught up, since under load no member ever has them all. */
+/** A voter that lags by fewer entries counts as caught up, because under load every member lags a little. */
 const lagEntriesMax = 1000
 
 /** @param done the ids of the members already defragmented */
@@ -22,12 +22,12 @@ export function nextStep({ members }: ClusterView, done: ReadonlySet<bigint>): S
   const voters = members.filter(({ member }) => !member.isLearner)
   const reason = findReasonToWait(voters)
   if (reason !== undefined) return { kind: 'wait', reason }
-  const left = voters.filter(({ member }) => !done.has(member.id))
-  const leads = ({ member, status }: MemberView) => status?.leader === member.id
-  const view = left.find((each) => !leads(each)) ?? left[0]
+  const remaining = voters.filter(({ member }) => !done.has(member.id))
+  const isLeader = ({ member, status }: MemberView) => status?.leader === member.id
+  const view = remaining.find((each) => !isLeader(each)) ?? remaining[0]
   if (view === undefined) return { kind: 'done' }
   const transferee = voters.find((each) => each !== view)
-  return leads(view) && transferee !== undefined
+  return isLeader(view) && transferee !== undefined
     ? { kind: 'moveLeader', from: view, to: transferee }
     : { kind: 'defragment', view }
 }

@@ -13,22 +13,26 @@ export async function gatherCertificates(
 ): Promise<readonly CertificateEvidence[]> {
   const endpoints = view.members.flatMap(({ member, endpoint }) => [endpoint, ...member.clientUrls])
   const secure = [...new Set(endpoints)].filter(
-    (endpoint) => /^(https|unixs):/.test(endpoint) || isBare(endpoint, own.tls),
+    (endpoint) => /^(https|unixs):/.test(endpoint) || impliesTls(endpoint, own.tls),
   )
   const unique = secure.filter((endpoint) => !secure.includes(`https://${endpoint}`))
-  const shown = await Promise.all(unique.map((endpoint) => shownBy(endpoint, own.tls, timeoutMs)))
+  const presented = await Promise.all(unique.map((endpoint) => inspectCertificate(endpoint, own.tls, timeoutMs)))
   const { cert } = own.tls ?? {}
-  if (cert === undefined) return shown
+  if (cert === undefined) return presented
   const { validTo, subject } = new X509Certificate(cert)
-  return [...shown, { shownBy: own.path, subject, validToMs: Date.parse(validTo), trouble: '' }]
+  return [...presented, { shownBy: own.path, subject, validToMs: Date.parse(validTo), trouble: '' }]
 }
 
 /** An endpoint without a scheme uses TLS if the client has TLS settings. */
-function isBare(endpoint: string, tls: TlsOptions | undefined): boolean {
+function impliesTls(endpoint: string, tls: TlsOptions | undefined): boolean {
   return tls !== undefined && endpoint !== '' && !endpoint.includes('://')
 }
 
-async function shownBy(endpoint: string, tls: TlsOptions | undefined, timeoutMs: number): Promise<CertificateEvidence> {
+async function inspectCertificate(
+  endpoint: string,
+  tls: TlsOptions | undefined,
+  timeoutMs: number,
+): Promise<CertificateEvidence> {
   const address = endpoint.replace(/^https:\/\//, '')
   try {
     const certificate = await fetchCertificate(endpoint, tls, timeoutMs)
@@ -42,10 +46,10 @@ async function shownBy(endpoint: string, tls: TlsOptions | undefined, timeoutMs:
 
 /** Fetches each reachable member's hash at a revision that all of them have. */
 export async function gatherHashes(client: Client, view: ClusterView, timeoutMs: number): Promise<readonly Hash[]> {
-  const reached = view.members.filter(({ status }) => status !== undefined)
-  const revision = Math.min(...reached.map(({ status }) => status?.header?.revision ?? 0))
+  const reachable = view.members.filter(({ status }) => status !== undefined)
+  const revision = Math.min(...reachable.map(({ status }) => status?.header?.revision ?? 0))
   return Promise.all(
-    reached.map(async ({ member, endpoint }) => {
+    reachable.map(async ({ member, endpoint }) => {
       const { hash, compactRevision } = await client.maintenance.hashKv(revision, { endpoint, timeoutMs })
       return { memberId: member.id, hash, revision, compactRevision }
     }),

@@ -9,7 +9,7 @@ import type { Report } from './session.ts'
 /** The header is optional, because the result of a disarm combines several responses. */
 export function alarmReport({ header, alarms }: Partial<Pick<Alarms, 'header'>> & Pick<Alarms, 'alarms'>): Report {
   return {
-    simple: () => alarms.map((each) => `memberID:${each.memberId} alarm:${nameOf(each)}\n`),
+    simple: () => alarms.map((each) => `memberID:${each.memberId} alarm:${alarmName(each)}\n`),
     json: () =>
       omitZeroValues({
         header: headerJson(header),
@@ -18,12 +18,12 @@ export function alarmReport({ header, alarms }: Partial<Pick<Alarms, 'header'>> 
     fields: (hex) =>
       headerFields(header, hex) +
       alarms
-        .map((each) => `${idField('MemberID', each.memberId, hex)}${field('AlarmType', { bare: nameOf(each) })}\n`)
+        .map((each) => `${idField('MemberID', each.memberId, hex)}${field('AlarmType', { bare: alarmName(each) })}\n`)
         .join(''),
     protobuf: () => AlarmResponse.encode({ header, alarms }),
   }
 }
 
-function nameOf({ alarm }: AlarmMember): string {
+function alarmName({ alarm }: AlarmMember): string {
   return AlarmTypeName[alarm] ?? String(alarm)
 }

@@ -49,9 +49,9 @@ export class ClusterObserver {
 
   /** Prefers a member that has a leader, because a partitioned member cannot reach the other regions. */
   async #regions(views: readonly MemberView[]): Promise<ClusterView['regions']> {
-    const reached = views.filter(({ status }) => status !== undefined)
-    const asked = reached.find(({ status }) => status?.leader !== 0n) ?? reached[0]
-    return asked && fetchRegions(this.#client, { endpoint: asked.endpoint, timeoutMs: this.#timeoutMs })
+    const reachable = views.filter(({ status }) => status !== undefined)
+    const source = reachable.find(({ status }) => status?.leader !== 0n) ?? reachable[0]
+    return source && fetchRegions(this.#client, { endpoint: source.endpoint, timeoutMs: this.#timeoutMs })
   }
 
   async #list(): Promise<Members> {
@@ -69,8 +69,8 @@ export class ClusterObserver {
     const result = known ?? (await this.#probeAny(member.clientUrls))
     if (!isSuccessfulProbe(result)) {
       const endpoint = member.clientUrls[0] ?? ''
-      const nothing = { status: undefined, roundTripMs: 0, metrics: undefined, http: undefined }
-      return { member, endpoint, trouble: result, ...nothing }
+      const noStatus = { status: undefined, roundTripMs: 0, metrics: undefined, http: undefined }
+      return { member, endpoint, trouble: result, ...noStatus }
     }
     const http = await this.#metrics(result.endpoint)
     const metrics = http?.status === 200 ? new MetricsText(http.body) : undefined
@@ -110,10 +110,10 @@ export class ClusterObserver {
   }
 
   async #alarms(views: readonly MemberView[]): Promise<readonly AlarmMember[] | undefined> {
-    const [reached] = views.filter(({ status }) => status !== undefined)
-    if (reached === undefined) return undefined
+    const [reachable] = views.filter(({ status }) => status !== undefined)
+    if (reachable === undefined) return undefined
     try {
-      const { endpoint } = reached
+      const { endpoint } = reachable
       return (await this.#client.maintenance.alarms({ endpoint, timeoutMs: this.#timeoutMs })).alarms
     } catch (error) {
       // Listing alarms goes through the Raft log, so it fails without a quorum.

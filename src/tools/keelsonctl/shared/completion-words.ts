@@ -27,7 +27,7 @@ export interface FlagWord {
 }
 
 export interface CompletionWords {
-  readonly places: readonly PathCompletions[]
+  readonly paths: readonly PathCompletions[]
   /** Flags that every command has. */
   readonly globals: readonly FlagWord[]
 }
@@ -43,8 +43,8 @@ const helpWord: FlagWord = {
 
 export function collectCompletionWords(program: Program): CompletionWords {
   const entries = program.sections.flatMap((section) => section.entries)
-  const places = [groupWords('', entries), ...entries.flatMap((entry) => entryWords(entry))]
-  return { places, globals: [...flagWords(globalFlags), helpWord] }
+  const paths = [groupWords('', entries), ...entries.flatMap((entry) => entryWords(entry))]
+  return { paths, globals: [...flagWords(globalFlags), helpWord] }
 }
 
 function entryWords(entry: Command | Group): PathCompletions[] {

@@ -34,9 +34,9 @@ export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buff
   return isUtf8(bytes) ? escapeForTerminal(bytes.toString()) : quote(bytes)
 }
 
-export function checkFlagRange(flag: string, value: number, least: number, most: number): number {
-  if (value < least || value > most)
-    throw badArguments(`--${flag} is ${value}: expected a number from ${least} to ${most}`)
+export function checkFlagRange(flag: string, value: number, min: number, max: number): number {
+  if (value < min || value > max)
+    throw badArguments(`--${flag} is ${value}: expected a number from ${min} to ${max}`)
   return value
 }
 

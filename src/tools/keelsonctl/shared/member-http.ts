@@ -20,7 +20,7 @@ export function httpGet(
   tls: TlsOptions | undefined,
   timeoutMs: number,
 ): Promise<MemberHttpResponse> {
-  const { secure, target } = addressOf(endpoint, tls)
+  const { secure, target } = resolveTarget(endpoint, tls)
   const options = {
     ...target,
     path,
@@ -56,7 +56,7 @@ export function httpGet(
   })
 }
 
-function addressOf(endpoint: string, tls: TlsOptions | undefined) {
+function resolveTarget(endpoint: string, tls: TlsOptions | undefined) {
   const { secure, place } = parseEndpoint(endpoint, tls)
   return { secure, target: 'path' in place ? { socketPath: place.path } : place }
 }
@@ -76,7 +76,7 @@ export async function fetchCertificate(
   tls: TlsOptions | undefined,
   timeoutMs: number,
 ): Promise<PresentedCertificate | undefined> {
-  const { secure, target } = addressOf(endpoint, tls)
+  const { secure, target } = resolveTarget(endpoint, tls)
   if (!secure) return undefined
   const address = 'socketPath' in target ? { path: target.socketPath } : target
   return new Promise((resolve, reject) => {

@@ -41,22 +41,22 @@ export async function runProgram(
   let found: Command | undefined
   let debug = false
   try {
-    const asked = findCommand(program, words)
-    if (asked.kind === 'help') {
-      streams.stdout.write(asked.text)
+    const resolved = findCommand(program, words)
+    if (resolved.kind === 'help') {
+      streams.stdout.write(resolved.text)
       return 0
     }
-    found = asked.command
+    found = resolved.command
     const specs = { ...globalFlags, ...found.flags, ...helpFlag }
-    const written = parseFlags(asked.words, specs)
-    if (written.values['help'] === true) {
+    const commandLine = parseFlags(resolved.words, specs)
+    if (commandLine.values['help'] === true) {
       streams.stdout.write(commandHelp(program, found))
       return 0
     }
     // As in etcdctl, `--cluster` is the only command-specific flag that the environment can set.
     const { cluster } = specs as FlagSpecs
     const inherited: FlagSpecs = cluster === undefined ? globalFlags : { ...globalFlags, cluster }
-    const parsed = withEnvironment(written, inherited, environment)
+    const parsed = withEnvironment(commandLine, inherited, environment)
     // Safe, because both types are derived from the specs that parsed the values.
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug
@@ -88,8 +88,8 @@ function reportFailure(
   if (failure.message !== '') stderr.write(`Error: ${failure.message}\n`)
   const reason = findConnectionError(error)
   if (reason !== undefined) stderr.write(`  ${reason}\n`)
-  if (failure instanceof UsageFailure && found !== undefined) stderr.write(usageOf(program, found))
-  if (debug) for (const cause of causesOf(error)) stderr.write(`  because: ${cause}\n`)
+  if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))
+  if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${cause}\n`)
   return failure.code
 }
 
@@ -109,14 +109,14 @@ function formatErrorMessage(error: unknown): string {
   return isUnnamed ? `rpc error: code = Unknown desc = ${error.message}` : error.message
 }
 
-function causesOf(error: unknown): string[] {
+function listCauses(error: unknown): string[] {
   if (!(error instanceof Error) || error.cause === undefined) return []
-  return [formatErrorMessage(error.cause), ...causesOf(error.cause)]
+  return [formatErrorMessage(error.cause), ...listCauses(error.cause)]
 }
 
 /** Finds the connection error behind an error that only reports a timeout. */
 function findConnectionError(error: unknown): string | undefined {
-  return causesOf(error).find((text) => text.startsWith('cannot connect to'))
+  return listCauses(error).find((text) => text.startsWith('cannot connect to'))
 }
 
 /** What a command line resolves to. */
@@ -134,11 +134,11 @@ export function findCommand(program: Program, words: readonly string[]): Resolve
   if (first === undefined) return { kind: 'help', text: programHelp(program) }
   const name = words[first] ?? ''
   const rest = words.filter((_, at) => at !== first)
-  const entry = pick(program.name, entries, name)
+  const entry = findEntry(program.name, entries, name)
   if ('run' in entry) return { kind: 'command', command: entry, words: rest }
   const second = nextWord(rest, first)
   if (second === undefined) return { kind: 'help', text: groupHelp(program, entry) }
-  const command = pick(`${program.name} ${entry.name}`, entry.commands, rest[second] ?? '')
+  const command = findEntry(`${program.name} ${entry.name}`, entry.commands, rest[second] ?? '')
   return { kind: 'command', command, words: rest.filter((_, at) => at !== second) }
 }
 
@@ -163,16 +163,20 @@ interface Named {
 }
 
 /** Finds an entry by exact name, or by unique prefix. */
-function pick<T extends Named>(whose: string, entries: readonly T[], name: string): T {
+function findEntry<T extends Named>(parentName: string, entries: readonly T[], name: string): T {
   const exact = entries.find((entry) => entry.name === name || (entry.aliases ?? []).includes(name))
   if (exact !== undefined) return exact
   const names = entries.map((entry) => entry.name)
-  const begun = entries.filter((entry) => entry.name.startsWith(name))
-  if (begun.length === 1 && begun[0] !== undefined) return begun[0]
+  const matches = entries.filter((entry) => entry.name.startsWith(name))
+  if (matches.length === 1 && matches[0] !== undefined) return matches[0]
   const near = nearest(name, names)
-  const meant = begun.length > 1 ? begun.map((entry) => entry.name) : near === undefined ? [] : [near]
-  const hint = meant.length === 0 ? '' : `\n\nDid you mean this?\n${meant.map((each) => `\t${each}\n`).join('')}`
-  throw new Failure(ExitCode.Error, `unknown command "${name}" for "${whose}"${hint}\nRun '${whose} --help' for usage.`)
+  const suggestions = matches.length > 1 ? matches.map((entry) => entry.name) : near === undefined ? [] : [near]
+  const hint =
+    suggestions.length === 0 ? '' : `\n\nDid you mean this?\n${suggestions.map((each) => `\t${each}\n`).join('')}`
+  throw new Failure(
+    ExitCode.Error,
+    `unknown command "${name}" for "${parentName}"${hint}\nRun '${parentName} --help' for usage.`,
+  )
 }
 
 /**
@@ -180,26 +184,26 @@ function pick<T extends Named>(whose: string, entries: readonly T[], name: strin
  * @throws Failure for an unknown command
  */
 export function formatHelp(program: Program, words: readonly string[]): string {
-  const asked = findCommand(program, words)
-  return asked.kind === 'help' ? asked.text : commandHelp(program, asked.command)
+  const resolved = findCommand(program, words)
+  return resolved.kind === 'help' ? resolved.text : commandHelp(program, resolved.command)
 }
 
 const optionsHint = (program: Program) =>
   `Use "${program.name} options" for a list of global command-line options (applies to all commands).\n`
 
-function usageOf(program: Program, command: Command): string {
+function commandUsage(program: Program, command: Command): string {
   const flags = describeFlags({ ...command.flags, ...helpFlag })
   return `Usage:\n  ${program.name} ${command.usage} [flags]\n\nFlags:\n${flags}`
 }
 
 /** The output of a command's `--help`. */
 export function commandHelp(program: Program, command: Command): string {
-  return `${command.description ?? command.summary}\n\n${usageOf(program, command)}\n${optionsHint(program)}`
+  return `${command.description ?? command.summary}\n\n${commandUsage(program, command)}\n${optionsHint(program)}`
 }
 
 function groupHelp(program: Program, group: Group): string {
   const usage = `Usage:\n  ${program.name} ${group.name} [command]`
-  const commands = `Available Commands:\n${listOf(group.commands)}`
+  const commands = `Available Commands:\n${formatEntries(group.commands)}`
   const more = `Use "${program.name} ${group.name} [command] --help" for more information about a command.`
   return `${group.summary}\n\n${usage}\n\n${commands}\n${more}\n${optionsHint(program)}`
 }
@@ -207,7 +211,7 @@ function groupHelp(program: Program, group: Group): string {
 function programHelp(program: Program): string {
   // Align all sections to the longest command name.
   const columns = Math.max(...program.sections.flatMap(({ entries }) => entries).map(({ name }) => name.length))
-  const sections = program.sections.map(({ title, entries }) => `${title}\n${listOf(entries, columns)}`)
+  const sections = program.sections.map(({ title, entries }) => `${title}\n${formatEntries(entries, columns)}`)
   const more = `Use "${program.name} [command] --help" for more information about a command.`
   const usage = `Usage:\n  ${program.name} [command]`
   return `${program.summary}\n\n${usage}\n\n${sections.join('\n')}\n${more}\n${optionsHint(program)}`
@@ -220,6 +224,9 @@ export function optionsHelp(): string {
   return `The following options can be passed to any command:\n\n${describeFlags(globalFlags)}\n${variables}\n`
 }
 
-function listOf(entries: readonly (Command | Group)[], columns = Math.max(...entries.map(({ name }) => name.length))) {
+function formatEntries(
+  entries: readonly (Command | Group)[],
+  columns = Math.max(...entries.map(({ name }) => name.length)),
+) {
   return entries.map(({ name, summary }) => `  ${name.padEnd(columns)}  ${summary}\n`).join('')
 }

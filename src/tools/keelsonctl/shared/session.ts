@@ -113,18 +113,18 @@ export class Session implements AsyncDisposable {
    * Parses `name[:password]`, prompting once if no password is given. Returns undefined if the name or password is
    * empty, which etcd's client also treats as no login.
    */
-  async credentials(user: string, password: string, question = 'Password: '): Promise<ClientOptions['credentials']> {
-    const login = await this.#login(user, password, question)
+  async credentials(user: string, password: string, prompt = 'Password: '): Promise<ClientOptions['credentials']> {
+    const login = await this.#login(user, password, prompt)
     return login.user === '' || login.password === '' ? undefined : login
   }
 
-  async #login(user: string, password: string, question: string): Promise<{ user: string; password: string }> {
+  async #login(user: string, password: string, prompt: string): Promise<{ user: string; password: string }> {
     if (user === '' || password !== '') return { user, password }
     const colon = user.indexOf(':')
     if (colon >= 0) return { user: user.slice(0, colon), password: user.slice(colon + 1) }
-    const asked = this.#promptedPasswords.get(question + user) ?? (await this.promptSecret(question))
-    this.#promptedPasswords.set(question + user, asked)
-    return { user, password: asked }
+    const entered = this.#promptedPasswords.get(prompt + user) ?? (await this.promptSecret(prompt))
+    this.#promptedPasswords.set(prompt + user, entered)
+    return { user, password: entered }
   }
 
   /** Rejects output formats that a command does not support. Call it before doing any work. */
@@ -178,13 +178,13 @@ export class Session implements AsyncDisposable {
   }
 
   /** Prompts on stderr and reads one line from stdin without echo. */
-  async promptSecret(question: string): Promise<string> {
+  async promptSecret(prompt: string): Promise<string> {
     const { stdin, stderr } = this.#streams
     // Disable echo before printing the prompt.
     this.#secrets ??= secretLines(stdin)
-    stderr.write(question)
+    stderr.write(prompt)
     const { value, done } = await this.#secrets.next()
-    if (question !== '' && stdin.isTTY === true) stderr.write('\n')
+    if (prompt !== '' && stdin.isTTY === true) stderr.write('\n')
     if (done === true) return ''
     if (value.includes('\ufffd')) throw new Error('the input is not valid UTF-8: set the terminal to UTF-8')
     return value
@@ -206,8 +206,8 @@ async function* readInputLines(input: Streams['stdin']): AsyncGenerator<string> 
 /** Reads lines from stdin, with echo disabled on a terminal. */
 function secretLines(input: Streams['stdin']): AsyncIterator<string> {
   if (input.isTTY !== true) return readInputLines(input)
-  const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() })
-  const lines = createInterface({ input, output: nowhere, terminal: true })
+  const discardOutput = new Writable({ write: (_chunk, _encoding, done) => done() })
+  const lines = createInterface({ input, output: discardOutput, terminal: true })
   // In raw mode, the terminal delivers Ctrl-C as a character instead of a signal.
   lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'))
   return lines[Symbol.asyncIterator]()

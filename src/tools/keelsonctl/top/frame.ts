@@ -65,14 +65,15 @@ export function buildFrame(now: ClusterView, before: ClusterView | undefined): F
     const earlier = before?.members.find(({ member }) => member.id === view.member.id)
     return computeMemberFigures(view, earlier, { leader, seconds, highest })
   })
-  const leading = now.members.find(({ member }) => member.id === leader)
-  const revision = revisionOf(now)
+  const leaderView = now.members.find(({ member }) => member.id === leader)
+  const revision = highestRevision(now)
   return {
     clusterId: hexId(now.clusterId),
-    leader: leading === undefined ? '' : getMemberDisplayName(leading.member),
+    leader: leaderView === undefined ? '' : getMemberDisplayName(leaderView.member),
     term: Math.max(0, ...now.members.map(({ status }) => status?.raftTerm ?? 0)),
     revision,
-    revisionsPerSecond: before === undefined || seconds <= 0 ? undefined : (revision - revisionOf(before)) / seconds,
+    revisionsPerSecond:
+      before === undefined || seconds <= 0 ? undefined : (revision - highestRevision(before)) / seconds,
     // Every member applies every put, but serves only its own reads.
     putsPerSecond: highestOf(members.map((each) => each.putsPerSecond)),
     readsPerSecond: sumOf(members.map((each) => each.readsPerSecond)),
@@ -98,15 +99,15 @@ interface FrameContext {
 function computeMemberFigures(view: MemberView, before: MemberView | undefined, context: FrameContext): MemberFigures {
   const { member, status, metrics } = view
   const rate = rateBetween(before?.metrics, metrics, context.seconds)
-  const [speaks] = metrics?.samples('keelson_craft_speaker_count') ?? []
+  const [regionSample] = metrics?.samples('keelson_craft_speaker_count') ?? []
   const cpu = rate('process_cpu_seconds_total')
   const fsync = 'etcd_disk_wal_fsync_duration_seconds'
   const fsyncSeconds = metrics?.quantile(fsync, 0.99, before?.metrics) ?? metrics?.quantile(fsync, 0.99)
   return {
     name: getMemberDisplayName(member),
     endpoint: view.endpoint.replace(/^https?:\/\//, ''),
-    role: roleOf(view, context.leader),
-    ...(speaks && { region: speaks.labels['region'] ?? '', speaker: speaks.value === 1 }),
+    role: getRole(view, context.leader),
+    ...(regionSample && { region: regionSample.labels['region'] ?? '', speaker: regionSample.value === 1 }),
     trouble: view.trouble,
     version: status?.version ?? '',
     term: status?.raftTerm ?? 0,
@@ -125,7 +126,7 @@ function computeMemberFigures(view: MemberView, before: MemberView | undefined, 
   }
 }
 
-function roleOf({ member, status }: MemberView, leader: bigint): MemberFigures['role'] {
+function getRole({ member, status }: MemberView, leader: bigint): MemberFigures['role'] {
   if (status === undefined) return 'unreachable'
   if (status.isLearner) return 'learner'
   return member.id === leader ? 'leader' : 'follower'
@@ -140,7 +141,7 @@ function rateBetween(before: MetricsText | undefined, now: MetricsText | undefin
   }
 }
 
-function revisionOf({ members }: ClusterView): number {
+function highestRevision({ members }: ClusterView): number {
   return Math.max(0, ...members.map(({ status }) => status?.header?.revision ?? 0))
 }
 

@@ -14,32 +14,36 @@ interface Column {
   readonly title: string
   readonly cell: (member: MemberFigures) => string
   /** Columns with a higher value are dropped first when space runs out. 0 means never. */
-  readonly spare: number
+  readonly dropOrder: number
   readonly left?: boolean
 }
 
 const columns: readonly Column[] = [
-  { title: 'MEMBER', spare: 0, left: true, cell: ({ name }) => name },
-  { title: 'ENDPOINT', spare: 5, left: true, cell: ({ endpoint }) => endpoint },
-  { title: 'ROLE', spare: 0, left: true, cell: ({ role }) => role },
-  { title: 'REGION', spare: 1, left: true, cell: ({ region = '-', speaker }) => (speaker ? `${region}*` : region) },
-  { title: 'VERSION', spare: 9, left: true, cell: ({ version }) => version },
-  { title: 'TERM', spare: 8, cell: ({ term }) => String(term) },
-  { title: 'INDEX', spare: 6, cell: ({ index }) => String(index) },
-  { title: 'LAG', spare: 0, cell: ({ lag }) => String(lag) },
-  { title: 'DB', spare: 1, cell: ({ dbBytes }) => formatByteSize(dbBytes) },
-  { title: 'QUOTA', spare: 4, cell: quotaText },
-  { title: 'PUT/S', spare: 1, cell: ({ putsPerSecond }) => rateText(putsPerSecond) },
-  { title: 'READ/S', spare: 2, cell: ({ readsPerSecond }) => rateText(readsPerSecond) },
-  { title: 'RTT', spare: 3, cell: ({ roundTripMs }) => msText(roundTripMs) },
-  { title: 'FSYNC P99', spare: 2, cell: ({ fsyncMs }) => msText(fsyncMs) },
-  { title: 'WATCHERS', spare: 5, cell: ({ watchers }) => countText(watchers) },
+  { title: 'MEMBER', dropOrder: 0, left: true, cell: ({ name }) => name },
+  { title: 'ENDPOINT', dropOrder: 5, left: true, cell: ({ endpoint }) => endpoint },
+  { title: 'ROLE', dropOrder: 0, left: true, cell: ({ role }) => role },
+  { title: 'REGION', dropOrder: 1, left: true, cell: ({ region = '-', speaker }) => (speaker ? `${region}*` : region) },
+  { title: 'VERSION', dropOrder: 9, left: true, cell: ({ version }) => version },
+  { title: 'TERM', dropOrder: 8, cell: ({ term }) => String(term) },
+  { title: 'INDEX', dropOrder: 6, cell: ({ index }) => String(index) },
+  { title: 'LAG', dropOrder: 0, cell: ({ lag }) => String(lag) },
+  { title: 'DB', dropOrder: 1, cell: ({ dbBytes }) => formatByteSize(dbBytes) },
+  { title: 'QUOTA', dropOrder: 4, cell: quotaText },
+  { title: 'PUT/S', dropOrder: 1, cell: ({ putsPerSecond }) => rateText(putsPerSecond) },
+  { title: 'READ/S', dropOrder: 2, cell: ({ readsPerSecond }) => rateText(readsPerSecond) },
+  { title: 'RTT', dropOrder: 3, cell: ({ roundTripMs }) => msText(roundTripMs) },
+  { title: 'FSYNC P99', dropOrder: 2, cell: ({ fsyncMs }) => msText(fsyncMs) },
+  { title: 'WATCHERS', dropOrder: 5, cell: ({ watchers }) => countText(watchers) },
   {
     title: 'MEM',
-    spare: 6,
+    dropOrder: 6,
     cell: ({ residentBytes }) => (residentBytes === undefined ? '-' : formatByteSize(residentBytes)),
   },
-  { title: 'CPU', spare: 7, cell: ({ cpuPercent }) => (cpuPercent === undefined ? '-' : `${Math.round(cpuPercent)}%`) },
+  {
+    title: 'CPU',
+    dropOrder: 7,
+    cell: ({ cpuPercent }) => (cpuPercent === undefined ? '-' : `${Math.round(cpuPercent)}%`),
+  },
 ]
 
 const bold = '\x1b[1m'
@@ -69,22 +73,22 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
   ]
   const alarmLine = `alarms: ${alarms === undefined ? 'unknown' : alarms.length === 0 ? 'none' : alarms.join(', ')}`
   const shown = selectColumns(members, maxWidth)
-  const widths = widthsOf(shown, members)
+  const widths = columnWidths(shown, members)
   return [
-    paint(leader === '' ? red : bold, cut(head.join('  '), maxWidth)),
-    cut(load.join('  '), maxWidth),
-    alarms?.length === 0 ? cut(alarmLine, maxWidth) : paint(red, cut(alarmLine, maxWidth)),
+    paint(leader === '' ? red : bold, truncate(head.join('  '), maxWidth)),
+    truncate(load.join('  '), maxWidth),
+    alarms?.length === 0 ? truncate(alarmLine, maxWidth) : paint(red, truncate(alarmLine, maxWidth)),
     '',
     paint(
       inverse,
-      cut(
+      truncate(
         row(shown, widths, ({ title }) => title),
         maxWidth,
       ).padEnd(colour ? maxWidth : 0),
     ),
     ...members.map((member) => {
-      if (member.role === 'unreachable') return paint(red, cut(unreachable(member, shown, widths), maxWidth))
-      return cut(
+      if (member.role === 'unreachable') return paint(red, truncate(unreachable(member, shown, widths), maxWidth))
+      return truncate(
         row(shown, widths, ({ cell }) => cell(member)),
         maxWidth,
       )
@@ -96,19 +100,19 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
 function selectColumns(members: readonly MemberFigures[], maxWidth: number): readonly Column[] {
   const hasRegions = members.some(({ region }) => region !== undefined)
   let shown = columns.filter(({ title }) => title !== 'REGION' || hasRegions)
-  while (widthsOf(shown, members).reduce((total, width) => total + width + 2, -2) > maxWidth) {
-    const most = Math.max(...shown.map(({ spare }) => spare))
+  while (columnWidths(shown, members).reduce((total, width) => total + width + 2, -2) > maxWidth) {
+    const most = Math.max(...shown.map(({ dropOrder }) => dropOrder))
     if (most === 0) break
-    shown = shown.filter(({ spare }) => spare < most)
+    shown = shown.filter(({ dropOrder }) => dropOrder < most)
   }
   return shown
 }
 
 /** Numeric columns ignore unreachable members, whose error message spans those columns. */
-function widthsOf(shown: readonly Column[], members: readonly MemberFigures[]): number[] {
+function columnWidths(shown: readonly Column[], members: readonly MemberFigures[]): number[] {
   return shown.map(({ title, cell, left = false }) => {
-    const those = left ? members : members.filter(({ role }) => role !== 'unreachable')
-    return Math.max(title.length, ...those.map((member) => cell(member).length))
+    const measured = left ? members : members.filter(({ role }) => role !== 'unreachable')
+    return Math.max(title.length, ...measured.map((member) => cell(member).length))
   })
 }
 
@@ -143,6 +147,6 @@ function countText(count: number | undefined): string {
   return count === undefined ? '-' : String(count)
 }
 
-function cut(line: string, maxWidth: number): string {
+function truncate(line: string, maxWidth: number): string {
   return escapeForTerminal(line).slice(0, maxWidth)
 }

@@ -17,16 +17,20 @@ export interface Target {
 
 /**
  * Returns all targets in the order in which to try them.
- * @param turn increases by one per connection
+ * @param connectionCount the number of earlier connections, which sets the round-robin position
  * @param random returns a number in [0, 1)
  */
-export function orderTargets<T extends Target>(targets: readonly T[], turn: number, random: () => number): T[] {
+export function orderTargets<T extends Target>(
+  targets: readonly T[],
+  connectionCount: number,
+  random: () => number,
+): T[] {
   const priorities = [...new Set(targets.map(({ priority }) => priority))].sort((a, b) => a - b)
   return priorities.flatMap((priority) => {
-    const equals = targets.filter((target) => target.priority === priority)
-    if (equals.some(({ weight }) => weight > 0)) return weightedShuffle(equals, random)
-    const first = turn % equals.length
-    return [...equals.slice(first), ...equals.slice(0, first)]
+    const samePriority = targets.filter((target) => target.priority === priority)
+    if (samePriority.some(({ weight }) => weight > 0)) return weightedShuffle(samePriority, random)
+    const first = connectionCount % samePriority.length
+    return [...samePriority.slice(first), ...samePriority.slice(0, first)]
   })
 }
 
@@ -37,10 +41,10 @@ function weightedShuffle<T extends Target>(targets: readonly T[], random: () => 
   const order: T[] = []
   while (left.length > 0) {
     const sum = left.reduce((total, { weight }) => total + weight, 0)
-    let lot = Math.floor(random() * (sum + 1))
+    let draw = Math.floor(random() * (sum + 1))
     const found = left.findIndex(({ weight }) => {
-      lot -= weight
-      return lot <= 0
+      draw -= weight
+      return draw <= 0
     })
     order.push(...left.splice(found, 1))
   }

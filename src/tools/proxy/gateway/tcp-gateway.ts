@@ -36,7 +36,7 @@ export class TcpGateway {
   readonly #options: TcpGatewayOptions
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  #turn = 0
+  #connectionCount = 0
   #retry: Timer | undefined
   #closed = false
 
@@ -77,7 +77,7 @@ export class TcpGateway {
 
   /** Returns undefined if no endpoint responds or the client has disconnected. */
   async #dialAny(client: Socket): Promise<Socket | undefined> {
-    const order = orderTargets(this.#endpoints, this.#turn++, () => this.#options.timers.random())
+    const order = orderTargets(this.#endpoints, this.#connectionCount++, () => this.#options.timers.random())
     const failedLast = order.toSorted((a, b) => Number(a.failed) - Number(b.failed))
     for (const endpoint of failedLast) {
       const member = await this.#dial(endpoint)

@@ -53,7 +53,7 @@ export interface SharedWatchPorts {
   readonly transport: Transport
   readonly timers: Timers
   /** Converts an event to the form that clients see. */
-  readonly shown: (event: Event) => Event
+  readonly toClientEvent: (event: Event) => Event
   /** Called after each batch, and when the watch has caught up. */
   readonly onMoved: (watch: SharedWatch) => void
   /** Called with the number of additional watchers that received a batch. */
@@ -136,7 +136,7 @@ export class SharedWatch {
 
   /**
    * Calls back with the member's revision once all events up to that revision have been forwarded.
-   * @param asker identifies the requester; a new request replaces its previous one
+   * @param requester a new request from the same requester replaces its previous one
    */
   queryProgress(requester: object, notify: (revision: number) => void): void {
     this.#progressRequests.set(requester, notify)
@@ -150,14 +150,14 @@ export class SharedWatch {
   }
 
   async #run(): Promise<void> {
-    for (let [sponsor] = this.#watchers; sponsor !== undefined && !this.#ended; [sponsor] = this.#watchers) {
+    for (let [tokenOwner] = this.#watchers; tokenOwner !== undefined && !this.#ended; [tokenOwner] = this.#watchers) {
       try {
-        await this.#follow(sponsor)
+        await this.#follow(tokenOwner)
         return
       } catch (error) {
         if (this.#ended) return
-        const others = isTokenRejected(error) ? [sponsor] : [...this.#watchers]
-        for (const watcher of others) {
+        const failed = isTokenRejected(error) ? [tokenOwner] : [...this.#watchers]
+        for (const watcher of failed) {
           this.#watchers.delete(watcher)
           watcher.onFailure(error)
         }
@@ -212,9 +212,9 @@ export class SharedWatch {
 
   /** With several watchers, encodes each event once for all of them. */
   #encoded(events: readonly Event[]): readonly EventInit[] {
-    const shown = events.map(this.#ports.shown)
-    if (this.#watchers.size < 2) return shown
-    return shown.map((event) => ({ ...event, encoded: Event.encode(event) }))
+    const converted = events.map(this.#ports.toClientEvent)
+    if (this.#watchers.size < 2) return converted
+    return converted.map((event) => ({ ...event, encoded: Event.encode(event) }))
   }
 
   #scheduleProgressRetry(): void {

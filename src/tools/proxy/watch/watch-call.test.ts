@@ -47,7 +47,7 @@ function proxyOf(member: FakeMember, prefix = '') {
   const transport = new Transport({ endpoints: [member.endpoint] })
   const namespace = new Namespace(prefix)
   const timers = new FakeTimers()
-  const ranges = new WatchedRanges({ transport, timers, shown: (event) => namespace.event(event) })
+  const ranges = new WatchedRanges({ transport, timers, toClientEvent: (event) => namespace.event(event) })
   const { watch } = watchHandlers({ transport, ranges, namespace })
   return {
     ranges,

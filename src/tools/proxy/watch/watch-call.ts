@@ -59,7 +59,7 @@ class WatchCall {
   /** Responses queued while the stream was full. */
   #waiting: WatchResponseInit[] = []
   /** True if the queue overflowed and the watchers were detached from their shared watches. */
-  #left = false
+  #detached = false
 
   constructor(ports: WatchPorts, stream: Stream) {
     this.#ports = ports
@@ -118,15 +118,15 @@ class WatchCall {
       prevKv: request.prevKv,
       requireLeader: this.#stream.metadata('hasleader') === 'true',
     })
-    const now = await this.#checkAccess(range, startRevision === 0)
-    if (now === undefined || this.#stream.ended) return
-    const revision = now.header?.revision ?? 0
+    const current = await this.#checkAccess(range, startRevision === 0)
+    if (current === undefined || this.#stream.ended) return
+    const revision = current.header?.revision ?? 0
     const id = watchId === 0 ? this.#assignId() : watchId
     const next = startRevision === 0 ? revision + 1 : startRevision
     const watcher = new ClientWatcher(this, { id, range, next, request, token: this.#stream.metadata('token') })
     this.#watchers.set(id, watcher)
-    this.send({ header: now.header, watchId: id, created: true })
-    if (!this.#left) this.#ports.ranges.add(watcher)
+    this.send({ header: current.header, watchId: id, created: true })
+    if (!this.#detached) this.#ports.ranges.add(watcher)
   }
 
   /**
@@ -177,9 +177,9 @@ class WatchCall {
     let missing = watches.size
     let revision = Number.POSITIVE_INFINITY
     for (const watch of watches) {
-      watch.queryProgress(this, (theirs) => {
-        revision = Math.min(revision, theirs)
-        if (--missing > 0 || this.#left) return
+      watch.queryProgress(this, (watchRevision) => {
+        revision = Math.min(revision, watchRevision)
+        if (--missing > 0 || this.#detached) return
         for (const { start } of this.#watchers.values()) if (start > revision) return
         this.send({ header: { revision }, watchId: noWatchId })
       })
@@ -206,11 +206,11 @@ class WatchCall {
       return
     }
     this.#waiting.push(response)
-    if (this.#waiting.length > maxQueuedResponses && !this.#left) this.#detachWatchers()
+    if (this.#waiting.length > maxQueuedResponses && !this.#detached) this.#detachWatchers()
   }
 
   #detachWatchers(): void {
-    this.#left = true
+    this.#detached = true
     for (const watcher of this.#watchers.values()) this.#ports.ranges.remove(watcher)
   }
 
@@ -220,8 +220,8 @@ class WatchCall {
     this.#waiting = []
     for (const response of waiting) this.send(response)
     if (this.#full) return
-    if (this.#left) {
-      this.#left = false
+    if (this.#detached) {
+      this.#detached = false
       for (const watcher of this.#watchers.values()) this.#ports.ranges.add(watcher)
     }
     if (!this.#busy) this.#stream.resume()
@@ -244,7 +244,7 @@ class ClientWatcher implements Watcher {
   readonly start: number
   readonly #call: WatchCall
   readonly #progressNotify: boolean
-  readonly #left: ReadonlySet<number>
+  readonly #excludedTypes: ReadonlySet<number>
   #next: number
 
   constructor(call: WatchCall, { id, range, next, request, token }: ClientWatcherOptions) {
@@ -255,7 +255,7 @@ class ClientWatcher implements Watcher {
     this.start = request.startRevision
     this.#next = next
     this.#progressNotify = request.progressNotify
-    this.#left = new Set(
+    this.#excludedTypes = new Set(
       request.filters.map((filter) => (filter === FilterType.NOPUT ? EventType.PUT : EventType.DELETE)),
     )
   }
@@ -265,10 +265,12 @@ class ClientWatcher implements Watcher {
   }
 
   onBatch({ header, events, next }: Batch): void {
-    const isAll = this.#left.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.#next
+    const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.#next
     const wanted = isAll
       ? events
-      : events.filter(({ type = EventType.PUT, kv }) => (kv?.modRevision ?? 0) >= this.#next && !this.#left.has(type))
+      : events.filter(
+          ({ type = EventType.PUT, kv }) => (kv?.modRevision ?? 0) >= this.#next && !this.#excludedTypes.has(type),
+        )
     const isNew = next > this.#next
     this.#next = Math.max(this.#next, next)
     if (wanted.length > 0 || (events.length === 0 && this.#progressNotify && isNew)) {

@@ -8,7 +8,7 @@ import { SharedWatch, type SharedWatchPorts, type WatchedRange, type Watcher } f
 export interface WatchedRangesOptions {
   readonly transport: Transport
   readonly timers: Timers
-  readonly shown: (event: Event) => Event
+  readonly toClientEvent: (event: Event) => Event
 }
 
 export class WatchedRanges {
