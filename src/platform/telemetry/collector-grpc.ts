@@ -52,7 +52,7 @@ function failure(error: ServiceError): ExportResult {
   const [details] = (error.metadata ?? new Metadata()).get('grpc-status-details-bin')
   const waitMs = Buffer.isBuffer(details) ? retryDelayMs(details) : undefined
   if (retryableCodes.has(error.code) || (error.code === status.RESOURCE_EXHAUSTED && waitMs !== undefined)) {
-    return { kind: 'later', error, waitMs }
+    return { kind: 'retryable', error, waitMs }
   }
-  return { kind: 'refused', error }
+  return { kind: 'permanent', error }
 }

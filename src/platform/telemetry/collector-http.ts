@@ -31,14 +31,14 @@ export function createHttpCollectorClient(options: ReturnType<typeof convertLega
       const signal = AbortSignal.timeout(options.timeoutMillis)
       const post = { method: 'POST', headers, agent: await agent, signal }
       try {
-        const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+        const response = await new Promise<IncomingMessage>((resolve, reject) => {
           request(url, post, resolve).on('error', reject).end(body)
         })
-        return classifyResponse(answer, await readLimitedBody(answer))
+        return classifyResponse(response, await readLimitedBody(response))
       } catch (error) {
         // The response is missing or incomplete.
         return {
-          kind: 'later',
+          kind: 'retryable',
           error: signal.aborted ? new Error(`no response from ${url.host} before the timeout`) : toError(error),
         }
       }
@@ -54,8 +54,8 @@ function classifyResponse(
   if (statusCode >= 200 && statusCode < 300) return parseExportResponse(body)
   const why = parseStatusMessage(body)
   const error = new Error(`HTTP ${statusCode} ${statusMessage}${why === '' ? '' : `: ${why}`}`)
-  if (!retryableStatuses.has(statusCode)) return { kind: 'refused', error }
-  return { kind: 'later', error, waitMs: retryAfterMs(headers['retry-after']) }
+  if (!retryableStatuses.has(statusCode)) return { kind: 'permanent', error }
+  return { kind: 'retryable', error, waitMs: retryAfterMs(headers['retry-after']) }
 }
 
 /** Parses `Retry-After` as seconds or a date (RFC 9110 10.2.3). Returns undefined if it is neither. */
@@ -66,13 +66,13 @@ function retryAfterMs(header: string | undefined): number | undefined {
   return Number.isNaN(atMs) ? undefined : Math.max(0, atMs - Date.now())
 }
 
-async function readLimitedBody(answer: IncomingMessage): Promise<Buffer> {
-  const pieces: Buffer[] = []
+async function readLimitedBody(response: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = []
   let bytes = 0
-  for await (const piece of answer as AsyncIterable<Buffer>) {
-    bytes += piece.length
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length
     if (bytes > maxResponseBytes) break
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }

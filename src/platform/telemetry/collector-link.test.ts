@@ -66,26 +66,26 @@ function withDetails(code: number, ...details: readonly Buffer[]) {
 const common = { timeoutMillis: 10_000, concurrencyLimit: 1 }
 
 const grpcRows = [
-  { name: 'taken', next: Buffer.alloc(0), want: { kind: 'taken', rejected: 0, remark: '' } },
-  { name: 'some spans rejected', next: partialSuccess, want: { kind: 'taken', rejected: 3, remark: 'too old' } },
-  { name: 'a malformed response', next: Buffer.from('<html>'), want: { kind: 'taken', rejected: 0, remark: '' } },
-  { name: 'unavailable', next: { code: status.UNAVAILABLE, details: 'busy' }, want: { kind: 'later' } },
+  { name: 'taken', next: Buffer.alloc(0), want: { kind: 'accepted', rejected: 0, remark: '' } },
+  { name: 'some spans rejected', next: partialSuccess, want: { kind: 'accepted', rejected: 3, remark: 'too old' } },
+  { name: 'a malformed response', next: Buffer.from('<html>'), want: { kind: 'accepted', rejected: 0, remark: '' } },
+  { name: 'unavailable', next: { code: status.UNAVAILABLE, details: 'busy' }, want: { kind: 'retryable' } },
   {
     name: 'unavailable with a retry delay',
     next: withDetails(status.UNAVAILABLE, other, retryInfo),
-    want: { kind: 'later', waitMs: 3500 },
+    want: { kind: 'retryable', waitMs: 3500 },
   },
   {
     name: 'resource exhausted with a retry delay',
     next: withDetails(status.RESOURCE_EXHAUSTED, retryInfo),
-    want: { kind: 'later', waitMs: 3500 },
+    want: { kind: 'retryable', waitMs: 3500 },
   },
   {
     name: 'resource exhausted without a retry delay',
     next: withDetails(status.RESOURCE_EXHAUSTED, other),
-    want: { kind: 'refused' },
+    want: { kind: 'permanent' },
   },
-  { name: 'nonsense', next: { code: status.INVALID_ARGUMENT, details: 'busy' }, want: { kind: 'refused' } },
+  { name: 'nonsense', next: { code: status.INVALID_ARGUMENT, details: 'busy' }, want: { kind: 'permanent' } },
 ]
 for (const row of grpcRows) {
   test(`gRPC collector response: ${row.name}`, async () => {
@@ -98,38 +98,38 @@ for (const row of grpcRows) {
     })
     const { error = '', ...answer } = await ask(link)
     link.close()
-    assert.deepEqual(answer, row.want.kind === 'later' ? { waitMs: undefined, ...row.want } : row.want)
+    assert.deepEqual(answer, row.want.kind === 'retryable' ? { waitMs: undefined, ...row.want } : row.want)
     if (!Buffer.isBuffer(row.next)) assert.match(String(error), /busy/)
   })
 }
 
 const inAnHour = new Date(Date.now() + 3_600_000).toUTCString()
 const httpRows = [
-  { name: 'taken', code: 200, want: { kind: 'taken', rejected: 0, remark: '' } },
+  { name: 'taken', code: 200, want: { kind: 'accepted', rejected: 0, remark: '' } },
   {
     name: 'some spans rejected',
     code: 200,
     body: partialSuccess,
-    want: { kind: 'taken', rejected: 3, remark: 'too old' },
+    want: { kind: 'accepted', rejected: 3, remark: 'too old' },
   },
-  { name: 'too many requests', code: 429, after: '7', want: { kind: 'later', waitMs: 7000 } },
-  { name: 'unavailable until a date', code: 503, after: inAnHour, want: { kind: 'later', waitMs: 'an hour' } },
-  { name: 'unavailable', code: 503, want: { kind: 'later', waitMs: undefined } },
+  { name: 'too many requests', code: 429, after: '7', want: { kind: 'retryable', waitMs: 7000 } },
+  { name: 'unavailable until a date', code: 503, after: inAnHour, want: { kind: 'retryable', waitMs: 'an hour' } },
+  { name: 'unavailable', code: 503, want: { kind: 'retryable', waitMs: undefined } },
   {
     name: 'bad gateway',
     code: 502,
     body: Buffer.from('<html>'),
-    want: { kind: 'later', waitMs: undefined },
+    want: { kind: 'retryable', waitMs: undefined },
   },
-  { name: 'too large', code: 413, after: '7', want: { kind: 'refused' } },
+  { name: 'too large', code: 413, after: '7', want: { kind: 'permanent' } },
   {
     name: 'nonsense',
     code: 400,
     body: statusMessage('no such field'),
-    want: { kind: 'refused' },
+    want: { kind: 'permanent' },
     says: /400.*: no such field$/,
   },
-  { name: 'nothing', code: 0, want: { kind: 'later' }, says: /socket hang up/ },
+  { name: 'nothing', code: 0, want: { kind: 'retryable' }, says: /socket hang up/ },
 ]
 for (const row of httpRows) {
   test(`HTTP collector response: ${row.name}`, async () => {

@@ -33,7 +33,7 @@ function formatJson(record: LogRecord): string {
   let line = `{"level":"${record.level}","ts":"${timestamp(record.wallMs)}"`
   if (record.name !== undefined) line += `,"logger":${JSON.stringify(record.name)}`
   line += `,"caller":${JSON.stringify(record.caller)},"msg":${JSON.stringify(record.msg)}`
-  for (const [name, shown] of serializeFields(record)) line += `,${JSON.stringify(name)}:${shown}`
+  for (const [name, serialized] of serializeFields(record)) line += `,${JSON.stringify(name)}:${serialized}`
   return `${line}}\n`
 }
 
@@ -41,7 +41,7 @@ function formatConsole(record: LogRecord): string {
   const parts = [timestamp(record.wallMs), record.level]
   if (record.name !== undefined) parts.push(record.name)
   parts.push(record.caller, record.msg)
-  const fields = serializeFields(record).map(([name, shown]) => `${JSON.stringify(name)}: ${shown}`)
+  const fields = serializeFields(record).map(([name, serialized]) => `${JSON.stringify(name)}: ${serialized}`)
   if (fields.length > 0) parts.push(`{${fields.join(', ')}}`)
   return `${parts.join('\t')}\n`
 }
@@ -51,14 +51,14 @@ const textMessageWidth = 44
 
 function formatText(record: LogRecord): string {
   const time = timestamp(record.wallMs).slice(11, 23)
-  const fields = serializeFields(record).map(([name, shown]) => `${name}=${unquoteIfSafe(shown)}`)
+  const fields = serializeFields(record).map(([name, serialized]) => `${name}=${unquoteIfSafe(serialized)}`)
   const message = fields.length > 0 ? record.msg.padEnd(textMessageWidth) : record.msg
   return `${[time, record.level.toUpperCase().padEnd(5), message, ...fields].join(' ')}\n`
 }
 
 /** Strips the quotes from a JSON string that does not need them. */
-function unquoteIfSafe(shown: string): string {
-  return /^"[^\s"\\=]+"$/.test(shown) ? shown.slice(1, -1) : shown
+function unquoteIfSafe(serialized: string): string {
+  return /^"[^\s"\\=]+"$/.test(serialized) ? serialized.slice(1, -1) : serialized
 }
 
 let timestampSecond = -1
@@ -76,13 +76,13 @@ function timestamp(wallMs: number): string {
 }
 
 function serializeFields(record: LogRecord): [string, string][] {
-  const shown: [string, string][] = []
+  const serialized: [string, string][] = []
   for (const [name, value] of Object.entries(record.fields ?? {})) {
     if (value === undefined) continue
-    shown.push([name, serializeValue(value)])
-    if (record.stack && value instanceof Error) shown.push(['stacktrace', serializeValue(value.stack)])
+    serialized.push([name, serializeValue(value)])
+    if (record.stack && value instanceof Error) serialized.push(['stacktrace', serializeValue(value.stack)])
   }
-  return shown
+  return serialized
 }
 
 /**

@@ -187,7 +187,7 @@ const storage = {
   ),
   backendDefrag: histogram(
     'etcd_disk_backend_defrag_duration_seconds',
-    'One defragmentation.',
+    'Duration of one defragmentation.',
     doublingBuckets(0.1, 13),
   ),
   backendSnapshot: histogram(

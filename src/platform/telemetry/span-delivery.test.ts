@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import type { ExportResult } from './export-result.ts'
 import { type DeliveryLimits, SpanDelivery } from './span-delivery.ts'
 
-const taken: ExportResult = { kind: 'taken', rejected: 0, remark: '' }
-const later = (waitMs?: number): ExportResult => ({ kind: 'later', error: new Error('busy'), waitMs })
+const taken: ExportResult = { kind: 'accepted', rejected: 0, remark: '' }
+const later = (waitMs?: number): ExportResult => ({ kind: 'retryable', error: new Error('busy'), waitMs })
 
 /** A fake collector that returns these results in order and then accepts everything. */
 function collect(answers: readonly ExportResult[], limits: Partial<DeliveryLimits> = {}) {
@@ -30,7 +30,7 @@ function collect(answers: readonly ExportResult[], limits: Partial<DeliveryLimit
       lost: ({ message }) => say(`lost: ${message}`),
       remarked: (rejected, remark) => say(`rejected ${rejected}: ${remark}`),
     },
-    { firstPauseMs: 1, longestPauseMs: 1, ...limits },
+    { initialBackoffMs: 1, maxBackoffMs: 1, ...limits },
   )
   const until = async (isSo: () => boolean): Promise<void> => {
     while (!isSo()) {
@@ -53,8 +53,8 @@ test('retryable failures are retried until the collector accepts the spans', asy
 
 test('rejected and partially accepted requests are not retried', async () => {
   const { delivery, sent, news } = collect([
-    { kind: 'refused', error: new Error('too large') },
-    { kind: 'taken', rejected: 3, remark: 'too old' },
+    { kind: 'permanent', error: new Error('too large') },
+    { kind: 'accepted', rejected: 3, remark: 'too old' },
   ])
   delivery.send(Buffer.from('a'))
   delivery.send(Buffer.from('b'))
@@ -74,7 +74,7 @@ test('a pause requested by the collector applies to all requests, even during cl
 })
 
 test('queued spans are bounded in size and age', async () => {
-  const { delivery, sent, news, until } = collect([later(60_000)], { bytesMax: 5, patienceMs: 50_000 })
+  const { delivery, sent, news, until } = collect([later(60_000)], { bytesMax: 5, maxAgeMs: 50_000 })
   delivery.send(Buffer.from('1234'))
   delivery.send(Buffer.from('56'))
   await until(() => news.length === 2)

@@ -11,16 +11,16 @@ export interface DeliveryLimits {
   /** Limit on the total size of queued and in-flight requests. Further requests are dropped. */
   readonly bytesMax: number
   /** Requests older than this are not retried. */
-  readonly patienceMs: number
-  readonly firstPauseMs: number
-  readonly longestPauseMs: number
+  readonly maxAgeMs: number
+  readonly initialBackoffMs: number
+  readonly maxBackoffMs: number
 }
 
 const defaultLimits: DeliveryLimits = {
   bytesMax: 4 << 20,
-  patienceMs: 120_000,
-  firstPauseMs: 1_000,
-  longestPauseMs: 30_000,
+  maxAgeMs: 120_000,
+  initialBackoffMs: 1_000,
+  maxBackoffMs: 30_000,
 }
 
 /** The maximum number of concurrent requests. */
@@ -42,11 +42,11 @@ interface QueuedRequest {
 
 /** A configuration error, such as a certificate without its key, is a permanent failure. */
 function toPermanentFailure(error: Error): ExportResult {
-  return { kind: 'refused', error }
+  return { kind: 'permanent', error }
 }
 
 export class SpanDelivery {
-  readonly #link: CollectorClient
+  readonly #client: CollectorClient
   readonly #listener: DeliveryListener
   readonly #limits: DeliveryLimits
   readonly #closing = new AbortController()
@@ -56,9 +56,9 @@ export class SpanDelivery {
   /** The collector requested that nothing be sent before this time. */
   #pausedUntilMs = 0
 
-  constructor(link: CollectorClient, news: DeliveryListener, limits: Partial<DeliveryLimits> = {}) {
-    this.#link = link
-    this.#listener = news
+  constructor(client: CollectorClient, listener: DeliveryListener, limits: Partial<DeliveryLimits> = {}) {
+    this.#client = client
+    this.#listener = listener
     this.#limits = { ...defaultLimits, ...limits }
   }
 
@@ -71,15 +71,15 @@ export class SpanDelivery {
     this.#bytes += request.length
     this.#waiting.push({ request, sinceMs: performance.now() })
     if (this.#senders.size >= maxConcurrentRequests) return
-    const line = this.#sendAll().finally(() => this.#senders.delete(line))
-    this.#senders.add(line)
+    const sender = this.#sendAll().finally(() => this.#senders.delete(sender))
+    this.#senders.add(sender)
   }
 
   /** Stops retrying, and resolves once every pending request has been delivered or dropped. */
   async close(): Promise<void> {
     this.#closing.abort()
     await Promise.all(this.#senders)
-    this.#link.close()
+    this.#client.close()
   }
 
   async #sendAll(): Promise<void> {
@@ -94,20 +94,20 @@ export class SpanDelivery {
     for (let retries = 0; ; retries++) {
       await this.#pause(this.#pausedUntilMs - performance.now())
       if (performance.now() < this.#pausedUntilMs) return this.#listener.lost(error)
-      const answer = await this.#link.send(request).catch(toPermanentFailure)
-      if (answer.kind === 'taken') {
-        if (answer.rejected > 0 || answer.remark !== '') this.#listener.remarked(answer.rejected, answer.remark)
+      const result = await this.#client.send(request).catch(toPermanentFailure)
+      if (result.kind === 'accepted') {
+        if (result.rejected > 0 || result.remark !== '') this.#listener.remarked(result.rejected, result.remark)
         return
       }
-      error = answer.error
+      error = result.error
       const nowMs = performance.now()
       // Add jitter so that members do not retry in lockstep.
-      const ownPauseMs = backOffMs(retries, this.#limits.firstPauseMs, this.#limits.longestPauseMs, Math.random())
-      const waitMs = Math.max(answer.kind === 'later' ? (answer.waitMs ?? 0) : 0, ownPauseMs)
-      if (answer.kind === 'later' && answer.waitMs)
-        this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + answer.waitMs)
-      const isLast = this.#closing.signal.aborted || nowMs + waitMs - sinceMs > this.#limits.patienceMs
-      if (answer.kind === 'refused' || isLast) return this.#listener.lost(error)
+      const delayMs = backOffMs(retries, this.#limits.initialBackoffMs, this.#limits.maxBackoffMs, Math.random())
+      const waitMs = Math.max(result.kind === 'retryable' ? (result.waitMs ?? 0) : 0, delayMs)
+      if (result.kind === 'retryable' && result.waitMs)
+        this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + result.waitMs)
+      const isLast = this.#closing.signal.aborted || nowMs + waitMs - sinceMs > this.#limits.maxAgeMs
+      if (result.kind === 'permanent' || isLast) return this.#listener.lost(error)
       this.#listener.delayed(error)
       await this.#pause(waitMs)
     }

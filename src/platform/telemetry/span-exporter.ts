@@ -22,7 +22,7 @@ import type { Attributes, TracingOptions } from './tracing.ts'
 export async function openCollector(
   options: TracingOptions,
   logger: Pick<Logger, 'warn'>,
-): Promise<{ readonly resource: Attributes; readonly link: CollectorClient }> {
+): Promise<{ readonly resource: Attributes; readonly client: CollectorClient }> {
   const warn = (message: string): void => logger.warn(`OpenTelemetry: ${message}`)
   const ignore = (): void => {}
   // Surface SDK warnings about invalid variables and unreadable certificates. The SDK reports discarded resource
@@ -35,7 +35,7 @@ export async function openCollector(
   await detected.waitForAsyncAttributes?.()
   return {
     resource: { ...ownAttributes(options), ...scalarAttributes(detected.attributes) },
-    link: openLink(options.endpoint),
+    client: openClient(options.endpoint),
   }
 }
 
@@ -60,22 +60,22 @@ function scalarAttributes(detected: Readonly<Record<string, unknown>>): Attribut
 
 /** The TRACES variant of a variable takes precedence. An empty value counts as unset, as elsewhere in OpenTelemetry. */
 function readOtlpVariable(name: string): string | undefined {
-  const { [`OTEL_EXPORTER_OTLP_TRACES_${name}`]: ofTraces, [`OTEL_EXPORTER_OTLP_${name}`]: ofAll } = process.env
-  return ofTraces?.trim() || ofAll?.trim() || undefined
+  const { [`OTEL_EXPORTER_OTLP_TRACES_${name}`]: forTraces, [`OTEL_EXPORTER_OTLP_${name}`]: general } = process.env
+  return forTraces?.trim() || general?.trim() || undefined
 }
 
-function openLink(address: string): CollectorClient {
-  const isNamed = readOtlpVariable('ENDPOINT') !== undefined
+function openClient(address: string): CollectorClient {
+  const hasEndpointVariable = readOtlpVariable('ENDPOINT') !== undefined
   const origin = completeUrl(address, thisMachine, wantsTls() ? 'https' : 'http')
   if (readOtlpVariable('PROTOCOL')?.startsWith('http')) {
     // The flag defaults to the gRPC port, so switch to OpenTelemetry's default HTTP port.
     const url = address === defaultAddress ? origin.replace(/4317$/, '4318') : origin
     const headers = { 'Content-Type': 'application/x-protobuf' }
     return createHttpCollectorClient(
-      convertLegacyHttpOptions(isNamed ? {} : { url: `${url}/v1/traces` }, 'TRACES', 'v1/traces', headers),
+      convertLegacyHttpOptions(hasEndpointVariable ? {} : { url: `${url}/v1/traces` }, 'TRACES', 'v1/traces', headers),
     )
   }
-  return createGrpcCollectorClient(convertLegacyOtlpGrpcOptions(isNamed ? {} : { url: origin }, 'TRACES'))
+  return createGrpcCollectorClient(convertLegacyOtlpGrpcOptions(hasEndpointVariable ? {} : { url: origin }, 'TRACES'))
 }
 
 /** The default of --distributed-tracing-address. */

@@ -85,21 +85,21 @@ export async function startTracing(
   logger: Pick<Logger, 'warn'>,
 ): Promise<{ tracer: Tracer; close: () => Promise<void> }> {
   const { openCollector } = await import('./span-exporter.ts')
-  const { resource, link } = await openCollector(options, logger)
-  const outbox = new SpanBatcher(new SpanBuffer(resource), new SpanDelivery(link, new DeliveryLog(logger)))
+  const { resource, client } = await openCollector(options, logger)
+  const batcher = new SpanBatcher(new SpanBuffer(resource), new SpanDelivery(client, new DeliveryLog(logger)))
   const remote = (traceparent: string): SpanParent => {
     const [, traceId = newId(16), parentId = ''] = traceparentPattern.exec(traceparent) ?? []
-    return { traceId, traceparent, child: (name, more) => new RecordedSpan(outbox, name, { traceId, parentId }, more) }
+    return { traceId, traceparent, child: (name, more) => new RecordedSpan(batcher, name, { traceId, parentId }, more) }
   }
   // Runs for every request, and almost always returns undefined.
-  const start = (name: string, about: RootOptions = {}): Span | undefined => {
-    const { traceparent, always = false } = about
-    const decided = traceparent === undefined ? undefined : isSampled(traceparent)
-    if (traceparent !== undefined && decided === true) return remote(traceparent).child(name, about)
-    if (!always && (decided === false || Math.random() * 1_000_000 >= options.samplesPerMillion)) return undefined
-    return new RecordedSpan(outbox, name, { traceId: newId(16), parentId: '' }, about)
+  const start = (name: string, rootOptions: RootOptions = {}): Span | undefined => {
+    const { traceparent, always = false } = rootOptions
+    const parentSampled = traceparent === undefined ? undefined : isSampled(traceparent)
+    if (traceparent !== undefined && parentSampled === true) return remote(traceparent).child(name, rootOptions)
+    if (!always && (parentSampled === false || Math.random() * 1_000_000 >= options.samplesPerMillion)) return undefined
+    return new RecordedSpan(batcher, name, { traceId: newId(16), parentId: '' }, rootOptions)
   }
-  return { tracer: { start, remote }, close: () => outbox.close() }
+  return { tracer: { start, remote }, close: () => batcher.close() }
 }
 
 /** An export costs about 100 us regardless of size, so spans are batched up to this size or age. */
@@ -136,10 +136,10 @@ class SpanBatcher {
   async close(): Promise<void> {
     this.#send()
     let timer: NodeJS.Timeout | undefined
-    const tooLate = new Promise<void>((resolve) => {
+    const timeout = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, closeMs)
     })
-    await Promise.race([this.#delivery.close(), tooLate])
+    await Promise.race([this.#delivery.close(), timeout])
     clearTimeout(timer)
   }
 
@@ -172,11 +172,11 @@ class DeliveryLog implements DeliveryListener {
   remarked(rejected: number, remark: string): void {
     if (remark === this.#remark && remark !== '') return
     const reason = remark === '' ? 'none given' : remark
-    const isSaid =
+    const wasLogged =
       rejected > 0
         ? this.#warnThrottled('the collector rejects spans', { rejected, reason })
         : this.#warnThrottled('the collector accepted all spans, with a warning', { remark })
-    if (isSaid) this.#remark = remark
+    if (wasLogged) this.#remark = remark
   }
 
   #warnThrottled(message: string, fields: Fields): boolean {
@@ -205,16 +205,16 @@ class RecordedSpan implements Span, EndedSpan {
   events: SpanEvent[] | undefined = undefined
   links: string[] | undefined = undefined
   error: string | undefined = undefined
-  readonly outbox: SpanBatcher
+  readonly batcher: SpanBatcher
   ended = false
 
   constructor(
-    outbox: SpanBatcher,
+    batcher: SpanBatcher,
     name: string,
     { traceId, parentId }: Pick<EndedSpan, 'traceId' | 'parentId'>,
     { kind = 'internal', attributes = noAttributes, startMs = performance.now() }: SpanOptions = {},
   ) {
-    this.outbox = outbox
+    this.batcher = batcher
     this.name = name
     this.kind = kind
     this.traceId = traceId
@@ -228,7 +228,7 @@ class RecordedSpan implements Span, EndedSpan {
   }
 
   child(name: string, options?: SpanOptions): Span {
-    return new RecordedSpan(this.outbox, name, { traceId: this.traceId, parentId: this.spanId }, options)
+    return new RecordedSpan(this.batcher, name, { traceId: this.traceId, parentId: this.spanId }, options)
   }
 
   set(key: string, value: string | number | boolean): void {
@@ -254,7 +254,7 @@ class RecordedSpan implements Span, EndedSpan {
     this.ended = true
     this.endMs = atMs
     this.error = error?.message
-    this.outbox.add(this)
+    this.batcher.add(this)
   }
 }
 
