@@ -9,24 +9,24 @@ import { AlarmAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Call, Identity, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
 import type { Handlers } from './service.ts'
 
-/** Runs `then` if the caller is authorized. This is synchronous unless the member must catch up first. */
+/** Runs `proceed` if the caller is authorized. This is synchronous unless the member must catch up first. */
 export function whenAuthorized(
   backend: MemberPort,
   call: Call,
   need: RequiredPermission,
-  end: (error: unknown) => void,
-  then: () => void,
+  fail: (error: unknown) => void,
+  proceed: () => void,
 ): void {
-  const verdict = backend.auth.authorize(call, need)
-  if (verdict === undefined) then()
-  else if (verdict instanceof RequestError) end(verdict)
+  const denial = backend.auth.authorize(call, need)
+  if (denial === undefined) proceed()
+  else if (denial instanceof RequestError) fail(denial)
   else {
-    verdict
-      .then((late) => {
-        if (late === undefined) then()
-        else end(late)
+    denial
+      .then((finalDenial) => {
+        if (finalDenial === undefined) proceed()
+        else fail(finalDenial)
       })
-      .catch(end)
+      .catch(fail)
   }
 }
 

@@ -6,7 +6,7 @@ import { clusterHeader } from './header.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 
 export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterService> {
-  const answer = (call: UnaryCall<MemberRemoveResponseInit>, changed: Promise<readonly MemberInfo[]>): void => {
+  const replyMembers = (call: UnaryCall<MemberRemoveResponseInit>, changed: Promise<readonly MemberInfo[]>): void => {
     changed.then(
       (members) => call.reply({ header: clusterHeader(backend), members: sortById(members) }),
       (error: unknown) => call.fail(error),
@@ -21,15 +21,15 @@ export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterSer
     },
 
     memberRemove(request, call) {
-      answer(call, backend.cluster.removeMember(request.id, call))
+      replyMembers(call, backend.cluster.removeMember(request.id, call))
     },
 
     memberUpdate(request, call) {
-      answer(call, backend.cluster.updateMember(request.id, request.peerUrls, call))
+      replyMembers(call, backend.cluster.updateMember(request.id, request.peerUrls, call))
     },
 
     memberPromote(request, call) {
-      answer(call, backend.cluster.promoteMember(request.id, call))
+      replyMembers(call, backend.cluster.promoteMember(request.id, call))
     },
 
     memberList(request, call) {

@@ -18,8 +18,8 @@ export function toConcurrencyError(error: unknown): unknown {
 }
 
 /** Completes a call with the outcome of an async function. */
-export function respondAsync<Response>(call: UnaryCall<Response>, answer: () => Promise<Response>): void {
-  answer()
+export function respondAsync<Response>(call: UnaryCall<Response>, computeResponse: () => Promise<Response>): void {
+  computeResponse()
     .then((response) => call.reply(response))
     .catch((error: unknown) => call.fail(toConcurrencyError(error)))
 }

@@ -54,10 +54,10 @@ export class DescriptorIndex {
       return full
     }
     const extension = (reader: Reader): void => {
-      let [own, extendee, number] = ['', '', 0]
+      let [fieldName, extendee, number] = ['', '', 0]
       fields(reader, {
         1: () => {
-          own = reader.utf8()
+          fieldName = reader.utf8()
         },
         2: () => {
           extendee = reader.utf8()
@@ -66,7 +66,7 @@ export class DescriptorIndex {
           number = reader.int32()
         },
       })
-      define(own)
+      define(fieldName)
       const message = extendee.replace(/^\./, '')
       const known = this.#extensions.get(message) ?? new Map<number, DescriptorFile>()
       this.#extensions.set(message, known.set(number, file))
@@ -119,8 +119,8 @@ function fields(reader: Reader, known: Readonly<Record<number, () => void>>): vo
 function read(reader: Reader, known: Readonly<Record<number, () => void>>): void {
   while (reader.position < reader.end) {
     const tag = reader.tag()
-    const one = known[tag >>> 3]
-    if (one === undefined) reader.skip(tag, 'google.protobuf.FileDescriptorProto', {})
-    else one()
+    const readField = known[tag >>> 3]
+    if (readField === undefined) reader.skip(tag, 'google.protobuf.FileDescriptorProto', {})
+    else readField()
   }
 }

@@ -16,7 +16,7 @@ import type { ResponseStream } from './service.ts'
 
 export class ElectionObserver {
   readonly #backend: MemberPort
-  readonly #turns: LockQueue
+  readonly #queue: LockQueue
   readonly #name: string
   readonly #stream: ResponseStream<LeaderResponseInit>
   #watches: WatchStream | undefined
@@ -24,9 +24,9 @@ export class ElectionObserver {
   #wake: (() => void) | undefined
   #writable = true
 
-  constructor(backend: MemberPort, turns: LockQueue, name: string, stream: ResponseStream<LeaderResponseInit>) {
+  constructor(backend: MemberPort, queue: LockQueue, name: string, stream: ResponseStream<LeaderResponseInit>) {
     this.#backend = backend
-    this.#turns = turns
+    this.#queue = queue
     this.#name = name
     this.#stream = stream
   }
@@ -43,7 +43,7 @@ export class ElectionObserver {
 
   async #run(): Promise<void> {
     while (!this.#stream.ended) {
-      const oldest = await this.#turns.oldest(this.#name, this.#stream)
+      const oldest = await this.#queue.oldest(this.#name, this.#stream)
       if (this.#stream.ended) return
       let key = oldest.kv?.key
       let revision = oldest.revision

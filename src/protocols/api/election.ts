@@ -22,29 +22,29 @@ import { type CallContext, type Failure, failure, type Handlers, type UnaryCall 
 const noLeader = (): Failure => failure(Code.Unknown, 'election: no leader')
 const notLeader = (): Failure => failure(Code.Unknown, 'election: not leader')
 
-export function electionHandlers(backend: MemberPort, turns: LockQueue): Handlers<typeof ElectionService> {
+export function electionHandlers(backend: MemberPort, queue: LockQueue): Handlers<typeof ElectionService> {
   return {
     campaign(request, call) {
-      respondAsync(call, () => campaign(turns, request, call))
+      respondAsync(call, () => campaign(queue, request, call))
     },
 
     proclaim({ leader, value }, call) {
       respondAsync(call, async () => {
         const { key, rev, lease } = requireLeaderKey(leader)
-        return proclaim(turns, { key, revision: rev, lease: await turns.ensureLease(lease, call) }, value, call)
+        return proclaim(queue, { key, revision: rev, lease: await queue.ensureLease(lease, call) }, value, call)
       })
     },
 
     leader({ name }, call) {
       respondAsync(call, async (): Promise<LeaderResponseInit> => {
-        const { header, kv } = await turns.oldest(name, call)
+        const { header, kv } = await queue.oldest(name, call)
         if (kv === undefined) throw noLeader()
         return { header, kv }
       })
     },
 
     observe({ name }, stream) {
-      new ElectionObserver(backend, turns, name, stream).start()
+      new ElectionObserver(backend, queue, name, stream).start()
     },
 
     // Resigning after leadership has passed to another client is not an error.
@@ -53,7 +53,7 @@ export function electionHandlers(backend: MemberPort, turns: LockQueue): Handler
         const { key, rev } = requireLeaderKey(leader)
         const value = DeleteRangeRequest.create({ key })
         const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value } }
-        const { header } = await turns.txn({ key, createRevision: rev }, [remove], [], call)
+        const { header } = await queue.txn({ key, createRevision: rev }, [remove], [], call)
         return { header }
       })
     },
@@ -61,36 +61,36 @@ export function electionHandlers(backend: MemberPort, turns: LockQueue): Handler
 }
 
 async function campaign(
-  turns: LockQueue,
+  queue: LockQueue,
   { name, lease, value }: CampaignRequest,
   call: UnaryCall<CampaignResponseInit>,
 ): Promise<CampaignResponseInit> {
-  const taken = await turns.enqueue(name, await turns.ensureLease(lease, call), value, call)
-  const { place, before, header } = taken
-  if (before !== undefined && !value.equals(before)) {
+  const enqueued = await queue.enqueue(name, await queue.ensureLease(lease, call), value, call)
+  const { position, previousValue, header } = enqueued
+  if (previousValue !== undefined && !value.equals(previousValue)) {
     try {
-      await proclaim(turns, place, value, call)
+      await proclaim(queue, position, value, call)
     } catch (error) {
-      await turns.leave(place, call)
+      await queue.leave(position, call)
       throw error
     }
   }
-  if (!taken.isOldest) {
-    const inTurn = await turns.waitUntilFirst(name, place, call)
+  if (!enqueued.isOldest) {
+    const firstHeader = await queue.waitUntilFirst(name, position, call)
     // etcd skips this check and lets the client believe that it is the leader.
-    if (inTurn === undefined) throw failure(Code.Unknown, 'election: session is expired')
+    if (firstHeader === undefined) throw failure(Code.Unknown, 'election: session is expired')
   }
-  return { header, leader: { name, key: place.key, rev: place.revision, lease: place.lease } }
+  return { header, leader: { name, key: position.key, rev: position.revision, lease: position.lease } }
 }
 
 async function proclaim(
-  turns: LockQueue,
+  queue: LockQueue,
   { key, revision, lease }: { readonly key: string; readonly revision: number; readonly lease: bigint },
   value: Buffer,
   caller: CallContext,
 ): Promise<ProclaimResponseInit> {
   const put: RequestOpInit = { request: { case: 'requestPut', value: PutRequest.create({ key, value, lease }) } }
-  const { succeeded, header } = await turns.txn({ key, createRevision: revision }, [put], [], caller)
+  const { succeeded, header } = await queue.txn({ key, createRevision: revision }, [put], [], caller)
   if (succeeded !== true) throw notLeader()
   return { header }
 }

@@ -26,8 +26,8 @@ function isSortTarget(target: number): boolean {
 
 /** Like etcd, rejects filters and explicit sort orders other than by ascending key. A sort target alone is accepted. */
 export function checkRangeStream(request: RangeRequest): RequestError | undefined {
-  const wrong = checkRange(request)
-  if (wrong !== undefined) return wrong
+  const error = checkRange(request)
+  if (error !== undefined) return error
   const keyOrder = request.sortOrder === SortOrder.ASCEND && request.sortTarget === SortTarget.KEY
   if (request.sortOrder !== SortOrder.NONE && !keyOrder) return new RequestError('RangeStreamSort')
   if (
@@ -64,8 +64,8 @@ const maxTxnDepth = 49
  * Duplicate keys are checked last, in both branches.
  */
 export function checkTxn(request: TxnRequest, opsMax: number): RequestError | undefined {
-  const wrong = checkTxnOps(request, opsMax, maxTxnDepth)
-  if (wrong !== undefined) return wrong
+  const error = checkTxnOps(request, opsMax, maxTxnDepth)
+  if (error !== undefined) return error
   return putsCollide(request.success) || putsCollide(request.failure) ? new RequestError('DuplicateKey') : undefined
 }
 
@@ -77,8 +77,8 @@ function checkTxnOps(request: TxnRequest, opsMax: number, levels: number): Reque
   for (const compare of request.compare) {
     if (compare.key.length === 0) return new RequestError('EmptyKey')
   }
-  const left = { opsMax: opsMax - ops, levels: levels - 1 }
-  return checkOps(request.success, left) ?? checkOps(request.failure, left)
+  const remaining = { opsMax: opsMax - ops, levels: levels - 1 }
+  return checkOps(request.success, remaining) ?? checkOps(request.failure, remaining)
 }
 
 /** The limits that remain for a nested transaction. */
@@ -87,10 +87,10 @@ interface RemainingLimits {
   readonly levels: number
 }
 
-function checkOps(ops: readonly RequestOp[], left: RemainingLimits): RequestError | undefined {
+function checkOps(ops: readonly RequestOp[], remaining: RemainingLimits): RequestError | undefined {
   for (const op of ops) {
-    const wrong = checkOp(op, left)
-    if (wrong !== undefined) return wrong
+    const error = checkOp(op, remaining)
+    if (error !== undefined) return error
   }
   return undefined
 }

@@ -11,14 +11,14 @@ import { runOrFail, type UnaryCall } from './service.ts'
 const largeResponseBytes = 256 * 1024
 
 export class LargeReadPacer {
-  readonly #soon: (next: () => void) => void
+  readonly #schedule: (next: () => void) => void
   #waiting: (() => void)[] = []
   /** True if this iteration has already sent a large response. */
   #sentLargeResponse = false
 
-  /** @param soon schedules a callback for the next event loop iteration */
-  constructor(soon: (next: () => void) => void = setImmediate) {
-    this.#soon = soon
+  /** @param schedule runs a callback in the next event loop iteration */
+  constructor(schedule: (next: () => void) => void = setImmediate) {
+    this.#schedule = schedule
   }
 
   /** Calls `read` now, or in a later iteration unless the call is cancelled first. An exception fails the call. */
@@ -35,7 +35,7 @@ export class LargeReadPacer {
   recordResponse(bytes: number): void {
     if (this.#sentLargeResponse || bytes < largeResponseBytes) return
     this.#sentLargeResponse = true
-    this.#soon(() => this.#next())
+    this.#schedule(() => this.#next())
   }
 
   #next(): void {

@@ -58,27 +58,27 @@ export class LargeResponses {
   /**
    * Calls `next` once there is memory for the response, which is usually immediately. A request that is cancelled while
    * waiting is dropped.
-   * @param expect estimates the response size; called only under memory pressure or backpressure
+   * @param estimateSize called only under memory pressure or backpressure
    */
   whenMemoryAvailable<T, Request>(
     call: UnaryCall<T>,
     request: Request,
-    expect: (request: Request) => SizeClass,
+    estimateSize: (request: Request) => SizeClass,
     next: () => void,
   ): void {
     const client = getClientKey(call)
-    const isShort = !this.#pinnedBudget.hasCapacity(client)
-    const expected = isShort || call.isBehind === true ? expect(request) : SizeClass.Little
+    const isOverBudget = !this.#pinnedBudget.hasCapacity(client)
+    const expected = isOverBudget || call.isBehind === true ? estimateSize(request) : SizeClass.Little
     if (expected === SizeClass.Little) {
       next()
       return
     }
-    const goOn = (): void => {
+    const proceed = (): void => {
       if (!call.canceled) runOrFail(call, next)
     }
-    const whenTaken = (): void => (call.isBehind === true ? call.whenTaken?.(goOn) : goOn())
-    if (isShort && expected === SizeClass.Lists) this.#pinnedBudget.whenCapacity(client, whenTaken)
-    else whenTaken()
+    const waitForClient = (): void => (call.isBehind === true ? call.whenTaken?.(proceed) : proceed())
+    if (isOverBudget && expected === SizeClass.Lists) this.#pinnedBudget.whenCapacity(client, waitForClient)
+    else waitForClient()
   }
 
   /** Starts a streamed range once there is memory for it, unless the stream has closed by then. */
@@ -142,16 +142,16 @@ export class LargeResponses {
     response: RangeResponseInit,
   ): ChunkedResponse<RangeResponseInit> {
     const revision = request.revision > 0 ? request.revision : read.revision
-    const answer = new ChunkedRangeResponse(read.kvs, response, {
+    const chunked = new ChunkedRangeResponse(read.kvs, response, {
       readOn: (key, limit) => this.#backend.keys.rangeStream({ ...request, key, limit, revision }, undefined),
       onLetGo: () => {
-        this.#evictable.delete(answer)
-        this.#reservedBytes -= answer.reservedBytes
+        this.#evictable.delete(chunked)
+        this.#reservedBytes -= chunked.reservedBytes
       },
     })
-    this.#evictable.add(answer)
-    this.#reserve(answer.reservedBytes)
-    return answer
+    this.#evictable.add(chunked)
+    this.#reserve(chunked.reservedBytes)
+    return chunked
   }
 
   #createPinned<T>(
@@ -161,7 +161,7 @@ export class LargeResponses {
     parts: Iterator<T, undefined>,
   ): ChunkedResponse<T> {
     const bytes = codec.size(response)
-    const letGo = this.#pinnedBudget.reserve(getClientKey(call), bytes)
+    const release = this.#pinnedBudget.reserve(getClientKey(call), bytes)
     let open = true
     this.#reserve(bytes)
     return {
@@ -171,7 +171,7 @@ export class LargeResponses {
         if (!open) return
         open = false
         this.#reservedBytes -= bytes
-        letGo()
+        release()
       },
     }
   }
@@ -197,12 +197,12 @@ function kvBytes({ key = '', value }: KeyValueInit): number {
 function* splitIntoChunks<T, Item>(
   whole: T,
   items: readonly Item[],
-  bytesOf: (item: Item) => number,
-  partOf: (items: readonly Item[]) => T,
+  getBytes: (item: Item) => number,
+  toChunk: (items: readonly Item[]) => T,
 ): Generator<T, undefined> {
   for (let at = 0; at < items.length; ) {
-    const end = findChunkEnd(items, at, bytesOf)
-    const part = partOf(items.slice(at, end))
+    const end = findChunkEnd(items, at, getBytes)
+    const part = toChunk(items.slice(at, end))
     yield at === 0 ? { ...whole, ...part } : part
     at = end
   }

@@ -27,8 +27,8 @@ const maxPendingRenewals = 256
 export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService> {
   return {
     leaseGrant(request, call) {
-      const wrong = backend.checkQuota(leaseGrantCost)
-      if (wrong !== undefined) return call.fail(wrong)
+      const quotaError = backend.checkQuota(leaseGrantCost)
+      if (quotaError !== undefined) return call.fail(quotaError)
       if (request.ttl > leaseTtlSecondsMax) return rejectExcessiveTtl(backend, request, call)
       const id = request.id === 0n ? backend.leases.newId() : request.id
       // Apply the minimum before proposing, because members may be configured differently but must all apply the same
@@ -55,7 +55,7 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
       backend.leases
         .timeToLive(id, keys, call)
         .then((lease) => {
-          const answer: LeaseTimeToLiveResponseInit =
+          const response: LeaseTimeToLiveResponseInit =
             lease === undefined
               ? { header: header(backend), id, ttl: -1 }
               : {
@@ -65,7 +65,7 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
                   grantedTtl: lease.grantedSeconds,
                   keys: keys ? lease.keys : [],
                 }
-          call.reply(answer)
+          call.reply(response)
         })
         .catch((error: unknown) => call.fail(error))
     },
@@ -82,10 +82,10 @@ function rejectExcessiveTtl(
   value: LeaseGrantRequest,
   call: UnaryCall<LeaseGrantResponseInit>,
 ): void {
-  const end = (error: unknown): void => call.fail(error)
-  whenAuthorized(backend, call, 'anybody', end, () => {
+  const fail = (error: unknown): void => call.fail(error)
+  whenAuthorized(backend, call, 'anybody', fail, () => {
     backend.linearize(call, (error) => {
-      end(error ?? backend.refusedByAlarm({ case: 'leaseGrant', value }) ?? new RequestError('LeaseTtlTooLarge'))
+      fail(error ?? backend.refusedByAlarm({ case: 'leaseGrant', value }) ?? new RequestError('LeaseTtlTooLarge'))
     })
   })
 }

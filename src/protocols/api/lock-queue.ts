@@ -51,9 +51,9 @@ export interface QueuePosition {
 
 /** The result of joining the queue. */
 export interface EnqueueResult {
-  readonly place: QueuePosition
+  readonly position: QueuePosition
   /** The key's previous value, or undefined if this lease was not in the queue yet. */
-  readonly before: Uint8Array | undefined
+  readonly previousValue: Uint8Array | undefined
   /** True if no key is older, so the caller is already the holder. */
   readonly isOldest: boolean
   readonly header: ResponseHeaderInit | undefined
@@ -124,12 +124,12 @@ export class LockQueue {
     const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
     const isNew = { key, createRevision: 0 }
     const { succeeded, header, responses } = await this.txn(isNew, [put, oldest], [own, oldest], caller)
-    const found = succeeded === true ? undefined : firstOf(responses?.[0])
-    const revision = found?.createRevision ?? revisionOf(header)
+    const found = succeeded === true ? undefined : firstKv(responses?.[0])
+    const revision = found?.createRevision ?? getRevision(header)
     return {
-      place: { key, revision, lease },
-      before: found?.value,
-      isOldest: firstOf(responses?.[1])?.createRevision === revision,
+      position: { key, revision, lease },
+      previousValue: found?.value,
+      isOldest: firstKv(responses?.[1])?.createRevision === revision,
       header,
     }
   }
@@ -137,33 +137,33 @@ export class LockQueue {
   /**
    * Waits until there is no older key under the name.
    * @returns the header of the read that found the key at the head of the queue, or undefined if the key is gone
-   * because its lease ended
+   * because its lease expired or was revoked
    * @throws RequestError `Canceled` if the caller disconnects, or `Stopped` if the member stops; in both cases the key
    * is deleted
    */
   async waitUntilFirst(
     name: string,
-    place: QueuePosition,
+    position: QueuePosition,
     call: UnaryCall<never>,
   ): Promise<ResponseHeaderInit | undefined> {
     const wait: Wait = { end: undefined }
     call.onCancel(() => wait.end?.(new RequestError('Canceled')))
     try {
       for (;;) {
-        const older = await this.#readPredecessor(name, place.revision, call)
+        const older = await this.#readPredecessor(name, position.revision, call)
         const olderKey = older.kv?.key
         if (olderKey !== undefined) {
           if (call.canceled) throw new RequestError('Canceled')
-          const deleted = await this.#waitForDeletion([olderKey, place.key], older.revision + 1, wait)
+          const deleted = await this.#waitForDeletion([olderKey, position.key], older.revision + 1, wait)
           if (deleted === olderKey) continue
         }
         // Check the caller's own key last, or the lock could be granted after its lease has expired.
-        const own = await this.read(place.key, call)
-        if (own.kv?.createRevision !== place.revision) return undefined
+        const own = await this.read(position.key, call)
+        if (own.kv?.createRevision !== position.revision) return undefined
         if (olderKey === undefined) return own.header
       }
     } catch (error) {
-      await this.leave(place, call)
+      await this.leave(position, call)
       throw error
     }
   }
@@ -211,12 +211,12 @@ export class LockQueue {
 
   async #read(request: RangeRequestInit, caller: CallContext): Promise<Read> {
     const { header, kvs } = await callHandler(this.#kv.range, RangeRequest.create(request), caller)
-    return { revision: revisionOf(header), header, kv: kvs?.[0] }
+    return { revision: getRevision(header), header, kv: kvs?.[0] }
   }
 
   /**
-   * Resolves with the first of the keys that is deleted at or after `revision`, or with undefined if compaction makes
-   * that unknowable.
+   * Resolves with the first of the keys that is deleted at or after `revision`, or with undefined if compaction cancels
+   * the watch first.
    */
   #waitForDeletion(keys: readonly string[], revision: number, wait: Wait): Promise<string | undefined> {
     let watches: WatchStream | undefined
@@ -259,7 +259,7 @@ function oldestKeyRequest(name: string): RangeRequest {
   return RangeRequest.create({ key: prefix, rangeEnd: prefixEnd(prefix), ...order })
 }
 
-function firstOf(op: ResponseOpInit | undefined): KeyValueInit | undefined {
+function firstKv(op: ResponseOpInit | undefined): KeyValueInit | undefined {
   return op?.response?.case === 'responseRange' ? op.response.value.kvs?.[0] : undefined
 }
 
@@ -282,15 +282,15 @@ function conditionalTxn(
   success: readonly RequestOpInit[],
   failure: readonly RequestOpInit[],
 ): TxnRequest {
-  const isThere = {
+  const comparison = {
     key,
     target: CompareTarget.CREATE,
     result: CompareResult.EQUAL,
     targetUnion: { case: 'createRevision', value: createRevision },
   } as const
-  return TxnRequest.create({ compare: [isThere], success, failure })
+  return TxnRequest.create({ compare: [comparison], success, failure })
 }
 
-function revisionOf(header: ResponseHeaderInit | undefined): number {
+function getRevision(header: ResponseHeaderInit | undefined): number {
   return defined(header?.revision, 'KV responses have a revision')
 }

@@ -12,10 +12,10 @@ import { failure, type Handlers, type UnaryCall } from './service.ts'
 
 const noValue = Buffer.alloc(0)
 
-export function lockHandlers(kv: Handlers<typeof KvService>, turns: LockQueue): Handlers<typeof LockService> {
+export function lockHandlers(kv: Handlers<typeof KvService>, queue: LockQueue): Handlers<typeof LockService> {
   return {
     lock(request, call) {
-      respondAsync(call, () => lock(turns, request, call))
+      respondAsync(call, () => lock(queue, request, call))
     },
 
     unlock({ key }, call) {
@@ -28,13 +28,13 @@ export function lockHandlers(kv: Handlers<typeof KvService>, turns: LockQueue): 
 }
 
 async function lock(
-  turns: LockQueue,
+  queue: LockQueue,
   { name, lease }: LockRequest,
   call: UnaryCall<LockResponseInit>,
 ): Promise<LockResponseInit> {
-  const { place, isOldest, header } = await turns.enqueue(name, await turns.ensureLease(lease, call), noValue, call)
-  if (isOldest) return { header, key: place.key }
-  const inTurn = await turns.waitUntilFirst(name, place, call)
-  if (inTurn === undefined) throw failure(Code.Unknown, 'mutex: session is expired')
-  return { header: inTurn, key: place.key }
+  const { position, isOldest, header } = await queue.enqueue(name, await queue.ensureLease(lease, call), noValue, call)
+  if (isOldest) return { header, key: position.key }
+  const firstHeader = await queue.waitUntilFirst(name, position, call)
+  if (firstHeader === undefined) throw failure(Code.Unknown, 'mutex: session is expired')
+  return { header: firstHeader, key: position.key }
 }

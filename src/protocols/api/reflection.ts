@@ -16,7 +16,7 @@ import type { BidiStream, Handlers } from './service.ts'
 type ReflectionResult = NonNullable<ServerReflectionResponseInit['messageResponse']>
 
 /** Built on first use, because most clients never use reflection. */
-let readIndex: DescriptorIndex | undefined
+let descriptorIndex: DescriptorIndex | undefined
 
 /** Defines an older version of the service, which has the same messages under another name. */
 export function legacyReflectionService(
@@ -32,8 +32,8 @@ export function legacyReflectionService(
 export function reflectionHandlers(services: () => readonly string[]): Handlers<typeof ServerReflectionService> {
   return {
     serverReflectionInfo(stream) {
-      readIndex ??= new DescriptorIndex(fileDescriptors)
-      new Reflection(readIndex, services, stream).start()
+      descriptorIndex ??= new DescriptorIndex(fileDescriptors)
+      new Reflection(descriptorIndex, services, stream).start()
     },
   }
 }
@@ -60,32 +60,32 @@ class Reflection {
     stream.onDrain(() => stream.resume())
     stream.listen({
       onMessage: (request) => {
-        const hasRoom = stream.write({
+        const writable = stream.write({
           validHost: request.host,
           originalRequest: request,
           messageResponse: this.#respond(request.messageRequest),
         })
-        if (!hasRoom) stream.pause()
+        if (!writable) stream.pause()
       },
       onHalfClose: () => stream.end(),
     })
   }
 
-  #respond(asked: ServerReflectionRequest['messageRequest']): ReflectionResult {
-    switch (asked?.case) {
+  #respond(query: ServerReflectionRequest['messageRequest']): ReflectionResult {
+    switch (query?.case) {
       case 'fileByFilename':
-        return this.#files(this.#index.file(asked.value), `proto: file ${asked.value} not found`)
+        return this.#files(this.#index.file(query.value), `proto: file ${query.value} not found`)
       case 'fileContainingSymbol':
-        return this.#files(this.#index.fileOf(asked.value), `proto: symbol ${asked.value} not found`)
+        return this.#files(this.#index.fileOf(query.value), `proto: symbol ${query.value} not found`)
       case 'fileContainingExtension': {
-        const { containingType, extensionNumber } = asked.value
+        const { containingType, extensionNumber } = query.value
         const file = this.#index.fileOfExtension(containingType, extensionNumber)
         return this.#files(file, `proto: extension ${extensionNumber} of ${containingType} not found`)
       }
       case 'allExtensionNumbersOfType': {
-        const extensionNumber = this.#index.extensionNumbers(asked.value)
-        if (extensionNumber === undefined) return failed(Code.NotFound, `proto: message ${asked.value} not found`)
-        return { case: 'allExtensionNumbersResponse', value: { baseTypeName: asked.value, extensionNumber } }
+        const extensionNumber = this.#index.extensionNumbers(query.value)
+        if (extensionNumber === undefined) return failed(Code.NotFound, `proto: message ${query.value} not found`)
+        return { case: 'allExtensionNumbersResponse', value: { baseTypeName: query.value, extensionNumber } }
       }
       case 'listServices': {
         const service = [...this.#services()].sort().map((name) => ({ name }))

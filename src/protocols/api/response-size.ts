@@ -36,14 +36,14 @@ export function estimateWriteSize({ prevKv, rangeEnd = '' }: { prevKv: boolean; 
 }
 
 export function estimateTxnSize({ success, failure }: TxnRequest): SizeClass {
-  let most: SizeClass = SizeClass.Little
+  let largest: SizeClass = SizeClass.Little
   for (const ops of [success, failure]) {
     for (const op of ops) {
-      const one = estimateOpSize(op)
-      if (one > most) most = one
+      const size = estimateOpSize(op)
+      if (size > largest) largest = size
     }
   }
-  return most
+  return largest
 }
 
 function estimateOpSize({ request }: RequestOp): SizeClass {

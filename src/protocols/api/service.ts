@@ -58,7 +58,7 @@ export interface UnaryCall<Response> extends CallContext {
   whenTaken?(next: () => void): void
   reply(response: Response): void
   /** Responds in chunks, with backpressure. Absent if the host supports only `reply`. */
-  replyInParts?(answer: ChunkedResponse<Response>): void
+  replyInParts?(response: ChunkedResponse<Response>): void
   /** Fails the call with the status that {@link toFailure} derives from the error. */
   fail(error: unknown): void
 }
@@ -135,26 +135,26 @@ export interface CallInterceptor {
 export function hostService<S extends ServiceDefinition>(
   definition: S,
   handlers: Handlers<S>,
-  gate: CallInterceptor,
+  interceptor: CallInterceptor,
 ): HostedService {
   const methods = Object.entries(definition.methods).map(([key, method]) =>
     // The `Handlers` type has already matched each handler to its method. From here on only the codec knows the message
     // types.
-    hostMethod(method, (handlers as Record<string, unknown>)[key], gate),
+    hostMethod(method, (handlers as Record<string, unknown>)[key], interceptor),
   )
   return { name: definition.name, methods }
 }
 
-export function hostMethod(definition: MethodDefinition, handler: unknown, gate: CallInterceptor): HostedMethod {
+export function hostMethod(definition: MethodDefinition, handler: unknown, interceptor: CallInterceptor): HostedMethod {
   if (definition.requestStream) {
     const handle = handler as BidiHandler<unknown, unknown>
     return {
       kind: 'bidi',
       definition,
       handle: (stream) => {
-        const refused = gate.stream(definition, stream)
-        if (refused === undefined) handle(stream)
-        else stream.end(refused)
+        const rejection = interceptor.stream(definition, stream)
+        if (rejection === undefined) handle(stream)
+        else stream.end(rejection)
       },
     }
   }
@@ -164,9 +164,9 @@ export function hostMethod(definition: MethodDefinition, handler: unknown, gate:
       kind: 'serverStream',
       definition,
       handle: (request, stream) => {
-        const refused = gate.stream(definition, stream)
-        if (refused === undefined) handle(request, stream)
-        else stream.end(refused)
+        const rejection = interceptor.stream(definition, stream)
+        if (rejection === undefined) handle(request, stream)
+        else stream.end(rejection)
       },
     }
   }
@@ -175,9 +175,9 @@ export function hostMethod(definition: MethodDefinition, handler: unknown, gate:
     kind: 'unary',
     definition,
     handle: (request, call) => {
-      const refused = gate.unary(definition, request, call)
-      if (refused === undefined) handle(request, call)
-      else call.fail(refused)
+      const rejection = interceptor.unary(definition, request, call)
+      if (rejection === undefined) handle(request, call)
+      else call.fail(rejection)
     },
   }
 }
@@ -211,9 +211,9 @@ function isFailure(error: unknown): error is Failure {
 /**
  * Runs deferred handler code from a backend callback. An exception fails the call, as it would have inside the handler.
  */
-export function runOrFail(call: { fail(error: unknown): void }, answer: () => void): void {
+export function runOrFail(call: { fail(error: unknown): void }, handle: () => void): void {
   try {
-    answer()
+    handle()
   } catch (error) {
     call.fail(error)
   }

@@ -37,7 +37,7 @@ export interface ServicePorts {
   readonly timers: Timers
   readonly observer: Pick<Observer, 'onClientRequest' | 'onWatchSent'>
   /** Services that only some members have. */
-  readonly more?: ((gate: CallInterceptor) => readonly HostedService[]) | undefined
+  readonly more?: ((interceptor: CallInterceptor) => readonly HostedService[]) | undefined
   /** Set only when tracing is enabled. */
   readonly startSpan?: StartSpan | undefined
   readonly times?: RevisionTimes
@@ -66,30 +66,30 @@ export function createServices(
   backend: MemberPort,
   { timers, observer, startSpan, times, more }: ServicePorts,
 ): Services {
-  const gate = new CallAdmission(backend, timers, observer)
+  const admission = new CallAdmission(backend, timers, observer)
   const health = new Health()
   const exploring = { surveys: 0, searches: 0 }
   const longAnswers = new LargeResponses(backend)
   const kv = kvHandlers(backend, new LargeReadPacer(), longAnswers)
   const lease = leaseHandlers(backend)
-  const turns = new LockQueue({ backend, kv, lease })
+  const lockQueue = new LockQueue({ backend, kv, lease })
   const reflection = reflectionHandlers(() =>
     hosted.map(({ name }) => name).filter((name) => !name.includes('.v1alpha.')),
   )
   const hosted: readonly HostedService[] = [
-    hostService(KvService, kv, gate),
-    hostService(WatchService, watchHandlers(backend, timers, observer), gate),
-    hostService(LeaseService, lease, gate),
-    hostService(ClusterService, clusterHandlers(backend), gate),
-    hostService(MaintenanceService, withMaintenanceAuth(backend, maintenanceHandlers(backend)), gate),
-    hostService(AuthService, authHandlers(backend), gate),
-    hostService(LockService, lockHandlers(kv, turns), gate),
-    hostService(ElectionService, electionHandlers(backend, turns), gate),
-    hostService(ExplorerService, explorerHandlers({ backend, timers, times }, exploring), gate),
-    ...(more?.(gate) ?? []),
-    hostService(HealthService, health.handlers, gate),
-    hostService(ServerReflectionService, reflection, gate),
-    hostService(legacyReflectionService('v1alpha'), reflection, gate),
+    hostService(KvService, kv, admission),
+    hostService(WatchService, watchHandlers(backend, timers, observer), admission),
+    hostService(LeaseService, lease, admission),
+    hostService(ClusterService, clusterHandlers(backend), admission),
+    hostService(MaintenanceService, withMaintenanceAuth(backend, maintenanceHandlers(backend)), admission),
+    hostService(AuthService, authHandlers(backend), admission),
+    hostService(LockService, lockHandlers(kv, lockQueue), admission),
+    hostService(ElectionService, electionHandlers(backend, lockQueue), admission),
+    hostService(ExplorerService, explorerHandlers({ backend, timers, times }, exploring), admission),
+    ...(more?.(admission) ?? []),
+    hostService(HealthService, health.handlers, admission),
+    hostService(ServerReflectionService, reflection, admission),
+    hostService(legacyReflectionService('v1alpha'), reflection, admission),
   ]
   return {
     hosted: startSpan === undefined ? hosted : tracedServices(hosted, startSpan),
@@ -97,20 +97,20 @@ export function createServices(
     exploring,
     setServing: (serving) => {
       health.setServing(serving)
-      turns.setOpen(serving)
+      lockQueue.setOpen(serving)
     },
     stop: () => {
       health.setServing(false)
-      turns.setOpen(false)
-      gate.stop()
+      lockQueue.setOpen(false)
+      admission.stop()
     },
     interrupt: () => {
-      gate.interrupt()
-      turns.interrupt()
+      admission.interrupt()
+      lockQueue.interrupt()
     },
     onSnapshotInstall: () => {
-      gate.interrupt(WatchService.methods.watch.path)
-      turns.interrupt()
+      admission.interrupt(WatchService.methods.watch.path)
+      lockQueue.interrupt()
     },
     onReadOnly: () => health.setServing(false),
   }

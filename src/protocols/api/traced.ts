@@ -46,9 +46,9 @@ class TracedCall<Response> implements UnaryCall<Response> {
     call.onCancel(() => this.#end(Code.Canceled))
     if (call.whenTaken !== undefined) this.whenTaken = (next) => call.whenTaken?.(next)
     if (call.replyInParts === undefined) return
-    this.replyInParts = (answer) => {
+    this.replyInParts = (response) => {
       this.#end(Code.OK)
-      call.replyInParts?.(answer)
+      call.replyInParts?.(response)
     }
   }
 
@@ -80,8 +80,8 @@ class TracedCall<Response> implements UnaryCall<Response> {
     return this.#call.metadataBytes(name)
   }
 
-  setResponseMetadata(...answer: Parameters<UnaryCall<Response>['setResponseMetadata']>): void {
-    this.#call.setResponseMetadata(...answer)
+  setResponseMetadata(...args: Parameters<UnaryCall<Response>['setResponseMetadata']>): void {
+    this.#call.setResponseMetadata(...args)
   }
 
   onCancel(listener: () => void): void {
