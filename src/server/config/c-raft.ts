@@ -130,6 +130,6 @@ function checkSizes(values: Values): string | undefined {
     'c-raft-max-inflight-batches',
     'max-request-bytes',
   ] as const
-  const wrong = sizes.find((name) => values[name] < 1 || values[name] > maxSizeBytes)
-  return wrong && `with --enable-c-raft, --${wrong} must lie between 1 and ${maxSizeBytes}, not ${values[wrong]}`
+  const invalid = sizes.find((name) => values[name] < 1 || values[name] > maxSizeBytes)
+  return invalid && `with --enable-c-raft, --${invalid} must lie between 1 and ${maxSizeBytes}, not ${values[invalid]}`
 }

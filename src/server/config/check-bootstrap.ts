@@ -10,16 +10,16 @@ import { type Bootstrap, checkInitialCluster } from './initial-cluster.ts'
  */
 export async function checkBootstrapConfig(
   bootstrap: Bootstrap,
-  resolving?: UrlResolveOptions,
+  resolveOptions?: UrlResolveOptions,
 ): Promise<string | undefined> {
   const problem = checkInitialCluster(bootstrap)
-  const isAnother = checkInitialCluster(bootstrap, () => 'any URL') !== undefined
-  if (problem === undefined || isAnother) return problem
+  const isUnrelatedToUrls = checkInitialCluster(bootstrap, () => 'any URL') !== undefined
+  if (problem === undefined || isUnrelatedToUrls) return problem
   const own = bootstrap.initialCluster.find(({ name }) => name === bootstrap.name)
   const urls = [...(own?.peerUrls ?? []), ...bootstrap.advertisePeerUrls.map(({ text }) => text)]
   try {
-    const spelling = await resolvedUrls(urls, resolving)
-    return checkInitialCluster(bootstrap, spelling) === undefined ? undefined : problem
+    const normalizeUrl = await resolvedUrls(urls, resolveOptions)
+    return checkInitialCluster(bootstrap, normalizeUrl) === undefined ? undefined : problem
   } catch (error) {
     return `${problem}; ${errorMessage(error)}`
   }

@@ -24,7 +24,8 @@ import { versionText } from './version.ts'
 export type CommandLine =
   | {
       readonly kind: 'run'
-      readonly config: Config /** Lines to log once the logger exists. */
+      readonly config: Config
+      /** Lines to log once the logger exists. */
       readonly log: readonly DeferredLogLine[]
     }
   | {
@@ -74,7 +75,7 @@ function parse(
   }
   const file = scanned.given.get('config-file') || env['ETCD_CONFIG_FILE'] || env['KEELSON_CONFIG_FILE']
   const settings = file ? fromFile(file, readFile, log) : fromFlags(scanned.given, env, log)
-  const built = buildConfig(settings.values(), (name) => settings.spelled(name))
+  const built = buildConfig(settings.values(), (name) => settings.sourceName(name))
   log.push(...built.log)
   return { kind: 'run', config: built.config, log }
 }
@@ -84,12 +85,12 @@ class Settings {
   readonly #config = convict(schema(), { args: [], env: {} })
   readonly #sourceNames = new Map<FlagName, string>()
 
-  set(name: FlagName, value: unknown, spelled: string): void {
+  set(name: FlagName, value: unknown, sourceName: string): void {
     this.#config.set(name, value)
-    this.#sourceNames.set(name, spelled)
+    this.#sourceNames.set(name, sourceName)
   }
 
-  spelled(name: FlagName): string | undefined {
+  sourceName(name: FlagName): string | undefined {
     return this.#sourceNames.get(name)
   }
 
@@ -146,7 +147,7 @@ function fromFile(path: string, readFile: (path: string) => string, log: Deferre
   for (const [name, text] of file.aliases) {
     const target = aliases[name].for
     if (file.values.has(target)) throw invalidConfigError(`${path} has both ${target} and ${name}: give one of them`)
-    setAlias(settings, { name, text, spelled: name }, log)
+    setAlias(settings, { name, text, sourceName: name }, log)
   }
   return settings
 }
@@ -155,19 +156,19 @@ function fromFile(path: string, readFile: (path: string) => string, log: Deferre
 interface Source {
   readonly name: string
   readonly text: string
-  readonly spelled: string
+  readonly sourceName: string
 }
 
 function fromFlags(given: ReadonlyMap<string, string>, env: Environment, log: DeferredLogLine[]): Settings {
   const onCommandLine = new Set([...given.keys()].flatMap((name) => [name, ...equivalentNames(name)]))
   const { variables, gates, log: variableLog } = readEnvironment(env, onCommandLine)
   log.push(...variableLog)
-  const sources = [...[...given].map(([name, text]) => ({ name, text, spelled: `--${name}` })), ...variables]
+  const sources = [...[...given].map(([name, text]) => ({ name, text, sourceName: `--${name}` })), ...variables]
   const settings = new Settings()
   for (const source of sources.filter(({ name }) => isFlagName(name))) setFlag(settings, source, sources)
   if (gates.length > 0) {
     const given = sources.find(({ name }) => name === 'feature-gates')
-    settings.set('feature-gates', joinGates(gates, given?.text), given?.spelled ?? 'feature-gates')
+    settings.set('feature-gates', joinGates(gates, given?.text), given?.sourceName ?? 'feature-gates')
   }
   for (const source of sources.filter(({ name }) => isAlias(name))) setAlias(settings, source, log)
   return settings
@@ -179,23 +180,23 @@ function equivalentNames(name: string): string[] {
   return Object.keys(aliases).filter((alias) => isAlias(alias) && aliases[alias].for === name)
 }
 
-function setFlag(settings: Settings, { name, text, spelled }: Source, all: readonly Source[]): void {
+function setFlag(settings: Settings, { name, text, sourceName }: Source, all: readonly Source[]): void {
   if (!isFlagName(name)) return
   const conflicting = all.find((other) => equivalentNames(name).includes(other.name) && other.text !== text)
   if (conflicting !== undefined) {
     throw invalidConfigError(
-      `${spelled}=${text} and ${conflicting.spelled}=${conflicting.text} disagree: give one of them`,
+      `${sourceName}=${text} and ${conflicting.sourceName}=${conflicting.text} disagree: give one of them`,
     )
   }
-  settings.set(name, parseText(name, text), spelled)
+  settings.set(name, parseText(name, text), sourceName)
 }
 
 /** Sets the flag that an alias stands for. A listen alias also sets the advertised URLs, unless they were given. */
-function setAlias(settings: Settings, { name, text, spelled }: Source, log: DeferredLogLine[]): void {
+function setAlias(settings: Settings, { name, text, sourceName }: Source, log: DeferredLogLine[]): void {
   if (!isAlias(name)) return
   const { for: target, also } = aliases[name]
-  settings.set(target, parseText(target, text), spelled)
-  if (also === undefined || settings.spelled(also) !== undefined) return
+  settings.set(target, parseText(target, text), sourceName)
+  if (also === undefined || settings.sourceName(also) !== undefined) return
   const listening = parseUrls(text, 'listen')
   const isWildcard = (url: Url): boolean => url.path === '' && isWildcardHost(url.host)
   // A wildcard cannot be advertised. This member's entry in --initial-cluster has the address that its peers use.
@@ -206,9 +207,9 @@ function setAlias(settings: Settings, { name, text, spelled }: Source, log: Defe
     isWildcard(url) ? `${url.scheme}://${formatHostPort({ host: host ?? thisMachine, port: url.port })}` : url.text,
   )
   const urls = usesOwnUrls ? ownUrls : parseUrls(texts.join(','))
-  settings.set(also, urls, spelled)
+  settings.set(also, urls, sourceName)
   if (host === undefined && listening.some(isWildcard)) {
-    const msg = `${spelled} listens on every address; advertising localhost because --${also} is not set`
+    const msg = `${sourceName} listens on every address; advertising localhost because --${also} is not set`
     log.push({ level: 'warn', msg, fields: { [also]: urls.map((url) => url.text) } })
   }
 }

@@ -235,9 +235,9 @@ function isCertificateHost(host: string): boolean {
 
 function certificateSettings(values: Values): ControllerConfig['certificates'] {
   const { 'peer-certificate-hosts': peer, 'client-certificate-hosts': client } = values
-  const wrong = [...peer, ...client].find((host) => !isCertificateHost(host))
-  if (wrong !== undefined) {
-    throw new Error(`${JSON.stringify(wrong)} is not a valid certificate host: want a name, *.name or an IP address`)
+  const invalid = [...peer, ...client].find((host) => !isCertificateHost(host))
+  if (invalid !== undefined) {
+    throw new Error(`${JSON.stringify(invalid)} is not a valid certificate host: want a name, *.name or an IP address`)
   }
   const lives = { certificateMs: values['certificate-duration'], authorityMs: values['authority-duration'] }
   if (lives.certificateMs < certificateMinMs) throw new Error('--certificate-duration must be at least one minute')

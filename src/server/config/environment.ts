@@ -15,7 +15,7 @@ export interface Variable {
   readonly name: string
   readonly text: string
   /** The name of the environment variable. */
-  readonly spelled: string
+  readonly sourceName: string
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -47,36 +47,36 @@ export function readEnvironment(
   const gates: string[] = []
   const log: DeferredLogLine[] = []
   // Process current names first, because they take precedence over etcd 3.5 names.
-  for (const spelled of Object.keys(env).toSorted(currentNamesFirst)) {
-    const text = env[spelled]
-    const suffix = /^(?:ETCD|KEELSON)_(.+)$/.exec(spelled)?.[1]
-    if (suffix === undefined || text === undefined || nonSettingVariables.has(spelled) || serviceLink.test(spelled))
-      continue
+  for (const sourceName of Object.keys(env).toSorted(currentNamesFirst)) {
+    const text = env[sourceName]
+    const suffix = /^(?:ETCD|KEELSON)_(.+)$/.exec(sourceName)?.[1]
+    if (suffix === undefined || text === undefined) continue
+    if (nonSettingVariables.has(sourceName) || serviceLink.test(sourceName)) continue
     const written = suffix.toLowerCase().replaceAll('_', '-')
     const gate = findReplacementGate(written)
     if (gate !== undefined && text !== '') {
-      checkText(bool as FlagKind<unknown>, text, spelled)
+      checkText(bool as FlagKind<unknown>, text, sourceName)
       gates.push(`${gate}=${text}`)
-      log.push(deprecatedNameWarning(spelled, `${variablePrefix(spelled)}FEATURE_GATES=${gate}=${text}`))
+      log.push(deprecatedNameWarning(sourceName, `${variablePrefix(sourceName)}FEATURE_GATES=${gate}=${text}`))
       continue
     }
     const name = toCurrentName(written)
     if (name !== written && text !== '') {
-      log.push(deprecatedNameWarning(spelled, variablePrefix(spelled) + variableSuffix(name)))
+      log.push(deprecatedNameWarning(sourceName, variablePrefix(sourceName) + variableSuffix(name)))
       // Current etcd ignores the old name, so it must not cause a conflict.
       if (onCommandLine.has(name) || variables.has(name)) continue
     }
     if (name === 'version' || findFlagKind(name) === undefined) {
-      log.push(unrecognized(spelled, text, name))
+      log.push(unrecognized(sourceName, text, name))
     } else if (text !== '') {
-      if (onCommandLine.has(name)) throw shadowed(spelled, text)
-      checkVariable(variables.get(name), { name, text, spelled })
-      variables.set(name, { name, text, spelled })
-      if (/^(["']).*\1\r?$|\r$/s.test(text)) log.push(strayQuotesWarning(spelled, text))
+      if (onCommandLine.has(name)) throw shadowed(sourceName, text)
+      checkVariable(variables.get(name), { name, text, sourceName })
+      variables.set(name, { name, text, sourceName })
+      if (/^(["']).*\1\r?$|\r$/s.test(text)) log.push(strayQuotesWarning(sourceName, text))
       log.push({
         level: 'info',
         msg: 'recognized and used environment variable',
-        fields: { 'variable-name': spelled, 'variable-value': text },
+        fields: { 'variable-name': sourceName, 'variable-value': text },
       })
     }
   }
@@ -84,42 +84,44 @@ export function readEnvironment(
 }
 
 function currentNamesFirst(a: string, b: string): number {
-  const isOld = (spelled: string): boolean => /^[A-Z]+_EXPERIMENTAL_/.test(spelled)
+  const isOld = (sourceName: string): boolean => /^[A-Z]+_EXPERIMENTAL_/.test(sourceName)
   return Number(isOld(a)) - Number(isOld(b)) || (a < b ? -1 : 1)
 }
 
 /** Docker's `--env-file` and similar tools keep characters that a shell would strip. */
-function strayQuotesWarning(spelled: string, text: string): DeferredLogLine {
+function strayQuotesWarning(sourceName: string, text: string): DeferredLogLine {
   const msg =
     'environment variable has quotes or a carriage return around its value; they are treated as part of the value'
-  return { level: 'warn', msg, fields: { 'variable-name': spelled, 'variable-value': text } }
+  return { level: 'warn', msg, fields: { 'variable-name': sourceName, 'variable-value': text } }
 }
 
-function checkVariable(other: Variable | undefined, { name, text, spelled }: Variable): void {
+function checkVariable(other: Variable | undefined, { name, text, sourceName }: Variable): void {
   if (other !== undefined && other.text !== text) {
-    throw invalidConfigError(`${other.spelled}=${other.text} and ${spelled}=${text} disagree: set one of them`)
+    throw invalidConfigError(`${other.sourceName}=${other.text} and ${sourceName}=${text} disagree: set one of them`)
   }
-  checkText(findFlagKind(name), text, spelled)
+  checkText(findFlagKind(name), text, sourceName)
 }
 
-function checkText(kind: FlagKind<unknown> | undefined, text: string, spelled: string): void {
+function checkText(kind: FlagKind<unknown> | undefined, text: string, sourceName: string): void {
   try {
     kind?.parse(text)
   } catch (cause) {
-    throw invalidConfigError(`invalid value ${JSON.stringify(text)} for ${spelled}: ${errorMessage(cause)}`, { cause })
+    throw invalidConfigError(`invalid value ${JSON.stringify(text)} for ${sourceName}: ${errorMessage(cause)}`, {
+      cause,
+    })
   }
 }
 
-function unrecognized(spelled: string, text: string, name: string): DeferredLogLine {
+function unrecognized(sourceName: string, text: string, name: string): DeferredLogLine {
   const near = nearest(name, settable)
-  const fields: Record<string, string> = { 'environment-variable': `${spelled}=${text}` }
-  if (near !== undefined) fields['nearest'] = variablePrefix(spelled) + variableSuffix(near)
+  const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${text}` }
+  if (near !== undefined) fields['nearest'] = variablePrefix(sourceName) + variableSuffix(near)
   return { level: 'warn', msg: 'unrecognized environment variable', fields }
 }
 
 /** `ETCD_` or `KEELSON_`. */
-function variablePrefix(spelled: string): string {
-  return spelled.slice(0, spelled.indexOf('_') + 1)
+function variablePrefix(sourceName: string): string {
+  return sourceName.slice(0, sourceName.indexOf('_') + 1)
 }
 
 /** `listen-client-urls` -> `LISTEN_CLIENT_URLS`. */
@@ -127,9 +129,9 @@ export function variableSuffix(name: string): string {
   return name.toUpperCase().replaceAll('-', '_')
 }
 
-function shadowed(spelled: string, text: string): ConfigError {
+function shadowed(sourceName: string, text: string): ConfigError {
   // The doubled closing parenthesis matches etcd's message.
   const msg =
     'conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))'
-  return new ConfigError(1, msg, { level: 'fatal', msg, fields: { 'environment-variable': `${spelled}=${text}` } })
+  return new ConfigError(1, msg, { level: 'fatal', msg, fields: { 'environment-variable': `${sourceName}=${text}` } })
 }

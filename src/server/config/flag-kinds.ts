@@ -131,19 +131,19 @@ export const gates: FlagKind<string> = {
 /**
  * One of the given words, case-insensitive.
  * @param rejection builds the error message, which differs between etcd's flags
- * @param others synonyms, mapped to the words that they stand for
+ * @param synonyms mapped to the words that they stand for
  */
 export function choice<const W extends string>(
   words: readonly W[],
   rejection: (given: string) => string = () => 'invalid value',
-  others: { readonly [word: string]: W } = {},
+  synonyms: { readonly [word: string]: W } = {},
 ): FlagKind<W> {
   return {
     word: words.join('|'),
     parse: (given) => {
-      const small = given.toLowerCase()
-      const other = Object.hasOwn(others, small) ? others[small] : undefined
-      const word = words.find((known) => known.toLowerCase() === small) ?? other
+      const lowerCase = given.toLowerCase()
+      const synonym = Object.hasOwn(synonyms, lowerCase) ? synonyms[lowerCase] : undefined
+      const word = words.find((known) => known.toLowerCase() === lowerCase) ?? synonym
       if (word === undefined) throw new Error(rejection(given))
       return word
     },

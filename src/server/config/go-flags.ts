@@ -23,7 +23,7 @@ export interface ScannedFlags {
 /** @throws ConfigError with exit code 2 */
 export function scanFlags(argv: readonly string[]): ScannedFlags {
   const given = new Map<string, string>()
-  const switched: string[] = []
+  const legacyGates: string[] = []
   const log: DeferredLogLine[] = []
   const words = [...argv]
   for (const { word, name: written, takeValue } of scanGoFlags(words)) {
@@ -32,7 +32,7 @@ export function scanFlags(argv: readonly string[]): ScannedFlags {
     if (gate !== undefined) {
       const enabled = takeValue(true) ?? ''
       checkValue(written, bool as FlagKind<unknown>, enabled)
-      switched.push(`${gate}=${enabled}`)
+      legacyGates.push(`${gate}=${enabled}`)
       log.push(deprecatedNameWarning(`--${written}`, `--feature-gates=${gate}=true`))
       continue
     }
@@ -54,7 +54,7 @@ export function scanFlags(argv: readonly string[]): ScannedFlags {
   }
   if (words[0]?.startsWith('---')) throw usageError(`bad flag syntax: ${words[0]}`)
   if (words[0] === '--') words.shift()
-  if (switched.length > 0) given.set('feature-gates', joinGates(switched, given.get('feature-gates')))
+  if (legacyGates.length > 0) given.set('feature-gates', joinGates(legacyGates, given.get('feature-gates')))
   return { given, help: false, rest: words, log }
 }
 
@@ -80,8 +80,8 @@ function checkValue(name: string, kind: FlagKind<unknown>, text: string): void {
     kind.parse(text)
   } catch (cause) {
     const what = kind.word === 'bool' ? 'boolean value' : 'value'
-    const whose = kind.word === 'bool' ? `-${name}` : `flag -${name}`
-    throw usageError(`invalid ${what} ${JSON.stringify(text)} for ${whose}: ${errorMessage(cause)}`, { cause })
+    const flagLabel = kind.word === 'bool' ? `-${name}` : `flag -${name}`
+    throw usageError(`invalid ${what} ${JSON.stringify(text)} for ${flagLabel}: ${errorMessage(cause)}`, { cause })
   }
 }
 

@@ -46,11 +46,11 @@ export interface Bootstrap {
 /**
  * Returns etcd's error message if no cluster can be bootstrapped from these settings, otherwise undefined.
  *
- * @param spelling normalizes this member's URLs for comparison, possibly using DNS results
+ * @param normalizeUrl normalizes this member's URLs for comparison, possibly using DNS results
  */
 export function checkInitialCluster(
   { name, initialCluster, advertisePeerUrls }: Bootstrap,
-  spelling: (url: string) => string = canonicalUrl,
+  normalizeUrl: (url: string) => string = canonicalUrl,
 ): string | undefined {
   for (const url of initialCluster.flatMap(({ peerUrls }) => peerUrls)) {
     try {
@@ -71,7 +71,7 @@ export function checkInitialCluster(
     name,
     own.peerUrls,
     advertisePeerUrls.map(({ text }) => text),
-    spelling,
+    normalizeUrl,
   )
 }
 
@@ -79,11 +79,11 @@ function checkAdvertisedUrls(
   name: string,
   initial: readonly string[],
   advertised: readonly string[],
-  spelling: (url: string) => string,
+  normalizeUrl: (url: string) => string,
 ): string | undefined {
   const missing = (from: readonly string[], within: readonly string[]): string[] => {
-    const known = new Set(within.map(spelling))
-    return from.filter((url) => !known.has(spelling(url)))
+    const known = new Set(within.map(normalizeUrl))
+    return from.filter((url) => !known.has(normalizeUrl(url)))
   }
   const notAdvertised = missing(initial, advertised)
   if (notAdvertised.length > 0) {

@@ -28,12 +28,12 @@ export function toCurrentName(name: string): string {
   return isFlagName(rest) ? rest : name
 }
 
-/** Builds the warning for an old name. `written` and `now` use the syntax of their source: `--x` or `ETCD_X`. */
-export function deprecatedNameWarning(written: string, now: string): DeferredLogLine {
-  return { level: 'warn', msg: `${written} is a deprecated etcd 3.5 name; use ${now}`, fields: {} }
+/** Builds the warning for an old name. `written` and `current` use the syntax of their source: `--x` or `ETCD_X`. */
+export function deprecatedNameWarning(written: string, current: string): DeferredLogLine {
+  return { level: 'warn', msg: `${written} is a deprecated etcd 3.5 name; use ${current}`, fields: {} }
 }
 
 /** Puts the gates set through old names before the value of `--feature-gates`, so that the latter takes precedence. */
-export function joinGates(switched: readonly string[], given: string | undefined): string {
-  return [...switched, given ?? ''].filter((part) => part !== '').join(',')
+export function joinGates(legacyGates: readonly string[], given: string | undefined): string {
+  return [...legacyGates, given ?? ''].filter((part) => part !== '').join(',')
 }

@@ -19,8 +19,8 @@ export type UrlUse = 'listen' | 'advertise' | 'dial'
 /** @throws Error with etcd's text */
 export function parseUrl(given: string, use: UrlUse = 'dial'): Url {
   const { scheme, host, port, path } = parseAddress(given)
-  // `http://:2379` is what `http://$IP:2379` becomes when the variable is unset. Advertising localhost instead would hide that mistake, so
-  // the host stays empty and `checkValues` rejects it, as etcd does.
+  // `http://$IP:2379` becomes `http://:2379` when the variable is unset. Advertising localhost instead would hide that
+  // mistake, so the host stays empty and `checkValues` rejects it, as etcd does.
   const keepsEmptyHost = use === 'advertise' && scheme !== undefined
   const defaultHost = path !== '' || keepsEmptyHost ? '' : use === 'listen' ? everyInterface : thisMachine
   return { scheme: scheme ?? 'http', host: host || defaultHost, port, path, text: completeUrl(given, defaultHost) }
