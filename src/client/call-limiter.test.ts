@@ -5,14 +5,14 @@ import { CallLimiter } from './call-limiter.ts'
 test('50,000 calls started at once all run, in order and with limited concurrency', async () => {
   const turns = new CallLimiter()
   const begun: number[] = []
-  let underWay = 0
+  let inProgress = 0
   let most = 0
   const call = async (i: number): Promise<void> => {
     const end = await turns.acquire(undefined)
     begun.push(i)
-    most = Math.max(most, ++underWay)
+    most = Math.max(most, ++inProgress)
     await new Promise((resolve) => setImmediate(resolve))
-    underWay--
+    inProgress--
     end()
   }
   const all = Array.from({ length: 50_000 }, (_, i) => i)

@@ -82,12 +82,12 @@ export class KubernetesLoad implements Disposable {
     this.#delays = []
     const [fromCpu, fromMs] = [cpuSeconds(pids), performance.now()]
     let calling = inFlight
-    const goOn = (caller: number, turn: number): void => {
+    const resume = (caller: number, turn: number): void => {
       const key = nextKey(caller, turn)
       if (key === undefined) calling--
-      else this.#write(inTurn(this.#sockets, caller + turn), key, valueBytes, () => goOn(caller, turn + 1))
+      else this.#write(inTurn(this.#sockets, caller + turn), key, valueBytes, () => resume(caller, turn + 1))
     }
-    for (let caller = 0; caller < inFlight; caller++) goOn(caller, 0)
+    for (let caller = 0; caller < inFlight; caller++) resume(caller, 0)
     let pages = 0
     const listing = setInterval(() => this.#list(inTurn(this.#sockets, pages++)), listEveryMs)
     await this.#until(() => calling === 0 && this.#delays.length >= apiServers * this.#latencies.length).finally(() =>

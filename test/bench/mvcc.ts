@@ -97,7 +97,7 @@ async function openBench(engine: Engine, valueCacheBytes: number): Promise<Bench
     onFailure: (error) => {
       throw error
     },
-    onIndexNotKept: () => undefined,
+    onCheckpointFailed: () => undefined,
   })
   return { store, endBatch: () => push(++index), writeBehind }
 }

@@ -21,7 +21,7 @@ export async function pacedPuts(
 ): Promise<Latencies> {
   const value = Buffer.alloc(256, 'p')
   const latencies: number[] = []
-  const underWay = new Set<Promise<void>>()
+  const inProgress = new Set<Promise<void>>()
   let sent = 0
   const startMs = performance.now()
   const timer = setInterval(() => {
@@ -31,13 +31,13 @@ export async function pacedPuts(
       const put = client.put(`paced/${sent % 1000}`, value).then(() => {
         latencies.push(performance.now() - putMs)
       })
-      underWay.add(put)
-      put.finally(() => underWay.delete(put)).catch(() => undefined) // awaited below
+      inProgress.add(put)
+      put.finally(() => inProgress.delete(put)).catch(() => undefined) // awaited below
     }
   }, turnMs)
   await until
   clearInterval(timer)
-  await Promise.all(underWay)
+  await Promise.all(inProgress)
   latencies.sort((a, b) => a - b)
   const at = (share: number): number => latencies[Math.floor(share * (latencies.length - 1))] ?? Number.NaN
   return { count: latencies.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) }

@@ -108,12 +108,12 @@ export class LeaseHolder {
   /** Returns the lease's new deadline, or undefined if it expired before it could be renewed. */
   async #renew(id: bigint, key: string, promisedMs: number): Promise<number | undefined> {
     while (!this.#stopped) {
-      const askedMs = performance.now()
+      const requestedMs = performance.now()
       try {
         const seconds = await this.#keepAlive(id)
         if (seconds > 0) {
           this.renewed++
-          return askedMs + seconds * 1_000
+          return requestedMs + seconds * 1_000
         }
         assertTtlElapsed(promisedMs, `${key}: a renewal finds no lease`)
         this.missed++

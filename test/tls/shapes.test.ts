@@ -27,7 +27,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { dnsNameShapes, type Role, type Shape, shapes } from './shapes.ts'
 
 /** Only a failing test waits this long. */
-const patienceMs = 120_000
+const maxWaitMs = 120_000
 
 const directory = await temporaryDirectory()
 after(() => directory[Symbol.asyncDispose]())
@@ -141,7 +141,7 @@ async function checkDialer(table: readonly Shape[], dial: (urls: readonly string
     )
     const unsettled = new Set(servers)
     const all = Promise.all(servers.map((each) => each.settled.then(() => unsettled.delete(each))))
-    await Promise.race([all, once(AbortSignal.timeout(patienceMs), 'abort')])
+    await Promise.race([all, once(AbortSignal.timeout(maxWaitMs), 'abort')])
     assertVerdicts(table, 'server', (shape) => accepted.has(shape))
     assert.equal(unsettled.size, 0, 'every server was dialed')
   } finally {
@@ -226,7 +226,7 @@ for (const { name, server, ctl, skip } of products) {
     })
 
     test('command-line client', () => {
-      const flags = [`--cacert=${trustFile}`, `--dial-timeout=${patienceMs}ms`, `--command-timeout=${patienceMs}ms`]
+      const flags = [`--cacert=${trustFile}`, `--dial-timeout=${maxWaitMs}ms`, `--command-timeout=${maxWaitMs}ms`]
       return checkDialer(shapes, (urls) => run([...ctl, 'endpoint', 'health', `--endpoints=${urls.join()}`, ...flags]))
     })
   })
@@ -237,7 +237,7 @@ test("the controller's peer client", async () => {
   const dial = (urls: readonly string[]): AsyncDisposable => {
     const client = new PeerClient({ clock: realClock, tls: { server: () => ({}), client: () => options } })
     const calls = Promise.allSettled(
-      urls.map((url) => client.call(url, 'status', Buffer.alloc(0), { timeoutMs: patienceMs })),
+      urls.map((url) => client.call(url, 'status', Buffer.alloc(0), { timeoutMs: maxWaitMs })),
     )
     return {
       async [Symbol.asyncDispose]() {

@@ -1,6 +1,7 @@
 /** Wires up and runs the controller process. */
 
 import { existsSync, readFileSync } from 'node:fs'
+import { errorStack } from '../../base/error-message.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
@@ -40,7 +41,7 @@ export async function runController(config: ControllerConfig, logger: Logger): P
     if (signal === undefined) {
       logger.fatal('the controller stopped on a fatal error', {
         error: fatal,
-        stack: fatal instanceof Error ? fatal.stack : '',
+        stack: errorStack(fatal),
       })
       return 1
     }

@@ -347,7 +347,7 @@ export class ManagedPod {
   async linger(): Promise<'stop' | 'removed'> {
     this.#shutdownDelayReason = ''
     const { host, graceMs, leaveTimeoutMs } = this.#options
-    await this.#host?.running?.leadership.handOver()
+    await this.#host?.running?.leadership.stepDown()
     return waitUntilSafeToStop({
       clock: host.clock,
       logger: host.logger,

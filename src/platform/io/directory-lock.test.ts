@@ -73,7 +73,7 @@ test('lockDirectory: without file locks, reports the limitation and falls back t
     lock: () => Promise.reject(new FileLocksUnsupported('no locks on this file system')),
   }
   const lock = await lockDirectory(files, directory)
-  assert.equal(lock.weakness, 'no locks on this file system')
+  assert.equal(lock.limitation, 'no locks on this file system')
   await assert.rejects(lockDirectory(files, directory), { name: 'DirectoryLocked', pid: process.pid })
   await lock.release()
   assert.deepEqual(await readdir(directory), [])

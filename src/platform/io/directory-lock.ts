@@ -37,7 +37,7 @@ export class DirectoryLocked extends Error {
 
 export interface DirectoryLock extends AsyncDisposable {
   /** Why the lock excludes only processes that can see this one, or undefined if it excludes all processes. */
-  readonly weakness: string | undefined
+  readonly limitation: string | undefined
   release(): Promise<void>
 }
 
@@ -62,8 +62,8 @@ export async function lockDirectory(
       await removeIfExists(files, ownPath)
       await releaseKernelLock(kernel)
     }
-    const weakness = kernel instanceof FileLocksUnsupported ? kernel.message : undefined
-    return { weakness, release, [Symbol.asyncDispose]: release }
+    const limitation = kernel instanceof FileLocksUnsupported ? kernel.message : undefined
+    return { limitation, release, [Symbol.asyncDispose]: release }
   } catch (error) {
     await releaseKernelLock(kernel)
     throw error

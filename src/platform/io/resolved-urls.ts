@@ -4,7 +4,7 @@
  */
 import { lookup } from 'node:dns/promises'
 import { setTimeout as pause } from 'node:timers/promises'
-import { bracketHost, stripBrackets } from '../../base/address.ts'
+import { bracketHost, stripBrackets, stripPort } from '../../base/address.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
 
@@ -54,7 +54,7 @@ export async function resolvedUrls(
     if (!protocol.startsWith('http')) continue
     const host = stripBrackets(hostname)
     const address = await resolveWithRetry(host)
-    const port = canonical.slice(canonical.lastIndexOf(':'))
+    const port = canonical.slice(stripPort(canonical).length)
     found.set(canonical, canonicalUrl(`${protocol}//${bracketHost(address)}${port}`))
   }
   return (url) => found.get(canonicalUrl(url)) ?? canonicalUrl(url)

@@ -25,8 +25,8 @@ export function findChunkEnd<Item>(items: readonly Item[], at: number, bytesOf: 
 
 interface ChunkedRangePorts {
   /** Reads up to `limit` keys starting at `key`, at the response's revision. */
-  readonly readOn: (key: string, limit: number) => AsyncIterable<RangeResult>
-  readonly onLetGo: () => void
+  readonly readFrom: (key: string, limit: number) => AsyncIterable<RangeResult>
+  readonly onRelease: () => void
 }
 
 export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> {
@@ -76,11 +76,11 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     this.#holdsAll = false
     this.#kvs = []
     this.#at = 0
-    this.#ports.onLetGo()
+    this.#ports.onRelease()
   }
 
   async #resumeReading(): Promise<RangeResponseInit> {
-    this.#source ??= this.#ports.readOn(this.#next, this.#left)[Symbol.asyncIterator]()
+    this.#source ??= this.#ports.readFrom(this.#next, this.#left)[Symbol.asyncIterator]()
     const { value, done } = await this.#source.next()
     if (done === true || value.kvs.length === 0)
       throw new Error(`${this.#left} keys were missing when the range was reread`)

@@ -143,8 +143,8 @@ export class LargeResponses {
   ): ChunkedResponse<RangeResponseInit> {
     const revision = request.revision > 0 ? request.revision : read.revision
     const chunked = new ChunkedRangeResponse(read.kvs, response, {
-      readOn: (key, limit) => this.#backend.keys.rangeStream({ ...request, key, limit, revision }, undefined),
-      onLetGo: () => {
+      readFrom: (key, limit) => this.#backend.keys.rangeStream({ ...request, key, limit, revision }, undefined),
+      onRelease: () => {
         this.#evictable.delete(chunked)
         this.#reservedBytes -= chunked.reservedBytes
       },

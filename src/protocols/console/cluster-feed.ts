@@ -150,7 +150,7 @@ function toClusterRegion({ name, role, speaker, commit, members }: Region): Clus
 function collectFindings(view: ClusterView, seen: readonly PolledMember[], nowMs: number): Finding[] {
   const certificates = seen.flatMap(({ member, details }) =>
     (details?.certificates ?? []).map(({ file, notAfterMs }) => ({
-      shownBy: getMemberDisplayName(member),
+      presentedBy: getMemberDisplayName(member),
       subject: file,
       validToMs: notAfterMs,
       trouble: '',

@@ -2,12 +2,12 @@ import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import type { ManagedPod, Quarantine } from '../../kubernetes/managed/managed-pod.ts'
 import { realClock } from '../../platform/io/clock.ts'
-import { extendStartTimeout, tellSystemd } from '../../platform/process/tell-systemd.ts'
+import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
-import { startHeapGrowthTuning } from './heap-room.ts'
+import { startHeapGrowthTuning } from './heap-growth.ts'
 import type { RunningComponent } from './process-context.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
@@ -52,7 +52,7 @@ async function runOnce(
       served = true
     })
     await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
-    if (served) await Promise.race([tellSystemd('READY=1', logger), shutdownSignals.pending])
+    if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])
   } catch (error) {
     logFailedStart(config, logger, error)
     await stopAll(started, logger)
@@ -88,7 +88,7 @@ async function runOnce(
     return { code: exitCodeForError(reason.error) }
   }
   logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir })
-  const notified = restartsInProcess ? undefined : tellSystemd('STOPPING=1', logger)
+  const notified = restartsInProcess ? undefined : reportToSystemd('STOPPING=1', logger)
   const kill = (): void => void process.kill(process.pid, 'SIGKILL')
   const clean = await stopOrKill(stopAll(started, logger), { clock: realClock, logger, process, kill })
   await notified

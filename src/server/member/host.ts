@@ -90,15 +90,15 @@ export class Host implements MemberPort {
   static async open(options: HostOptions): Promise<Host> {
     const { config, files, logger } = options
     const directory = await lockDataDirectory(files, config.dataDir, config.walDir)
-    if (directory.weakness !== undefined) {
+    if (directory.limitation !== undefined) {
       logger.warn('the data directory lock does not exclude other containers or machines', {
-        reason: directory.weakness,
+        reason: directory.limitation,
       })
     }
     const host = new Host(options, directory)
     try {
-      const { founded } = await prepareStart({ ...options, directory })
-      host.#bootstrapping = founded
+      const { bootstrapped } = await prepareStart({ ...options, directory })
+      host.#bootstrapping = bootstrapped
       host.#member = await host.#openMember()
       return host
     } catch (error) {
@@ -174,8 +174,8 @@ export class Host implements MemberPort {
       if (published || this.#stopping || membership === undefined) return []
       return membership.members().flatMap(({ id, peerUrls }) => (id === this.memberId ? [] : peerUrls.slice(0, 1)))
     }
-    const founding = this.#bootstrapping
-    checkSameCluster({ clusterId: this.clusterId, clock, tls, logger, founding, others }).catch(onFatal)
+    const bootstrapping = this.#bootstrapping
+    checkSameCluster({ clusterId: this.clusterId, clock, tls, logger, bootstrapping, others }).catch(onFatal)
   }
 
   #run(member: Member): void {

@@ -67,20 +67,20 @@ export class Maintenance implements MaintenancePort {
   }
 
   hash(): Promise<number> {
-    return this.#background.wholeState.hash()
+    return this.#background.fullScans.hash()
   }
 
   hashKv(revision: number): Promise<HashKv> {
-    return this.#background.wholeState.hashKv(revision)
+    return this.#background.fullScans.hashKv(revision)
   }
 
   async defragment(): Promise<void> {
-    await this.#background.wholeState.defragment()
+    await this.#background.fullScans.defragment()
     this.#background.measure()
   }
 
   snapshot(): ReturnType<MaintenancePort['snapshot']> {
-    return this.#background.wholeState.snapshot(this.storageVersion() ?? '')
+    return this.#background.fullScans.snapshot(this.storageVersion() ?? '')
   }
 
   moveLeader(target: bigint, call: Call): Promise<void> {

@@ -149,15 +149,15 @@ export class Member implements MemberPort {
   /** Stops gracefully: transfers leadership, finishes in-flight work, and flushes everything to the engine. */
   async stop(): Promise<void> {
     if (this.#stopping) return
-    await this.#parts.regions?.handOver()
-    await this.leadership.handOver()
+    await this.#parts.regions?.stepDown()
+    await this.leadership.stepDown()
     await this.#stopWork()
     const { machine, truncator } = this.#parts
     if (this.consensus.failure === undefined) {
       await machine.drain()
       await truncator.trim(0)
     }
-    await this.#close({ toStart: true })
+    await this.#close({ willReopen: true })
   }
 
   /**
@@ -167,7 +167,7 @@ export class Member implements MemberPort {
   async abandon(replaceLog: (log: Log) => Promise<void>): Promise<void> {
     await this.#stopWork()
     await replaceLog(this.#parts.log)
-    await this.#close({ toStart: false })
+    await this.#close({ willReopen: false })
   }
 
   async #stopWork(): Promise<void> {
@@ -182,7 +182,7 @@ export class Member implements MemberPort {
     await this.#parts.truncator.settled()
   }
 
-  async #close(next: { readonly toStart: boolean }): Promise<void> {
+  async #close(next: { readonly willReopen: boolean }): Promise<void> {
     await this.background.close()
     await this.machine.close(next)
     await this.#parts.log.close()
@@ -260,7 +260,7 @@ export class Member implements MemberPort {
    */
   async #transferAndExit(cause: Error): Promise<void> {
     try {
-      await this.leadership.handOver()
+      await this.leadership.stepDown()
     } finally {
       this.#parts.onFatal(cause)
     }

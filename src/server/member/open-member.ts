@@ -43,7 +43,8 @@ import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootst
 import type { DataDirectory } from './start/data-directory.ts'
 import { FirstElection } from './start/first-election.ts'
 import { rejectOlderServer, rejectRewrittenState } from './start/startup-error.ts'
-import { StateMachine, type StateMachineHooks } from './state/state-machine.ts'
+import type { StateMachineHooks } from './state/hooks.ts'
+import { StateMachine } from './state/state-machine.ts'
 import { ElectionSpans } from './tracing/election-spans.ts'
 import { EntrySpans } from './tracing/entry-spans.ts'
 import { RequestSpans } from './tracing/request-spans.ts'
@@ -239,7 +240,7 @@ async function openMachine(
     onDowngrade: () => running().onDowngrade(),
     onAuthApplied: (request, index) => running().auth.onApplied(request, index),
     onDiskFailure: (error) => running().consensus.onDiskFailure(error),
-    onIndexNotKept: (error) =>
+    onCheckpointFailed: (error) =>
       logger.warn('failed to write an index checkpoint: the next start will read more rows', { error }),
     onBackendCommit: options.onBackendCommit,
     onApplied: options.onApplied,
@@ -247,8 +248,8 @@ async function openMachine(
   }
   const machine = await StateMachine.open({ engine, ...stateMachineOptions({ config, clock, observe }), hooks })
   const { checkpointLoadResult: checkpointResult } = machine.store
-  if (checkpointResult !== undefined && 'useless' in checkpointResult) {
-    logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.useless })
+  if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
+    logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
   }
   rejectOlderServer(config.serverVersion, machine.membership)
   rejectRewrittenState(machine)
@@ -397,7 +398,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
       heartbeatIntervalMs: config.heartbeatIntervalMs,
       isLeader: () => leadership.isLeader,
       hasDiskFailed: () => consensus.failure !== undefined,
-      handOver: () => leadership.handOver({ to: consensus.status().commit }),
+      stepDown: () => leadership.stepDown({ to: consensus.status().commit }),
     }),
     maintenance: new Maintenance(parts, background, leadership, versions),
   }

@@ -26,7 +26,7 @@ export interface RegionsPort {
   start(): void
   receive(from: bigint, parcel: Buffer): void
   /** Transfers region leadership to another member. Resolves even if that fails. */
-  handOver(): Promise<void>
+  stepDown(): Promise<void>
   close(): Promise<void>
 }
 

@@ -24,13 +24,7 @@ export class WorkThrottle {
   }
 
   /** @param options.signal ends the pause early */
-  async pause({
-    minMs = 0,
-    signal,
-  }: {
-    readonly minMs?: number
-    readonly signal?: AbortSignal
-  } = {}): Promise<void> {
+  async pause({ minMs = 0, signal }: { readonly minMs?: number; readonly signal?: AbortSignal } = {}): Promise<void> {
     const workedMs = Math.min(this.#clock.monotonicMs() - this.#resumedMs, workMsMax)
     await sleep(this.#clock, Math.max(minMs, this.#pausePerWork * workedMs), signal)
     this.skip()

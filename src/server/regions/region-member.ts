@@ -101,7 +101,7 @@ export class RegionMember implements RegionsPort {
     this.link.send(id, { case: 'takeLead', value: true })
   }
 
-  async handOver(): Promise<void> {
+  async stepDown(): Promise<void> {
     const { tiers } = this
     if (tiers?.speaker === undefined || !transferToBestVoter(tiers.local.node)) return
     this.#wake()

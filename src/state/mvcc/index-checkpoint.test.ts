@@ -134,7 +134,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
   const { blocks } = copy
 
   const older = await restarted(test) // simulates a crash that loses the concurrent writes
-  assert.deepEqual(older.store.checkpointLoadResult, { useless: 'rows are missing' })
+  assert.deepEqual(older.store.checkpointLoadResult, { unusable: 'rows are missing' })
   assert.deepEqual(copy.blocks, [], 'it is removed, since it might seem to fit a later state')
 
   // Repeat the same changes, and flush all of them this time.
@@ -157,7 +157,7 @@ test('a checkpoint written during an apply lacks the leases that it detached, an
   assert.ok(half.pause !== undefined)
   await test.store.writeFinalCheckpoint()
   const after = await restarted(test) // the apply never finished
-  assert.deepEqual(after.store.checkpointLoadResult, { useless: 'rows are missing' })
+  assert.deepEqual(after.store.checkpointLoadResult, { unusable: 'rows are missing' })
 })
 
 test('a key whose revisions span several blocks is restored completely, despite puts between blocks', async () => {
@@ -239,9 +239,9 @@ test('a checkpoint written during a transaction that is rolled back detaches no 
     { request: { case: 'requestPut' as const, value: putOf('b', '', { ignoreValue: true }) } },
   ]
   let outcome: Outcome<unknown> = test.store.applyTxn({ compare: [], success, failure: [] })
-  for (let i = 0; i < 2; i++) outcome = defined(outcome.pause, 'it takes more steps').goOn()
+  for (let i = 0; i < 2; i++) outcome = defined(outcome.pause, 'it takes more steps').resume()
   await test.store.writeFinalCheckpoint()
-  while (outcome.pause !== undefined) outcome = outcome.pause.goOn()
+  while (outcome.pause !== undefined) outcome = outcome.pause.resume()
   assert.deepEqual(outcome, { failed: 'KeyNotFound' })
   test.store.applyPut(putOf('d', 'has the revision that the transaction would have had'))
   await test.flush()
@@ -312,25 +312,25 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
   const want = dumpIndex(fromRows)
   assert.equal(fromRows.store.checkpointLoadResult, undefined)
   await fromRows.close()
-  for (const { name, copy, useless } of [
+  for (const { name, copy, unusable } of [
     { name: 'the newest', copy: newest },
     { name: 'an older checkpoint', copy: older },
-    { name: 'a checkpoint older than a compaction', copy: passed, useless: 'it is older than the last compaction' },
-    { name: 'a corrupt checkpoint', copy: changed, useless: 'wrong checksum' },
-    { name: 'a truncated checkpoint', copy: newest.subarray(0, -20), useless: 'it is truncated' },
-    { name: 'an empty checkpoint', copy: Buffer.alloc(0), useless: 'its header is invalid' },
+    { name: 'a checkpoint older than a compaction', copy: passed, unusable: 'it is older than the last compaction' },
+    { name: 'a corrupt checkpoint', copy: changed, unusable: 'wrong checksum' },
+    { name: 'a truncated checkpoint', copy: newest.subarray(0, -20), unusable: 'it is truncated' },
+    { name: 'an empty checkpoint', copy: Buffer.alloc(0), unusable: 'its header is invalid' },
     {
       name: 'a checkpoint of the same rows from another store',
       copy: foreign,
-      useless: 'it belongs to another database',
+      unusable: 'it belongs to another database',
     },
   ]) {
     await writeFile(path, copy)
     const opened = await RocksDbStore.open(directory)
     assert.deepEqual(dumpIndex(opened), want, name)
     const { checkpointLoadResult: foundCopy } = opened.store
-    assert.equal(foundCopy !== undefined && 'useless' in foundCopy ? foundCopy.useless : undefined, useless, name)
-    assert.equal((await readdir(directory)).includes(checkpointFileName), useless === undefined, name)
+    assert.equal(foundCopy !== undefined && 'unusable' in foundCopy ? foundCopy.unusable : undefined, unusable, name)
+    assert.equal((await readdir(directory)).includes(checkpointFileName), unusable === undefined, name)
     await opened.close()
   }
 })
@@ -342,7 +342,7 @@ test('a checkpoint written by another version is ignored', async () => {
   await test.flush()
   copy.blocks = [Buffer.of(9)]
   const again = await restarted(test)
-  assert.deepEqual(again.store.checkpointLoadResult, { useless: 'another version of this program wrote it' })
+  assert.deepEqual(again.store.checkpointLoadResult, { unusable: 'another version of this program wrote it' })
   assert.equal((await again.store.range(rangeOf())).count, 1)
 })
 
@@ -412,7 +412,7 @@ test('a checkpoint that takes too long at shutdown is abandoned, and the previou
   const copy = new TestCheckpoint()
   const told: string[] = []
   const engine = Object.assign(new TestEngine(), { kept: copy })
-  const test = await TestStore.open({ engine, onIndexNotKept: ({ message }) => told.push(message) })
+  const test = await TestStore.open({ engine, onCheckpointFailed: ({ message }) => told.push(message) })
   const fill = async (): Promise<void> => {
     for (let i = 0; i < 5_000; i++) test.store.applyPut(putOf(`${i}`, 'x'))
     await test.flush()

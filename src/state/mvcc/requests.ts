@@ -122,12 +122,12 @@ export type Outcome<T> =
 export interface PausedApply<T> {
   /** The rows that the next step needs. `Store.prepare` loads them, or yields to the event loop if there are none. */
   readonly rows: readonly RowRef[]
-  readonly goOn: () => Outcome<T>
+  readonly resume: () => Outcome<T>
 }
 
 /** Maps an outcome through `next` once the apply has finished successfully. */
 export function mapOutcome<T, U>(outcome: Outcome<T>, next: (ok: T) => U): Outcome<U> {
   const { ok, failed, pause } = outcome
-  if (pause !== undefined) return { pause: { rows: pause.rows, goOn: () => mapOutcome(pause.goOn(), next) } }
+  if (pause !== undefined) return { pause: { rows: pause.rows, resume: () => mapOutcome(pause.resume(), next) } }
   return failed === undefined ? { ok: next(ok) } : { failed }
 }

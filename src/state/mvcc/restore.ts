@@ -37,7 +37,7 @@ export interface RestoredIndex {
 /** The result of loading the index checkpoint at startup. */
 export type CheckpointLoadResult =
   | { readonly revision: number; readonly compactRevision: number; readonly rowsBehind: number }
-  | { readonly useless: string }
+  | { readonly unusable: string }
   | undefined
 
 /** An empty index, and the function that yields to the event loop while it is filled. */
@@ -95,14 +95,16 @@ async function restoreFromCheckpoint(
   engine: Engine,
   kept: CheckpointStorage,
   counts: Counts,
-): Promise<(RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly useless: string } | undefined> {
+): Promise<
+  (RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly unusable: string } | undefined
+> {
   const compaction = await readCompactionMarkers(engine)
   const { scheduled, finished } = compaction
   const reader = new IndexCheckpointReader(index)
   let counting: Promise<number> | undefined
   const read = await kept.read((block) => {
-    const useless = reader.take(block)
-    if (useless !== undefined) return useless
+    const unusable = reader.take(block)
+    if (unusable !== undefined) return unusable
     if (scheduled !== finished) return 'a compaction was interrupted'
     if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
     // Count rows on the thread pool while this thread fills the index.
@@ -120,7 +122,7 @@ async function restoreFromCheckpoint(
   const dropped = finished > reader.compactRevision ? await replayCompaction(index, finished, yieldToLoop) : 0
   const revision = Math.max(last, reader.revision)
   if (reader.revisions + rows - dropped !== count || revision < reader.requiredRevision)
-    return { useless: 'rows are missing' }
+    return { unusable: 'rows are missing' }
   counts.add('history', compaction.markers.length)
   counts.add('revisions', count)
   const found = { revision: reader.revision, compactRevision: reader.compactRevision, rowsBehind: rows }

@@ -47,15 +47,15 @@ export class RowLog {
     return this.#flushedRevision
   }
 
-  /** @param laid the encoded key and row of revision `main`; see `packRow` and `packTombstone` */
-  add(main: number, laid: Buffer, tombstone: boolean): void {
-    this.unflushed.push(main, laid, tombstone)
+  /** @param packed the encoded key and row of revision `main`; see `packRow` and `packTombstone` */
+  add(main: number, packed: Buffer, tombstone: boolean): void {
+    this.unflushed.push(main, packed, tombstone)
     this.rowsAdded++
     if (this.#withheld !== undefined) {
-      this.#withheld.push({ laid })
+      this.#withheld.push({ packed })
       return
     }
-    this.#ops.push({ laid })
+    this.#ops.push({ packed })
     this.#counts.add('revisions', 1)
   }
 

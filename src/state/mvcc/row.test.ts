@@ -47,14 +47,14 @@ test("rows packed for the storage engine contain the same bytes under their revi
   const slab = new Slab()
   const property = fc.property(keyValue, fc.nat(1000), (kv, sub) => {
     const { key, createRevision, modRevision, version, value, lease } = kv
-    const laid = packRow(slab, key, createRevision, modRevision, sub, version, value, lease)
+    const packed = packRow(slab, key, createRevision, modRevision, sub, version, value, lease)
     const tombstone = packTombstone(slab, key, modRevision, sub)
-    for (const each of [laid, tombstone]) {
+    for (const each of [packed, tombstone]) {
       assert.equal(openRow(each), undefined, 'not sealed yet')
       sealPackedRow(each)
     }
     const row = encodeRow(key, createRevision, modRevision, version, value, lease)
-    assert.deepEqual({ ...openRow(laid) }, { key: revisionKey(modRevision, sub), value: row })
+    assert.deepEqual({ ...openRow(packed) }, { key: revisionKey(modRevision, sub), value: row })
     assert.deepEqual(
       { ...openRow(tombstone) },
       { key: revisionKey(modRevision, sub, true), value: encodeTombstone(key) },

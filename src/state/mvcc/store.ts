@@ -69,7 +69,7 @@ export interface StoreOptions {
   /** Called when background work fails. The store keeps running, but the member should stop. */
   readonly onFailure: (error: Error) => void
   /** Called when an index checkpoint could not be written. The next startup will be slower. */
-  readonly onIndexNotKept: (error: Error) => void
+  readonly onCheckpointFailed: (error: Error) => void
 }
 
 export interface Compacted {
@@ -119,7 +119,7 @@ export class Store {
     this.#checkpointer = new IndexCheckpointer(this.#state, {
       rows: () => options.counts.of('revisions'),
       finishedCompactRevision: () => this.finishedCompactRevision,
-      onNotKept: options.onIndexNotKept,
+      onNotKept: options.onCheckpointFailed,
       onFailure: options.onFailure,
     })
     if (checkpoint !== undefined && 'revision' in checkpoint) this.#checkpointer.found(checkpoint)
@@ -365,7 +365,7 @@ export class Store {
     const failed = checkPut(state, request)
     if (failed !== undefined) return this.#fail(failed)
     const missing = findRowToLoadForPut(state, request, this.#loaded)
-    if (missing !== undefined) return { pause: { rows: [missing], goOn: () => this.#applyPutWithPrevious(request) } }
+    if (missing !== undefined) return { pause: { rows: [missing], resume: () => this.#applyPutWithPrevious(request) } }
     const put = preparePut(state, request, this.#loaded)
     if (put === undefined) return this.#fail('KeyNotFound')
     this.#writer.begin(false)
@@ -430,7 +430,7 @@ export class Store {
     return {
       pause: {
         rows: step.value,
-        goOn: () => this.#runStep(this.#writer.hasMissedChanges ? this.#recordMissedChangesFirst(steps) : steps),
+        resume: () => this.#runStep(this.#writer.hasMissedChanges ? this.#recordMissedChangesFirst(steps) : steps),
       },
     }
   }

@@ -100,7 +100,7 @@ test('a checkpoint from another engine is ignored', async (t) => {
   const directory = testDirectory(t)
   await new CheckpointFile(realFiles, directory, { ...options, owner: Buffer.from('another engine') }).write(blocks)
   const { end } = await read(new CheckpointFile(realFiles, directory, options))
-  assert.deepEqual(end, { useless: 'it belongs to another database' })
+  assert.deepEqual(end, { unusable: 'it belongs to another database' })
 })
 
 test('a failed sync is reported to the engine, but running out of space only loses the checkpoint', async () => {

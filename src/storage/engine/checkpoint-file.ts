@@ -29,7 +29,7 @@ export const checkpointFileName = 'kept.copy'
 const unfinishedName = 'kept.copy.unfinished'
 
 /** The result of reading a checkpoint: `whole`, `missing`, or the reason why it is unusable. */
-export type CheckpointReadResult = 'whole' | 'missing' | { readonly useless: string }
+export type CheckpointReadResult = 'whole' | 'missing' | { readonly unusable: string }
 
 /** Stores a checkpoint of derived data, such as the in-memory key index. */
 export interface CheckpointStorage {
@@ -91,11 +91,11 @@ export class CheckpointFile implements CheckpointStorage {
     const file = await this.#files.open(path, { mode: 'read' })
     const reader = new ReadAheadFile(file, found.bytes)
     try {
-      const useless = await readAll(reader, this.#options.owner, take)
-      return useless === undefined ? 'whole' : { useless }
+      const unusable = await readAll(reader, this.#options.owner, take)
+      return unusable === undefined ? 'whole' : { unusable }
     } catch (error) {
       if (errorCode(error) === undefined) throw error
-      return { useless: `it cannot be read: ${errorMessage(error)}` }
+      return { unusable: `it cannot be read: ${errorMessage(error)}` }
     } finally {
       await reader.end()
       await file.close()
@@ -172,8 +172,8 @@ async function readAll(
       continue
     }
     if (length === 0) return undefined
-    const useless = take(block)
-    if (useless !== undefined) return useless
+    const unusable = take(block)
+    if (unusable !== undefined) return unusable
   }
 }
 

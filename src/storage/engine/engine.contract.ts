@@ -24,9 +24,9 @@ export const put = (name: string, value: string): WriteOp => ({ key: key(name), 
 export const del = (name: string): WriteOp => ({ key: key(name), value: undefined })
 
 function packedRow(rowKey: Buffer, value: Buffer): EngineWrite {
-  const laid = Buffer.concat([value, rowKey, Buffer.alloc(trailerBytes, 0xaa)])
-  finishPackedRow(laid, rowKey.length)
-  return { laid }
+  const packed = Buffer.concat([value, rowKey, Buffer.alloc(trailerBytes, 0xaa)])
+  finishPackedRow(packed, rowKey.length)
+  return { packed }
 }
 
 const all: KeyRange = { from: Buffer.of(0), to: Buffer.of(0xff) }

@@ -14,7 +14,7 @@ import type { StorageError } from './storage-error.ts'
 export interface WriteOp {
   readonly key: Buffer
   readonly value: Buffer | undefined
-  readonly laid?: undefined
+  readonly packed?: undefined
 }
 
 /**
@@ -23,7 +23,7 @@ export interface WriteOp {
  * else.
  */
 export interface PackedRow {
-  readonly laid: Buffer
+  readonly packed: Buffer
   /** Up to 64 KiB of extra data stored with the row. Only for engines that implement `note`, which reads it. */
   readonly note?: Buffer
   readonly key?: undefined

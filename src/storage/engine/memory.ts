@@ -68,13 +68,13 @@ class MemoryEngine implements Engine {
 
   async write(ops: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
     this.#checkWritable()
-    for (const { laid, key, value } of ops) {
-      if (laid !== undefined) continue
+    for (const { packed, key, value } of ops) {
+      if (packed !== undefined) continue
       mustBeKey(key)
       assert(value === undefined || Buffer.isBuffer(value), 'a value is a Buffer')
     }
-    for (const { laid, key, value } of ops) {
-      if (laid !== undefined) this.#rows.set(latin1(getPackedKey(laid)), Buffer.from(getPackedValue(laid)))
+    for (const { packed, key, value } of ops) {
+      if (packed !== undefined) this.#rows.set(latin1(getPackedKey(packed)), Buffer.from(getPackedValue(packed)))
       else if (value === undefined) this.#rows.delete(latin1(key))
       else this.#rows.set(latin1(key), Buffer.from(value))
     }

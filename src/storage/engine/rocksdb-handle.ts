@@ -88,11 +88,11 @@ export class RocksDbHandle {
         await eventLoopTurn()
         this.#mustBeOpen()
       }
-      if (op.laid !== undefined) {
-        const { laid, note } = op
-        if (note === undefined) sealPackedRow(laid)
-        this.#binding.batch_put(batch, this.#keys.of(laid), note === undefined ? laid : sealWithNote(laid, note))
-        bytes += laid.length
+      if (op.packed !== undefined) {
+        const { packed, note } = op
+        if (note === undefined) sealPackedRow(packed)
+        this.#binding.batch_put(batch, this.#keys.of(packed), note === undefined ? packed : sealWithNote(packed, note))
+        bytes += packed.length
         continue
       }
       const { key, value } = op
@@ -233,14 +233,14 @@ export class RocksDbHandle {
 class KeyScratchBuffers {
   readonly #byLength: (Buffer | undefined)[] = []
 
-  of(laid: Buffer): Buffer {
-    const keyAt = packedKeyOffset(laid)
-    const length = laid.length - trailerBytes - keyAt
+  of(packed: Buffer): Buffer {
+    const keyAt = packedKeyOffset(packed)
+    const length = packed.length - trailerBytes - keyAt
     assert(length > 0, 'a key is not empty')
     const key = this.#byLength[length] ?? Buffer.allocUnsafeSlow(length)
     this.#byLength[length] = key
     // Keys are about 18 bytes, so a loop is faster than a native copy.
-    for (let i = 0; i < length; i++) key[i] = laid[keyAt + i] as number
+    for (let i = 0; i < length; i++) key[i] = packed[keyAt + i] as number
     return key
   }
 }

@@ -50,9 +50,9 @@ test('rocksdb: compacting a range frees the disk space of its deleted rows', asy
 
 function laidRevision(revision: number, value: Buffer): PackedRow {
   const key = revisionKey(revision, 0)
-  const laid = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
-  finishPackedRow(laid, key.length)
-  return { laid }
+  const packed = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
+  finishPackedRow(packed, key.length)
+  return { packed }
 }
 
 function appliedWith(index: number, revisions: number): Applied {

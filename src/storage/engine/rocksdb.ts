@@ -175,7 +175,7 @@ class RocksDbEngine implements Engine {
   }
 
   write(ops: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
-    const last = ops.at(-1)?.laid
+    const last = ops.at(-1)?.packed
     if (last !== undefined) this.#keyAfterLastRow = Buffer.concat([getPackedKey(last), Buffer.of(0)])
     return this.#enqueueWrite(() => this.#handle.write(ops, this.#sealer, options.sync === true))
   }

@@ -39,9 +39,9 @@ test('adding a note leaves the key and value unchanged', () => {
   const sealer = new RowSealer()
   fc.assert(
     fc.property(bytes(40, 1), bytes(400), bytes(200), (key, value, note) => {
-      const laid = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
-      finishPackedRow(laid, key.length)
-      const sealed = sealWithNote(laid, note)
+      const packed = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
+      finishPackedRow(packed, key.length)
+      const sealed = sealWithNote(packed, note)
       assert.deepEqual({ ...openRow(sealed) }, { key, value })
       assert.deepEqual(getRowNote(sealed), note)
       assert.equal(getRowNote(sealer.seal(key, value)), undefined)

@@ -266,8 +266,8 @@ export class WriteBehind implements AsyncDisposable {
     for (const batch of batches) for (const op of batch.ops) ops.push(op)
     const last = ops.at(-1)
     const fitsNote = this.#engine.note !== undefined && record.length <= noteBytesMax
-    if (fitsNote && last?.laid !== undefined && applied.index > this.#ownRowIndex) {
-      ops[ops.length - 1] = { laid: last.laid, note: record }
+    if (fitsNote && last?.packed !== undefined && applied.index > this.#ownRowIndex) {
+      ops[ops.length - 1] = { packed: last.packed, note: record }
     } else {
       ops.push({ key: appliedKey, value: record })
       this.#ownRowIndex = applied.index
@@ -318,7 +318,8 @@ export class WriteBehind implements AsyncDisposable {
 
 function totalOpBytes(ops: readonly EngineWrite[]): number {
   let bytes = 0
-  for (const { laid, key, value } of ops) bytes += laid === undefined ? key.length + (value?.length ?? 0) : laid.length
+  for (const { packed, key, value } of ops)
+    bytes += packed === undefined ? key.length + (value?.length ?? 0) : packed.length
   return bytes
 }
 

@@ -31,7 +31,12 @@ function withFastPath(member: SeenMember, reason = ''): SeenMember {
   return { ...member, status: { fastPath: { open: reason === '', reason } } }
 }
 
-const certificate = (days: number) => ({ shownBy: 'x:1', subject: 'x', validToMs: nowMs + days * dayMs, trouble: '' })
+const certificate = (days: number) => ({
+  presentedBy: 'x:1',
+  subject: 'x',
+  validToMs: nowMs + days * dayMs,
+  trouble: '',
+})
 const hash = (memberId: bigint, value: number, compactRevision = 5) => {
   return { memberId, hash: value, revision: 9, compactRevision }
 }

@@ -430,13 +430,13 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
 
 function certificates({ certificates: presented, nowMs }: Evidence): readonly Finding[] {
   const check = 'certificates'
-  const findings = presented.flatMap(({ shownBy, subject, validToMs, trouble }): Finding[] => {
+  const findings = presented.flatMap(({ presentedBy, subject, validToMs, trouble }): Finding[] => {
     if (validToMs === undefined) {
-      return [{ check, severity: 'note', finding: `no certificate could be read at ${shownBy}: ${trouble}` }]
+      return [{ check, severity: 'note', finding: `no certificate could be read at ${presentedBy}: ${trouble}` }]
     }
     const days = Math.floor((validToMs - nowMs) / dayMs)
     if (days >= 30) return []
-    const what = `the certificate of ${shownBy}${subject === '' ? '' : ` (${subject.replaceAll('\n', ', ')})`}`
+    const what = `the certificate of ${presentedBy}${subject === '' ? '' : ` (${subject.replaceAll('\n', ', ')})`}`
     const finding = validToMs < nowMs ? `${what} has expired` : `${what} expires in ${days} days`
     const advice = 'renew it: Keelson members reload certificate files without a restart'
     return [{ check, severity: days < 7 ? 'critical' : 'warning', finding, advice }]

@@ -6,7 +6,7 @@ export interface CertificateEvidence {
   /**
    * The address that presented the certificate, such as `10.0.0.1:2379`, or the path of the client's own certificate.
    */
-  readonly shownBy: string
+  readonly presentedBy: string
   readonly subject: string
   /** Unix milliseconds. Undefined if no certificate could be read, in which case `trouble` has the reason. */
   readonly validToMs: number | undefined

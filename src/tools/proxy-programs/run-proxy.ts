@@ -4,7 +4,7 @@
  */
 
 import { listenToSignals, type TerminationSignal } from '../../platform/process/early-signals.ts'
-import { tellSystemd } from '../../platform/process/tell-systemd.ts'
+import { reportToSystemd } from '../../platform/process/systemd-status.ts'
 import { createLogger, type Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
 import { Failure } from '../command-line/failure.ts'
@@ -53,7 +53,7 @@ async function runUntilSignal(start: () => Promise<() => Promise<void>>, logger:
     const starting = start()
     // A signal during startup exits immediately, because there is nothing to clean up yet.
     const stop = await Promise.race([starting, shutdownRequested])
-    if (typeof stop === 'function') await tellSystemd('READY=1', logger)
+    if (typeof stop === 'function') await reportToSystemd('READY=1', logger)
     const cause = await shutdownRequested
     if (typeof cause !== 'string') {
       logger.fatal('proxy is exiting after a fatal error', { error: cause.fatal })

@@ -18,13 +18,13 @@ const { put, range } = KvService.methods
 const key = '\xff\0k'
 
 /** Far longer than connecting takes, even on a busy machine. */
-const patienceMs = 30_000
+const maxWaitMs = 30_000
 
 async function proxyOf(...behaviours: MethodHandler[]) {
   const server = await FakeServer.start(...behaviours)
   const transport = new Transport({
     endpoints: [server.endpoint],
-    dialTimeoutMs: behaviours.length === 0 ? 100 : patienceMs,
+    dialTimeoutMs: behaviours.length === 0 ? 100 : maxWaitMs,
   })
   return {
     server,
@@ -58,7 +58,7 @@ test('other calls are served however many callers wait for a lock', async () => 
     unaryHandler(range, () => ({})),
     { method: LockService.methods.lock, stream: () => {} },
   )
-  const withDeadline = (): FakeCall => Object.assign(new FakeCall(), { deadlineMs: performance.now() + patienceMs })
+  const withDeadline = (): FakeCall => Object.assign(new FakeCall(), { deadlineMs: performance.now() + maxWaitMs })
   const waiting = Array.from({ length: 300 }, withDeadline)
   for (const call of waiting) proxy.lock.lock(LockRequest.create({}), call)
   const read = withDeadline()

@@ -52,8 +52,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'replaced-leader-renews': [
     patch(
       'server/member/leases/lessor.ts',
-      '!this.#quorum.covers(askedMs)',
-      '(!BROKEN && !this.#quorum.covers(askedMs))',
+      '!this.#quorum.covers(requestedMs)',
+      '(!BROKEN && !this.#quorum.covers(requestedMs))',
     ),
   ],
   'time-to-live-from-old-state': [

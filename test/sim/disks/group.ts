@@ -103,7 +103,7 @@ export class SimMember {
       disk: this.consensus.disk,
       logger: silentLogger,
       isLeader: () => this.leadership.isLeader,
-      handOver: () => this.leadership.handOver({ to: this.consensus.status().commit }),
+      stepDown: () => this.leadership.stepDown({ to: this.consensus.status().commit }),
     })
     this.consensus.start()
   }

@@ -2,11 +2,12 @@
  * Other stores join a cluster through a member's client address, but Keelson's `--join` takes peer URLs. This module
  * fetches the peer URLs from the client address.
  */
+
 import { existsSync } from 'node:fs'
 import { mkdir, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { errorMessage } from '../../../base/error-message.ts'
+import { causeMessage, errorMessage } from '../../../base/error-message.ts'
 import { createLogger } from '../../../platform/telemetry/log.ts'
 import { StoreUsageError } from './store-command.ts'
 
@@ -56,7 +57,7 @@ export async function findCluster(newcomer: JoiningMember): Promise<Readonly<Rec
     } catch (cause) {
       if (cause instanceof StoreUsageError) throw cause
       if (isIn) return {}
-      const why = cause instanceof Error ? (cause.cause instanceof Error ? cause.cause.message : cause.message) : cause
+      const why = causeMessage(cause)
       if (left === 1) {
         const whence = clientUrl === undefined ? ` (named in ${join(dataDir, joinAddressFile)})` : ''
         throw new StoreUsageError(`cannot join the cluster at ${url}${whence}: ${why}`, { cause })

@@ -19,7 +19,7 @@ import type { Config } from '../../config/config.ts'
 import { keelsonVersion, serverVersion } from '../../config/version.ts'
 import type { Host } from '../../member/host.ts'
 import type { Member } from '../../member/member.ts'
-import type { CommandKind, StateMachineHooks } from '../../member/state/state-machine.ts'
+import type { CommandKind, StateMachineHooks } from '../../member/state/hooks.ts'
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
 import { refreshPeerMetrics, refreshReplication } from './peer-metrics.ts'
@@ -49,8 +49,8 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
     heartbeatSendFailures: of(({ consensus }) => consensus.lateHeartbeats),
     snapshotApplyInProgress: () => Number(host.receiving),
     learnerPromoteSuccesses: of(({ cluster }) => cluster.changes.promotions.succeeded),
-    defragInflight: of(({ background }) => background.wholeState.underWay.defragment),
-    dbOpenReadTransactions: of(({ background }) => background.wholeState.underWay.backup),
+    defragInflight: of(({ background }) => background.fullScans.inProgress.defragment),
+    dbOpenReadTransactions: of(({ background }) => background.fullScans.inProgress.backup),
     dbCompactionKeys: of(({ machine }) => machine.store.stats.compactedRows),
     raftTerm: of(({ consensus }) => consensus.term),
     raftElections: of(({ consensus }) => consensus.elections),

@@ -11,7 +11,7 @@ import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
 
 export class BackgroundTasks {
-  readonly wholeState: FullScanOperations
+  readonly fullScans: FullScanOperations
   readonly space: SpaceQuota
   readonly memory: MemoryGuard
   readonly corruption: CorruptionCheck
@@ -24,12 +24,12 @@ export class BackgroundTasks {
     const { machine, clock, logger, observe } = parts
     this.#parts = parts
     this.#engineSizes = machine.engine.sizes()
-    this.wholeState = new FullScanOperations({ machine, clock, logger, observe })
+    this.fullScans = new FullScanOperations({ machine, clock, logger, observe })
     this.memory = new MemoryGuard(createMemoryBudget(parts.config), machine)
     this.space = createSpaceQuota(parts, isLeader, this.memory)
     this.#reclaimer = createSpaceReclaimer(parts)
     this.#compactor = createCompactor(parts)
-    this.corruption = createCorruptionCheck(parts, isLeader, this.wholeState)
+    this.corruption = createCorruptionCheck(parts, isLeader, this.fullScans)
   }
 
   start(): void {
@@ -134,7 +134,7 @@ function createCompactor({ config, clock, machine, consensus, logger }: MemberPa
 function createCorruptionCheck(
   parts: MemberParts,
   isLeader: () => boolean,
-  wholeState: FullScanOperations,
+  fullScans: FullScanOperations,
 ): CorruptionCheck {
   const { config, clock, machine } = parts
   return new CorruptionCheck({
@@ -144,7 +144,7 @@ function createCorruptionCheck(
     memberId: parts.memberId,
     others: () => machine.membership.members().flatMap(({ id }) => (id === parts.memberId ? [] : [id])),
     isLeader,
-    hashKv: (revision) => wholeState.hashKv(revision),
+    hashKv: (revision) => fullScans.hashKv(revision),
     hashesAreComparable: () => machine.membership.protocolLevel >= ProtocolLevel.UniformEmptyHash,
     raiseCorrupt: (id) => raiseCorrupt(parts, id),
     callTimeoutMs: memberRequestTimeoutMs(parts),

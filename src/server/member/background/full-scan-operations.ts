@@ -20,7 +20,7 @@ export interface FullScanOptions {
 export class FullScanOperations {
   readonly #options: FullScanOptions
   /** Defragmentations and backups in progress. */
-  readonly underWay = { defragment: 0, backup: 0 }
+  readonly inProgress = { defragment: 0, backup: 0 }
 
   constructor(options: FullScanOptions) {
     this.#options = options
@@ -44,12 +44,12 @@ export class FullScanOperations {
     const before = machine.engine.sizes().totalBytes
     const startedMs = clock.monotonicMs()
     logger.info('starting defragment', { 'current-db-size-bytes': before })
-    this.underWay.defragment++
+    this.inProgress.defragment++
     try {
       await machine.drain()
       await this.#timed('defragment', () => machine.engine.compact())
     } finally {
-      this.underWay.defragment--
+      this.inProgress.defragment--
     }
     const after = machine.engine.sizes().totalBytes
     logger.info('finished defragment', {
@@ -77,11 +77,11 @@ export class FullScanOperations {
   async *#timedChunks(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     const { clock, observe } = this.#options
     const startMs = clock.monotonicMs()
-    this.underWay.backup++
+    this.inProgress.backup++
     try {
       yield* pieces
     } finally {
-      this.underWay.backup--
+      this.inProgress.backup--
       observe?.onWork('backup', (clock.monotonicMs() - startMs) / 1000)
     }
   }

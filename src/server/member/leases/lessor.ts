@@ -159,7 +159,7 @@ export class Lessor {
    */
   async renew(id: bigint): Promise<number> {
     const { clock, leases } = this.#options
-    const askedMs = clock.monotonicMs()
+    const requestedMs = clock.monotonicMs()
     for (let confirmed = false; ; ) {
       if (!this.#expiry.primary) throw new Failure('NoLeader')
       const proposed = this.#checkpointing.get(id)
@@ -178,7 +178,7 @@ export class Lessor {
       }
       if (renewed === 'unknown') return 0
       if (renewed !== 'expired') {
-        if (!this.#quorum.covers(askedMs)) {
+        if (!this.#quorum.covers(requestedMs)) {
           // The lease is already extended, so it cannot expire while the response waits.
           await this.#quorum.confirmShared()
           continue

@@ -18,7 +18,7 @@ function leader() {
     heartbeatIntervalMs,
     isLeader: () => true,
     hasDiskFailed: () => false,
-    handOver: async () => void tries++,
+    stepDown: async () => void tries++,
   })
   const tick = async (): Promise<void> => {
     ticks++
@@ -76,7 +76,7 @@ test('a failed write is not logged as a disk that does not respond', (t) => {
       heartbeatIntervalMs,
       isLeader: () => false,
       hasDiskFailed: () => hasFailed,
-      handOver: async () => undefined,
+      stepDown: async () => undefined,
     }).tick()
     return warn.mock.callCount()
   })

@@ -22,7 +22,7 @@ export interface StalledMemberOptions {
   /**
    * Transfers leadership to a member that has all committed entries. Resolves on success or failure, and never rejects.
    */
-  readonly handOver: () => Promise<void>
+  readonly stepDown: () => Promise<void>
 }
 
 /** Maximum backoff, as a multiple of the stall threshold. */
@@ -58,7 +58,7 @@ export class StalledMember {
 
   async #transferLeadership(): Promise<void> {
     this.#transferring = true
-    await this.#options.handOver()
+    await this.#options.stepDown()
     this.#transferring = false
   }
 

@@ -70,7 +70,7 @@ export class Leadership {
    * that has been connected longest, or in a StatefulSet the lowest pod ordinal. Resolves even if the transfer fails.
    * @param to the minimum log index that the new leader must have
    */
-  async handOver({ to = 0 } = {}): Promise<void> {
+  async stepDown({ to = 0 } = {}): Promise<void> {
     if (!this.isLeader) return
     const { progress } = this.#options.consensus.fullStatus()
     const { memberId, peers, managed, confState, electionTimeoutMs, logger } = this.#options

@@ -11,7 +11,7 @@ import { MemberChanges, type MemberChangesOptions } from './member-changes.ts'
 const leading: MemberChangesOptions['leadership'] = {
   isLeader: true,
   waitForLeader: async () => true,
-  handOver: async () => undefined,
+  stepDown: async () => undefined,
   ask: () => assert.fail('a leader forwards nothing'),
 }
 

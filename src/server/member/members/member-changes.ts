@@ -10,7 +10,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { errorMessage } from '../../../base/error-message.ts'
+import { causeMessage, errorMessage } from '../../../base/error-message.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { podFromPeerUrl } from '../../../base/stateful-set-pod.ts'
 import { traceIds } from '../../../base/trace-ids.ts'
@@ -52,7 +52,7 @@ export interface MemberChangesOptions {
   readonly learnersMax: number
   readonly requestTimeoutMs: number
   readonly newId: () => bigint
-  readonly leadership: Pick<Leadership, 'isLeader' | 'waitForLeader' | 'handOver' | 'ask'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'waitForLeader' | 'stepDown' | 'ask'>
   /** True if a learner has enough of the log to become a voter. Called only on the leader. */
   readonly isCaughtUp: (id: bigint) => boolean
   readonly propose: (change: ConfChangeV1, span: Span | undefined) => ProposeResult
@@ -96,7 +96,7 @@ export class MemberChanges {
     })
     const { kind } = change
     // A leader that removes itself transfers leadership first, to avoid an election.
-    if (kind === Kind.REMOVE && change.memberId === ownId) await leadership.handOver()
+    if (kind === Kind.REMOVE && change.memberId === ownId) await leadership.stepDown()
     if (kind === Kind.PROMOTE && !(await leadership.waitForLeader())) throw new RequestError('NoLeader')
     const needsLeader = kind === Kind.PROMOTE || (guard !== undefined && kind !== Kind.UPDATE)
     if (needsLeader && !leadership.isLeader) return this.#forward(change)
@@ -130,7 +130,7 @@ export class MemberChanges {
       return LifecycleChangeResponse.encode(await this.make(LifecycleChangeRequest.decode(request)))
     } catch (error) {
       if (!(error instanceof RequestError) || error.reason !== 'QuorumAtRisk') throw error
-      return LifecycleChangeResponse.encode({ held: (error.cause instanceof Error ? error.cause : error).message })
+      return LifecycleChangeResponse.encode({ held: causeMessage(error) })
     }
   }
 

@@ -17,7 +17,7 @@ export const restoringName = 'member.restoring'
 export interface DataDirectory {
   readonly path: string
   /** See the field of the same name in `DirectoryLock`. */
-  readonly weakness: string | undefined
+  readonly limitation: string | undefined
   /** The directory that contains `state`. */
   readonly member: string
   readonly wal: string
@@ -57,8 +57,8 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
       await files.makeDirectory(walDir)
       locks.push(await lockDirectory(files, walDir))
     }
-    const weakness = locks.find((lock) => lock.weakness !== undefined)?.weakness
-    return { path, weakness, member, wal, release }
+    const limitation = locks.find((lock) => lock.limitation !== undefined)?.limitation
+    return { path, limitation, member, wal, release }
   } catch (error) {
     await release()
     throw error

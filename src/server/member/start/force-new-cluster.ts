@@ -76,7 +76,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
       onDowngrade: noop,
       onAuthApplied: noop,
       onDiskFailure: onFatal,
-      onIndexNotKept: noop,
+      onCheckpointFailed: noop,
       onBackendCommit: noop,
       onApplied: noop,
     },

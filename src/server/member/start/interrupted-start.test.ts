@@ -31,7 +31,7 @@ const directory: DataDirectory = {
   path: '/data',
   member: '/data/member',
   wal: '/wal',
-  weakness: undefined,
+  limitation: undefined,
   release: async () => undefined,
 }
 

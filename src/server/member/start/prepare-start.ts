@@ -69,7 +69,7 @@ export interface PrepareOptions extends Omit<OpenMemberOptions, 'peers' | 'confi
 }
 
 /** @returns whether this start bootstrapped a new cluster, rather than reopening or joining one */
-export async function prepareStart(options: PrepareOptions): Promise<{ readonly founded: boolean }> {
+export async function prepareStart(options: PrepareOptions): Promise<{ readonly bootstrapped: boolean }> {
   const { files, directory, backup } = options
   const etcd = await findEtcdData(files, directory)
   if (!(await hasLog(files, directory, etcd)) || (await removeUnfinishedLog(files, directory))) {
@@ -88,7 +88,7 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     requestedForceMode(options.config) ??
     (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'keepRevisions' : undefined)
   if (forceMode !== undefined) await runForceNewCluster(options, forceMode)
-  return { founded: false }
+  return { bootstrapped: false }
 }
 
 async function warnOfStaleDatabase({ files, logger }: PrepareOptions, { database }: EtcdData): Promise<void> {
@@ -136,7 +136,7 @@ async function recoverState({ files, directory, logger, config }: PrepareOptions
   logger.info('migrated the state to another storage engine', { from, to })
 }
 
-async function bootstrap(options: PrepareOptions): Promise<{ readonly founded: boolean }> {
+async function bootstrap(options: PrepareOptions): Promise<{ readonly bootstrapped: boolean }> {
   const { config, bootstrapProblem, discover, clock, entropy, tls, peerSecret, logger } = options
   const problem = config.join.length > 0 ? undefined : await bootstrapProblem()
   if (problem !== undefined) throw new Error(problem)
@@ -151,7 +151,7 @@ async function bootstrap(options: PrepareOptions): Promise<{ readonly founded: b
       ...((await discover?.()) ?? { initialCluster: config.initialCluster, token: config.initialClusterToken }),
     })
   })
-  return { founded: config.admitted === undefined && !joins }
+  return { bootstrapped: config.admitted === undefined && !joins }
 }
 
 function initialize<T extends InitialLog>(options: PrepareOptions, fill: (engine: Engine) => Promise<T>): Promise<T> {
@@ -178,7 +178,7 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
  * Imports etcd's data on the first start, ignoring the bootstrap flags. etcd can still start on the directory until the
  * import completes.
  */
-async function adopt(options: PrepareOptions, data: EtcdData): Promise<{ readonly founded: boolean }> {
+async function adopt(options: PrepareOptions, data: EtcdData): Promise<{ readonly bootstrapped: boolean }> {
   const { files, logger, directory } = options
   const { revision, members, memberId, clusterId } = await initialize(options, (engine) =>
     adoptEtcdData({ files, data, engine }),
@@ -192,5 +192,5 @@ async function adopt(options: PrepareOptions, data: EtcdData): Promise<{ readonl
     'cluster-id': hexId(clusterId),
   })
   await warnOfStaleDatabase(options, data)
-  return { founded: false }
+  return { bootstrapped: false }
 }

@@ -25,7 +25,7 @@ export interface SameClusterOptions {
   readonly tls: PeerTls | undefined
   readonly logger: Logger
   /** True if this start bootstrapped the cluster. Peers from another cluster then cause a wait instead of an error. */
-  readonly founding: boolean
+  readonly bootstrapping: boolean
   /** Returns the other members' peer URLs. An empty list ends the check. */
   readonly others: () => readonly string[]
 }
@@ -39,7 +39,7 @@ export async function checkSameCluster({
   clock,
   tls,
   logger,
-  founding,
+  bootstrapping,
   others,
 }: SameClusterOptions): Promise<void> {
   let reported = false
@@ -52,7 +52,7 @@ export async function checkSameCluster({
       if (at >= 0) {
         const text = `the member at ${urls[at]} belongs to cluster ${hexId(clusterIds[at] ?? 0n)}, this one to ${hexId(clusterId)}`
         const advice = 'check --data-dir, --initial-cluster and its token'
-        if (!founding) throw new StartupError('wrongCluster', `${text}: ${advice}`)
+        if (!bootstrapping) throw new StartupError('wrongCluster', `${text}: ${advice}`)
         if (!reported)
           logger.warn(`${text}: waiting for that member to be replaced; if no replacement is planned, ${advice}`)
         reported = true

@@ -8,16 +8,22 @@ import { Command } from '../../../generated/keelson/raft.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
-for (const { name, blockMs, toStart, kept, told } of [
-  { name: 'writes an index checkpoint', blockMs: 1_000, toStart: true, kept: true, told: [] },
+for (const { name, blockMs, willReopen, kept, told } of [
+  { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, kept: true, told: [] },
   {
     name: 'abandons the index checkpoint after 5 s',
     blockMs: 3_000,
-    toStart: true,
+    willReopen: true,
     kept: false,
     told: ['it was not finished in time'],
   },
-  { name: 'that will not be reopened writes no index checkpoint', blockMs: 0, toStart: false, kept: false, told: [] },
+  {
+    name: 'that will not be reopened writes no index checkpoint',
+    blockMs: 0,
+    willReopen: false,
+    kept: false,
+    told: [],
+  },
 ]) {
   test(`closing a state machine ${name}`, async () => {
     const memory = await openEngine({ kind: 'memory', directory: '/state', files: new SimulatedDisk(1).start() })
@@ -29,12 +35,12 @@ for (const { name, blockMs, toStart, kept, told } of [
       nowMs += blockMs
     }
     const heard: string[] = []
-    const onIndexNotKept = ({ message }: Error): void => void heard.push(message)
-    const machine = await openStateMachine(Object.assign(memory, { kept: copy }), { onIndexNotKept }, () => nowMs)
+    const onCheckpointFailed = ({ message }: Error): void => void heard.push(message)
+    const machine = await openStateMachine(Object.assign(memory, { kept: copy }), { onCheckpointFailed }, () => nowMs)
     const request = { case: 'put' as const, value: PutRequest.create({ key: 'a' }) }
     const data = Command.encode({ id: 7n, term: 0n, header: undefined, request })
     await machine.apply([{ type: 'normal', index: machine.appliedIndex + 1, term: 1, data }])
-    await machine.close({ toStart })
+    await machine.close({ willReopen })
     assert.equal(copy.blocks.length > 0, kept)
     assert.deepEqual(heard, told)
   })

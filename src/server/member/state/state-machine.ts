@@ -12,27 +12,20 @@
  * - the write-behind buffer is full.
  */
 
-import { assert, unreachable } from '../../../base/assert.ts'
+import { assert } from '../../../base/assert.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { decodeConfChange, MalformedConfChange } from '../../../consensus/raft/conf-change-codec.ts'
-import {
-  type ConfChange,
-  type ConfChangeSingle,
-  type ConfState,
-  isConfChangeV1,
-  toConfChangeV2,
-} from '../../../consensus/raft/conf-state.ts'
+import { type ConfState, isConfChangeV1, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
-import type { Span } from '../../../platform/telemetry/tracing.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
 import { checkCommandPermission } from '../../../state/auth/permission-checks.ts'
 import { type AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { type Lease, Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
+import { Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome, type PausedApply } from '../../../state/mvcc/requests.ts'
 import { Store, type StoreOptions } from '../../../state/mvcc/store.ts'
 import { WatchHub } from '../../../state/mvcc/watch-hub.ts'
@@ -40,56 +33,15 @@ import { Counts, readApplied, verifyCounts } from '../../../storage/engine/appli
 import type { Engine, EngineWrite } from '../../../storage/engine/engine.ts'
 import { WriteBehind, type WriteBehindOptions } from '../../../storage/engine/write-behind.ts'
 import { decodeCommandBody } from '../loop/command-prefix.ts'
-import type { Finish, PendingRequest } from '../loop/proposals.ts'
+import type { Finish } from '../loop/proposals.ts'
 import type { CommandRequest } from '../member-port.ts'
-import type { EntrySpans } from '../tracing/entry-spans.ts'
 import { checkBlockingAlarm } from './alarm-check.ts'
 import { AppliedProposals } from './applied-proposals.ts'
+import { applyAuthCommand } from './auth-commands.ts'
 import { decodeConfState, encodeConfState, readEmbeddedProposals } from './conf-state-record.ts'
+import type { StateMachineHooks } from './hooks.ts'
+import { applyMemberChange } from './member-commands.ts'
 import { leaseGrantCost, putCost, txnPutCost } from './quota.ts'
-
-export interface StateMachineHooks {
-  /**
-   * Removes and returns the local request that is waiting for the entry with these bytes. `epoch` is the entry's index
-   * if proposal ids are enabled, otherwise 0.
-   */
-  take(data: Buffer, epoch: number): PendingRequest | undefined
-  /** Applies a configuration change to the Raft core and returns the new configuration. */
-  applyConfChange(change: ConfChange): ConfState
-  /**
-   * True if a request that grew the store must return `NoSpace` even though it was applied, because it exceeded the
-   * quota.
-   */
-  overQuota(costBytes: number): boolean
-  /** Called after the first entry of `term` is applied. No entry of an earlier term follows. */
-  onTerm(term: number): void
-  onLeaseGranted(lease: Lease): void
-  onLeaseCheckpoint?(lease: Lease): void
-  onLeaseRevoked(id: bigint): void
-  /** Called when a configuration change is applied, or rejected at apply time. */
-  onConfChange(changeId: bigint, failed: Reason | undefined): void
-  onClusterVersion(change: { readonly from: string | undefined; readonly to: string }): void
-  /** Called when a downgrade starts or ends. */
-  onDowngrade(): void
-  /** Called after a command about users, roles or tokens is applied. `index` is its entry's index. */
-  onAuthApplied(request: CommandRequest, index: number): void
-  /** Called once a compaction's rows are deleted from this member. */
-  onCompacted(): void
-  /** Called when the engine's disk fails. Nothing more is written to it, and the log must not be truncated. */
-  onDiskFailure(error: Error): void
-  /** Called when an index checkpoint could not be written, which makes the next start slower. */
-  onIndexNotKept(error: Error): void
-  onBackendCommit(seconds: number): void
-  /**
-   * Called after a command is applied or rejected. `kind` is undefined for an unknown command, and `span` is set if it
-   * is traced.
-   */
-  onApplied(kind: CommandKind | undefined, ok: boolean, seconds: number, span: Span | undefined): void
-  /** Set only if tracing is enabled. */
-  readonly spans?: Pick<EntrySpans, 'onCommand' | 'dispatch' | 'onFlushed'> | undefined
-}
-
-export type CommandKind = CommandRequest['case']
 
 export interface StateMachineOptions {
   readonly engine: Engine
@@ -122,9 +74,9 @@ interface PendingCompletion {
   readonly result: unknown
 }
 
-/** A partly applied entry. `goOn` runs its next step, and returns undefined once the entry is fully applied. */
+/** A partly applied entry. `resume` runs its next step, and returns undefined once the entry is fully applied. */
 interface PausedEntry extends Pick<PausedApply<unknown>, 'rows'> {
-  readonly goOn: () => PausedEntry | undefined
+  readonly resume: () => PausedEntry | undefined
 }
 
 export class StateMachine {
@@ -241,7 +193,7 @@ export class StateMachine {
       },
       onCompacted: () => options.hooks.onCompacted(),
       onFailure: (error) => options.hooks.onDiskFailure(error),
-      onIndexNotKept: (error) => options.hooks.onIndexNotKept(error),
+      onCheckpointFailed: (error) => options.hooks.onCheckpointFailed(error),
     })
     verifyCounts(applied.rows, counts, engine.directory)
     machine = new StateMachine(options, {
@@ -356,14 +308,14 @@ export class StateMachine {
     return index
   }
 
-  /** @param toStart true if the next start will use this state, in which case an index checkpoint is written */
-  async close({ toStart = false } = {}): Promise<void> {
+  /** @param willReopen true if the next start will use this state, in which case an index checkpoint is written */
+  async close({ willReopen = false } = {}): Promise<void> {
     const startMs = this.#nowMs()
     await this.hub.close()
-    await this.store.close(() => toStart && this.#nowMs() - startMs < maxCheckpointMs)
+    await this.store.close(() => willReopen && this.#nowMs() - startMs < maxCheckpointMs)
     if (this.#writeBehind.failed === undefined) {
       await this.#writeBehind.drain()
-      if (toStart) await this.store.writeFinalCheckpoint()
+      if (willReopen) await this.store.writeFinalCheckpoint()
     }
     await this.engine.close()
   }
@@ -385,7 +337,7 @@ export class StateMachine {
       if (this.appliedIndex > this.#finishedIndex) await this.#finishBatch()
       await this.store.prepare(paused)
       this.#steps++
-      paused = paused.goOn() ?? this.#applyNext(entries)
+      paused = paused.resume() ?? this.#applyNext(entries)
     }
     await this.#finishBatch()
   }
@@ -471,7 +423,7 @@ export class StateMachine {
     { ok, failed, pause }: Outcome<unknown>,
   ): PausedEntry | undefined {
     if (pause !== undefined) {
-      return { rows: pause.rows, goOn: () => this.#onCommand(entry, request, pause.goOn()) }
+      return { rows: pause.rows, resume: () => this.#onCommand(entry, request, pause.resume()) }
     }
     this.appliedProposals.record(entry.data)
     this.#observe(entry.index, request, ok, failed === undefined || failed === 'Compacted')
@@ -564,7 +516,7 @@ export class StateMachine {
         return this.#applyAuthenticate(request, index)
       default: {
         const { auth } = this
-        const failed = changeAuth(auth, request, this.membership.protocolLevel)
+        const failed = applyAuthCommand(auth, request, this.membership.protocolLevel)
         if (failed !== undefined) return { failed }
         this.#hooks.onAuthApplied(request, index)
         return { ok: { revision: this.store.revision } }
@@ -640,7 +592,7 @@ export class StateMachine {
       const memberChange = MemberChange.decode(context)
       // The change was based on a different member list. Every member rejects it identically.
       if (memberChange.expected !== '' && memberChange.expected !== this.membership.digest) failed = 'MembersChanged'
-      for (const { type } of changes) failed ??= this.#changeMember(type, memberChange)
+      for (const { type } of changes) failed ??= applyMemberChange(this.membership, type, memberChange)
       this.appliedProposals.dropRemovedMembers()
     }
     if (failed === undefined) {
@@ -649,61 +601,5 @@ export class StateMachine {
     }
     const changeId = isConfChangeV1(change) ? change.id : 0n
     this.#confChanges.push({ changeId, failed })
-  }
-
-  #changeMember(type: ConfChangeSingle['type'], memberChange: MemberChange): Reason | undefined {
-    const { id, name, peerUrls, clientUrls, volumeId } = memberChange
-    const changed = (() => {
-      switch (type) {
-        case 'addNode':
-          if (memberChange.promote) return this.membership.promote(id)
-          return this.membership.add({ id, name, peerUrls, clientUrls, isLearner: false })
-        case 'addLearnerNode':
-          return this.membership.add({ id, name, peerUrls, clientUrls, isLearner: true, volumeId })
-        case 'removeNode':
-          return this.membership.remove(id)
-        case 'updateNode':
-          return this.membership.update(id, peerUrls)
-        default:
-          return unreachable(type)
-      }
-    })()
-    if ('failed' in changed) return changed.failed
-    if (type !== 'removeNode' && memberChange.placement.length > 0) {
-      this.membership.place(id, Buffer.from(memberChange.placement))
-    }
-    return undefined
-  }
-}
-
-/** Applies a change to users or roles. Returns the failure reason, if any. */
-function changeAuth(auth: AuthStore, request: CommandRequest, level: number): Reason | undefined {
-  switch (request.case) {
-    case 'authEnable':
-      return auth.enable()
-    case 'authDisable':
-      auth.disable()
-      return undefined
-    case 'authUserAdd':
-      return auth.addUser(request.value)
-    case 'authUserDelete':
-      return auth.deleteUser(request.value.name)
-    case 'authUserChangePassword':
-      return auth.changePassword(request.value)
-    case 'authUserGrantRole':
-      return auth.grantRole(request.value.user, request.value.role)
-    case 'authUserRevokeRole':
-      return auth.revokeRole(request.value.name, request.value.role)
-    case 'authRoleAdd':
-      return auth.addRole(request.value.name)
-    case 'authRoleDelete':
-      return auth.deleteRole(request.value.role)
-    case 'authRoleGrantPermission':
-      return auth.grantPermission(request.value.name, request.value.perm, level >= ProtocolLevel.RepeatedPermissions)
-    case 'authRoleRevokePermission':
-      return auth.revokePermission(request.value.role, request.value)
-    default:
-      // Commands of services that this version does not implement and never proposes.
-      return 'NotCapable'
   }
 }

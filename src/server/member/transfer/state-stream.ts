@@ -81,8 +81,8 @@ function join(rows: readonly Row[], bytes: number): Buffer {
     chunk.writeUInt32LE(end - from, at)
     chunk.set(value, from)
     chunk.set(key, from + value.length)
-    const laid = chunk.subarray(from, end)
-    finishPackedRow(laid, key.length)
+    const packed = chunk.subarray(from, end)
+    finishPackedRow(packed, key.length)
     at = end
   }
   return chunk
@@ -125,13 +125,13 @@ async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): Asy
       const end = from <= chunk.length ? from + chunk.readUInt32LE(at) : Number.POSITIVE_INFINITY
       if (end > chunk.length || end - from <= trailerBytes)
         throw new SnapshotStreamError('the snapshot has an incomplete row')
-      const laid = chunk.subarray(from, end)
-      const space = spaceOf(getPackedKey(laid))
+      const packed = chunk.subarray(from, end)
+      const space = spaceOf(getPackedKey(packed))
       if (space === undefined || !replicatedSpaces.includes(space)) {
         throw new SnapshotStreamError('the snapshot has a row outside the replicated key spaces')
       }
       counts.add(space, 1)
-      rows.push({ laid })
+      rows.push({ packed })
       at = end
     }
     yield rows

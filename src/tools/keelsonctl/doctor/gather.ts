@@ -20,7 +20,7 @@ export async function gatherCertificates(
   const { cert } = own.tls ?? {}
   if (cert === undefined) return presented
   const { validTo, subject } = new X509Certificate(cert)
-  return [...presented, { shownBy: own.path, subject, validToMs: Date.parse(validTo), trouble: '' }]
+  return [...presented, { presentedBy: own.path, subject, validToMs: Date.parse(validTo), trouble: '' }]
 }
 
 /** An endpoint without a scheme uses TLS if the client has TLS settings. */
@@ -37,10 +37,10 @@ async function inspectCertificate(
   try {
     const certificate = await fetchCertificate(endpoint, tls, timeoutMs)
     const { subject = '', validToMs } = certificate ?? {}
-    return { shownBy: address, subject, validToMs, trouble: '' }
+    return { presentedBy: address, subject, validToMs, trouble: '' }
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    return { shownBy: address, subject: '', validToMs: undefined, trouble: error.message }
+    return { presentedBy: address, subject: '', validToMs: undefined, trouble: error.message }
   }
 }
 

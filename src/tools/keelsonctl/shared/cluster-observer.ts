@@ -5,6 +5,7 @@
  * advertised URLs, which may be unreachable from the operator's machine.
  */
 
+import { causeMessage } from '../../../base/error-message.ts'
 import type { AlarmMember, Client, Member, Members, StatusResponse, TlsOptions } from '../../../client/index.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../doctor/cluster-view.ts'
 import { MetricsText } from '../../doctor/metrics-text.ts'
@@ -95,7 +96,7 @@ export class ClusterObserver {
       return { endpoint, status, roundTripMs: performance.now() - start }
     } catch (error) {
       if (!(error instanceof Error)) throw error
-      return error.cause instanceof Error ? error.cause.message : error.message
+      return causeMessage(error)
     }
   }
 

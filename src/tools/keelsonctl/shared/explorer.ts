@@ -35,8 +35,7 @@ export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buff
 }
 
 export function checkFlagRange(flag: string, value: number, min: number, max: number): number {
-  if (value < min || value > max)
-    throw badArguments(`--${flag} is ${value}: expected a number from ${min} to ${max}`)
+  if (value < min || value > max) throw badArguments(`--${flag} is ${value}: expected a number from ${min} to ${max}`)
   return value
 }
 

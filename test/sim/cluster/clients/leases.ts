@@ -18,23 +18,23 @@ export function holdLeases(world: World, name: string): Promise<void> {
 
 async function hold(client: Client, key: string): Promise<void> {
   const { world, random } = client
-  let askedMs = world.nowMs
+  let requestedMs = world.nowMs
   const { id, ttl } = await client.call(lease.leaseGrant, {
     ttl: random.between(2, longestTtlSeconds * world.profile.stretch),
   })
-  world.history.onPromised(key, askedMs + ttl * 1000)
+  world.history.onPromised(key, requestedMs + ttl * 1000)
   await client.call(kv.put, { key, lease: id })
   for (let renewals = random.below(6); renewals > 0 && world.busy; renewals--) {
     const left = await catchCallFailed(client.call(lease.leaseTimeToLive, { id }, { deadlineMs: 300 }))
     if (!(left instanceof CallFailed) && left.ttl < 0) return world.history.onGone(key)
     await client.pause(ttl * 500)
-    askedMs = world.nowMs
+    requestedMs = world.nowMs
     const renewed = await catchCallFailed(client.call(lease.leaseKeepAlive, { id }))
     if (renewed instanceof CallFailed) continue
     if (renewed.ttl <= 0) return world.history.onGone(key)
-    world.history.onPromised(key, askedMs + renewed.ttl * 1000)
-    checkSuccessor(world, renewed, askedMs)
-    const untilMs = askedMs + renewed.ttl * 1000
+    world.history.onPromised(key, requestedMs + renewed.ttl * 1000)
+    checkSuccessor(world, renewed, requestedMs)
+    const untilMs = requestedMs + renewed.ttl * 1000
     world.outside.after(checkpointAppliedMs, () => checkCheckpoint(world, renewed, untilMs))
   }
 }
@@ -63,11 +63,11 @@ function checkCheckpoint(
 export function checkSuccessor(
   { leader, nowMs, story }: World,
   { header, id, ttl }: LeaseKeepAliveResponse,
-  askedMs: number,
+  requestedMs: number,
 ): void {
   if (leader?.member === undefined || leader.member.raftTerm <= (header?.raftTerm ?? 0)) return
   const earlyMs =
-    askedMs + ttl * 1000 - nowMs - (leader.member.leases.lessor.remainingMs(id) ?? Number.POSITIVE_INFINITY)
+    requestedMs + ttl * 1000 - nowMs - (leader.member.leases.lessor.remainingMs(id) ?? Number.POSITIVE_INFINITY)
   if (earlyMs <= 0) return
   story.fail(
     'no lease ends early',

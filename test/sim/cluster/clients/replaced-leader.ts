@@ -23,9 +23,9 @@ export async function probeReplacedLeaders(world: World): Promise<void> {
 
 async function renew(client: Client, at: Machine): Promise<void> {
   const id = [...(at.member?.machine.leases.list() ?? [])].at(-1)?.id ?? 0n
-  const askedMs = client.world.nowMs
+  const requestedMs = client.world.nowMs
   const renewed = await client.call(lease.leaseKeepAlive, { id }, { at, deadlineMs })
-  if (renewed.ttl > 0) checkSuccessor(client.world, renewed, askedMs)
+  if (renewed.ttl > 0) checkSuccessor(client.world, renewed, requestedMs)
 }
 
 /** Queries the old leader for a lease and a revision that it may not know yet. `Client` checks the revision. */

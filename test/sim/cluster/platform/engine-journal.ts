@@ -11,7 +11,7 @@ import type { EngineWrite } from '../../../../src/storage/engine/engine.ts'
 const name = 'CURRENT'
 const headerBytes = 8
 
-type Fields = Partial<Record<'key' | 'value' | 'laid' | 'note', Buffer | undefined>>
+type Fields = Partial<Record<'key' | 'value' | 'packed' | 'note', Buffer | undefined>>
 
 export class EngineJournal {
   readonly #file: OpenFile
@@ -50,7 +50,7 @@ export class EngineJournal {
 /** | crc32c of the rest u32 | size u32 | for each of the four fields of each write: length i32 (-1: absent), bytes | */
 function encodeRecord(ops: readonly Fields[]): Buffer {
   const fields: (Buffer | undefined)[] = []
-  for (const { key, value, laid, note } of ops) fields.push(key, value, laid, note)
+  for (const { key, value, packed, note } of ops) fields.push(key, value, packed, note)
   const record = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), headerBytes))
   let at = record.writeUInt32LE(record.length, 4)
   for (const field of fields) {
@@ -73,7 +73,7 @@ function wholePrefix(file: Buffer): EngineWrite[] {
     const end = at + file.readUInt32LE(at + 4)
     if (end < at + headerBytes || file.readUInt32LE(at) !== crc32c(file.subarray(at + 4, end))) break
     at += headerBytes
-    while (at < end) ops.push({ key: field(), value: field(), laid: field(), note: field() })
+    while (at < end) ops.push({ key: field(), value: field(), packed: field(), note: field() })
   }
   return ops as EngineWrite[]
 }

@@ -14,7 +14,7 @@ import { SeededEntropy } from '../../../support/simulated/entropy.ts'
 
 class Task implements ExpiryHeapEntry, Timer {
   at = Number.NaN
-  slot = -1
+  position = -1
   readonly owner: Process
   run: (() => void) | undefined
 
@@ -53,7 +53,7 @@ export class Scheduler {
   }
 
   remove(task: Task): void {
-    if (task.slot >= 0) this.#tasks.remove(task)
+    if (task.position >= 0) this.#tasks.remove(task)
   }
 
   /** Resolves after `stop`. An exception from a task is uncaught, as in a real process. */

@@ -21,10 +21,10 @@ let currentPercent = 0
  * recompile its built-in modules, which slows startup.
  */
 export function startHeapGrowthTuning(): void {
-  setInterval(() => fitHeapRoom(getHeapStatistics().used_heap_size), tuneIntervalMs).unref()
+  setInterval(() => tuneHeapGrowth(getHeapStatistics().used_heap_size), tuneIntervalMs).unref()
 }
 
-export function fitHeapRoom(usedBytes: number): void {
+export function tuneHeapGrowth(usedBytes: number): void {
   const needed = (100 * headroomBytes) / usedBytes
   // Round to steps so that the flag rarely changes. A large heap already has enough headroom.
   const percent = needed < 25 ? 0 : Math.min(percentMax, 50 * Math.ceil(needed / 50))

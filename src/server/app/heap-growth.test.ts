@@ -4,9 +4,9 @@ import { test } from 'node:test'
 
 test('V8 applies the heap growth factor, which shrinks as the heap grows', () => {
   const program = `
-    import { fitHeapRoom } from './src/server/app/heap-room.ts'
+    import { tuneHeapGrowth } from './src/server/app/heap-growth.ts'
     for (const mib of [20, 50, 100, 200]) {
-      fitHeapRoom(mib * 2 ** 20)
+      tuneHeapGrowth(mib * 2 ** 20)
       gc()
     }`
   const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose']

@@ -14,7 +14,7 @@ function hasNotifySocket(): boolean {
   return (process.env['NOTIFY_SOCKET'] ?? '') !== ''
 }
 
-export async function tellSystemd(state: 'READY=1' | 'STOPPING=1', logger: Logger): Promise<void> {
+export async function reportToSystemd(state: 'READY=1' | 'STOPPING=1', logger: Logger): Promise<void> {
   if (!hasNotifySocket()) return
   logger.info('notifying init daemon', { state })
   try {

@@ -1,0 +1,34 @@
+import { unreachable } from '../../../base/assert.ts'
+import type { Reason } from '../../../base/errors.ts'
+import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
+import type { MemberChange } from '../../../generated/keelson/raft.ts'
+import type { Membership } from '../../../state/cluster/membership.ts'
+
+/** Applies one change to the member list. Returns the failure reason, if any. */
+export function applyMemberChange(
+  membership: Membership,
+  type: ConfChangeSingle['type'],
+  memberChange: MemberChange,
+): Reason | undefined {
+  const { id, name, peerUrls, clientUrls, volumeId } = memberChange
+  const changed = (() => {
+    switch (type) {
+      case 'addNode':
+        if (memberChange.promote) return membership.promote(id)
+        return membership.add({ id, name, peerUrls, clientUrls, isLearner: false })
+      case 'addLearnerNode':
+        return membership.add({ id, name, peerUrls, clientUrls, isLearner: true, volumeId })
+      case 'removeNode':
+        return membership.remove(id)
+      case 'updateNode':
+        return membership.update(id, peerUrls)
+      default:
+        return unreachable(type)
+    }
+  })()
+  if ('failed' in changed) return changed.failed
+  if (type !== 'removeNode' && memberChange.placement.length > 0) {
+    membership.place(id, Buffer.from(memberChange.placement))
+  }
+  return undefined
+}
