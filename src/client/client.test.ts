@@ -410,6 +410,69 @@ const wrongArguments: readonly (readonly [what: string, call: (client: Client) =
     /an endpoint must be a string, got number 2379/,
   ],
   ['no endpoints', () => new Client({ endpoints: undefined as never }), /endpoints must be a list of strings/],
+  ['a missing endpoint', () => new Client({ endpoints: [undefined as never] }), /an endpoint must be .* got undefined/],
+  [
+    'a misspelled client option',
+    () => new Client({ hosts: 'a:1' } as never),
+    /Client has no option hosts \(got string a:1\): use endpoints/,
+  ],
+  [
+    'a misplaced password',
+    () => new Client({ endpoints: 'a:1', password: 'x' } as never),
+    /no option password \(got string\)/,
+  ],
+  [
+    'credentials without a user',
+    () => new Client({ endpoints: 'a:1', credentials: { password: 'x' } as never }),
+    /credentials.user must be a string/,
+  ],
+  [
+    'an unknown option',
+    (client) => client.put('k', 'v', { ttl: 5 } as never),
+    /put has no option ttl \(got number 5\): use leaseId/,
+  ],
+  ['a range for one key', (client) => client.get('k', { prefix: true } as never), /get has no option prefix/],
+  [
+    'a string as flag',
+    ({ kv }) => kv.delete('k', { prefix: 'true' as never }),
+    /prefix must be a boolean, got string true/,
+  ],
+  [
+    'a number as options',
+    ({ kv }) => kv.put('k', 'v', 5 as never),
+    /options of put must be a plain object, got number 5/,
+  ],
+  [
+    'a string as timeout',
+    ({ auth }) => auth.users({ timeoutMs: '5s' as never }),
+    /timeoutMs must be a number, got string 5s/,
+  ],
+  ['an unknown order', ({ kv }) => kv.get('k', { order: 'desc' as never }), /order must be one of .* got string desc/],
+  ['an unknown filter', (client) => client.watch('k', { without: 'put' as never }), /without must be one of/],
+  ['an unknown operator', () => compare.version('k', '>=' as never, 1), /operator must be one of .* got string >=/],
+  ['a string as version', () => compare.version('k', '=', '1' as never), /version must be an integer/],
+  ['a misspelled branch', ({ kv }) => kv.txn({ else: [] } as never), /a transaction has no option else/],
+  [
+    'a plain object as operation',
+    ({ kv }) => kv.txn({ success: [{ put: 'k' } as never] }),
+    /an entry of success must be built with op/,
+  ],
+  ['no lease', ({ leases }) => leases.revoke(undefined as never), /a lease id must be .* got undefined/],
+  ['a lease beyond 64 bits', ({ leases }) => leases.revoke(2n ** 64n), /at most 64 bits/],
+  ['no revision', ({ kv }) => kv.compact(undefined as never), /revision must be an integer, got undefined/],
+  ['a string as member', ({ cluster }) => cluster.remove('8e9e' as never), /a member id must be .* got string 8e9e/],
+  ['an unknown access', ({ auth }) => auth.grantPermission('r', 'rw' as never, 'k'), /access must be one of/],
+  ['no user name', ({ auth }) => auth.deleteUser(undefined as never), /name must be a string/],
+  ['half a surrogate pair', (client) => client.put('k', 'a\ud83d'), /lone surrogate at index 1/],
+  ['undefined as JSON', (client) => client.putJson('k', undefined), /cannot store undefined/],
+  ['NaN in JSON', (client) => client.putJson('k', { port: Number.NaN }), /number NaN as JSON \(property port\)/],
+  ['a Map as JSON', (client) => client.putJson('k', new Map()), /cannot store object Map/],
+  ['a value as updater', (client) => client.update('k', 'v' as never), /update function must be a function/],
+  ['a lock without a function', (client) => client.lock('k', undefined as never), /must be a function/],
+  ['no election name', (client) => client.elect(undefined as never, () => {}), /election name must be a string/],
+  ['an object to register', (client) => client.register('k', {} as never), /a value must be a string or bytes/],
+  ['no cache prefix', (client) => client.cache(undefined as never), /cache prefix must be a string/],
+  ['no namespace prefix', (client) => client.namespace(undefined as never), /namespace prefix must be/],
 ]
 for (const [what, call, text] of wrongArguments) {
   test(`invalid arguments are reported before anything is sent: ${what}`, async () => {
@@ -428,4 +491,24 @@ test('endpoints can be one comma-separated string, and a lease id can be a numbe
   await using client = new Client({ endpoints: ` ${server.endpoint} , ${server.endpoint}` })
   assert.deepEqual(client.endpoints, [server.endpoint])
   assert.equal((await client.kv.put('k', 'v', { leaseId: 7 as never })).header.revision, 7)
+})
+
+test('a closed client rejects every call, including a call that has not connected yet', async () => {
+  await using server = await FakeServer.start(unaryHandler(put, () => ({ header })))
+  const client = new Client({ endpoints: server.endpoint })
+  const early = client.put('k', 'v')
+  client.close()
+  const calls = [
+    early,
+    client.get('k'),
+    client.namespace('n/').put('k', 'v'),
+    client.update('k', () => ''),
+    client.lock('k', () => {}),
+    client.elect('k', () => {}),
+    client.register('k', 'v'),
+    client.cache('k'),
+    client.watch('k')[Symbol.asyncIterator]().next(),
+  ]
+  const closed = { reason: 'Canceled', message: /this client is closed/ }
+  await Promise.all(calls.map((call) => assert.rejects(call, closed)))
 })

@@ -2,26 +2,21 @@
  * A client for the etcd v3 API. It works with both Keelson and etcd.
  *
  *   await using client = new Client({ endpoints: ['10.0.0.1:2379', '10.0.0.2:2379'] })
- *   await client.kv.put('greeting', 'hello')
+ *   await client.put('greeting', 'hello')
  *   for await (const { events } of client.watch('greeting')) …
  */
 
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
+import { checkOptions } from './arguments.ts'
 import { Auth } from './auth.ts'
 import { Cluster } from './cluster.ts'
-import { Election } from './election.ts'
 import { callError } from './errors.ts'
-import type { Bytes } from './keys.ts'
-import { Kv } from './kv.ts'
-import { Leases } from './leases.ts'
+import { KeyPrefix } from './key-prefix.ts'
 import { Maintenance } from './maintenance.ts'
-import { Session, type SessionOptions } from './session.ts'
-import { type CallOptions, type ClientOptions, Transport } from './transport.ts'
-import { Watch, type WatchOptions } from './watch.ts'
+import { Namespace } from './namespace.ts'
+import { type CallOptions, type ClientOptions, callRules, Transport } from './transport.ts'
 
-export class Client implements AsyncDisposable {
-  readonly kv: Kv
-  readonly leases: Leases
+export class Client extends Namespace implements AsyncDisposable {
   readonly cluster: Cluster
   readonly maintenance: Maintenance
   readonly auth: Auth
@@ -30,12 +25,12 @@ export class Client implements AsyncDisposable {
   /**
    * Does not connect until the first call.
    * @param options client options, or a transport shared with other clients
-   * @throws TypeError if an endpoint is invalid
+   * @throws TypeError if an endpoint or an option is invalid
    */
   constructor(options: ClientOptions | Transport) {
-    this.#transport = options instanceof Transport ? options : new Transport(options)
-    this.kv = new Kv(this.#transport)
-    this.leases = new Leases(this.#transport)
+    const transport = options instanceof Transport ? options : new Transport(options)
+    super(transport, KeyPrefix.none)
+    this.#transport = transport
     this.cluster = new Cluster(this.#transport)
     this.maintenance = new Maintenance(this.#transport)
     this.auth = new Auth(this.#transport)
@@ -50,28 +45,13 @@ export class Client implements AsyncDisposable {
     this.#transport.setEndpoints(endpoints)
   }
 
-  /** Watches a key or a range. Nothing is sent until the watch is iterated. */
-  watch(key: Bytes, options: WatchOptions = {}): Watch {
-    return new Watch(this.#transport, key, options)
-  }
-
-  /** Opens a session: a lease that is kept alive, for use with locks and elections. */
-  session(options: SessionOptions & CallOptions = {}): Promise<Session> {
-    return Session.open(this, options)
-  }
-
-  /** Returns an election for observing only. To campaign, use `Session.election`. */
-  election(name: string): Election {
-    return new Election(this, name)
-  }
-
   /** Calls any unary method with raw protobuf messages, using this client's timeouts, retries and credentials. */
-  call<M extends MethodDefinition>(
+  async call<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
-    return this.#transport.call(method, request, options)
+    return this.#transport.call(method, request, checkOptions('call', options, callRules))
   }
 
   /** Like `call`, for a server-streaming method. Leaving the loop cancels the stream. */
@@ -86,7 +66,7 @@ export class Client implements AsyncDisposable {
     }
   }
 
-  /** Closes all connections. In-flight calls fail with `Canceled`. */
+  /** Closes all connections and stops all renewals, registrations and caches. Watches and later calls fail with `Canceled`. */
   close(): void {
     this.#transport.close()
   }

@@ -1,7 +1,10 @@
 /** The cluster membership API. */
+
 import { ClusterService, type Member } from '../generated/etcdserverpb/cluster.ts'
+import { checkArgument, checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import { wireId } from './keys.ts'
+import { type CallOptions, callRules, type Transport } from './transport.ts'
 
 export type { Member } from '../generated/etcdserverpb/cluster.ts'
 
@@ -21,6 +24,7 @@ export class Cluster {
 
   /** @param options `serializable`: return the contacted member's local view without consulting a quorum */
   async list(options: { readonly serializable?: boolean | undefined } & CallOptions = {}): Promise<Members> {
+    checkOptions('cluster.list', options, { serializable: must.boolean, ...callRules })
     const request = { linearizable: options.serializable !== true }
     return membersOf(await this.#transport.call(ClusterService.methods.memberList, request, options))
   }
@@ -29,17 +33,26 @@ export class Cluster {
     peerUrls: readonly string[],
     options: { readonly learner?: boolean | undefined } & CallOptions = {},
   ): Promise<Members & { readonly member: Member | undefined }> {
+    checkOptions('cluster.add', options, { learner: must.boolean, ...callRules })
+    checkArgument('peerUrls', peerUrls, must.strings)
     const request = { peerUrls, isLearner: options.learner }
     const response = await this.#transport.call(ClusterService.methods.memberAdd, request, options)
     return { ...membersOf(response), member: response.member }
   }
 
   async remove(id: bigint, options: CallOptions = {}): Promise<Members> {
-    return membersOf(await this.#transport.call(ClusterService.methods.memberRemove, { id }, options))
+    checkOptions('cluster.remove', options, callRules)
+    return membersOf(
+      await this.#transport.call(ClusterService.methods.memberRemove, { id: wireId('member', id) }, options),
+    )
   }
 
   async update(id: bigint, peerUrls: readonly string[], options: CallOptions = {}): Promise<Members> {
-    return membersOf(await this.#transport.call(ClusterService.methods.memberUpdate, { id, peerUrls }, options))
+    checkOptions('cluster.update', options, callRules)
+    checkArgument('peerUrls', peerUrls, must.strings)
+    return membersOf(
+      await this.#transport.call(ClusterService.methods.memberUpdate, { id: wireId('member', id), peerUrls }, options),
+    )
   }
 
   /**
@@ -47,7 +60,10 @@ export class Cluster {
    * @throws RequestError LearnerNotReady if the learner has not caught up
    */
   async promote(id: bigint, options: CallOptions = {}): Promise<Members> {
-    return membersOf(await this.#transport.call(ClusterService.methods.memberPromote, { id }, options))
+    checkOptions('cluster.promote', options, callRules)
+    return membersOf(
+      await this.#transport.call(ClusterService.methods.memberPromote, { id: wireId('member', id) }, options),
+    )
   }
 
   /**
@@ -55,6 +71,7 @@ export class Cluster {
    * calls.
    */
   async syncEndpoints(options: CallOptions = {}): Promise<readonly string[]> {
+    checkOptions('cluster.syncEndpoints', options, callRules)
     const { members } = await this.list(options)
     const endpoints = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientUrls }) => clientUrls)
     if (endpoints.length > 0) this.#transport.setEndpoints(endpoints)

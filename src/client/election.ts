@@ -3,10 +3,11 @@
  * that it proclaims, such as an address. The key layout matches etcd's Go client, so both can take part in the same
  * election.
  */
-import type { Client } from './client.ts'
+import { checkArgument, checkOptions, must } from './arguments.ts'
 import { NotLeading, WatchCanceled } from './errors.ts'
 import type { Header } from './header.ts'
 import type { Bytes, KeyValue } from './keys.ts'
+import type { Namespace } from './namespace.ts'
 import type { Session } from './session.ts'
 import { op } from './txn.ts'
 import { QueueEntry, queuePrefix } from './wait-queue.ts'
@@ -19,14 +20,14 @@ export interface Leader {
 }
 
 export class Election {
-  readonly #client: Client
+  readonly #client: Namespace
   readonly #name: string
-  readonly #session: Session | undefined
+  readonly #session: Session<Namespace> | undefined
 
   /** @param session required to campaign, but not to observe */
-  constructor(client: Client, name: string, session?: Session) {
+  constructor(client: Namespace, name: string, session?: Session<Namespace>) {
     this.#client = client
-    this.#name = name
+    this.#name = checkArgument('an election name', name, must.string)
     this.#session = session
   }
 
@@ -35,17 +36,18 @@ export class Election {
    * @param options `signal`: withdraws the candidacy
    * @throws SessionExpired
    */
-  async campaign(value: Bytes, { signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<Leadership> {
+  async campaign(value: Bytes, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<Leadership> {
+    const { signal } = checkOptions('campaign', options, { signal: must.signal })
     const session = this.#session
     if (session === undefined) throw new TypeError('campaigning requires a session: see Session.election')
-    const place = await QueueEntry.enqueue(session, this.#name, value, signal)
-    const leadership = new Leadership(session, place)
+    const entry = await QueueEntry.enqueue(session, this.#name, value, signal)
+    const leadership = new Leadership(session, entry)
     try {
-      if (place.earlierValue?.equals(Buffer.from(value)) === false) await leadership.proclaim(value)
-      if (!place.first) await place.waitForTurn(signal)
+      if (entry.earlierValue?.equals(Buffer.from(value)) === false) await leadership.proclaim(value)
+      if (!entry.first) await entry.waitForTurn(signal)
       return leadership
     } catch (error) {
-      await place.abandon()
+      await entry.abandon()
       throw error
     }
   }
@@ -67,7 +69,8 @@ export class Election {
    * missed.
    * @param options `signal`: ends the iteration without an error
    */
-  async *observe({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncGenerator<Leader> {
+  async *observe(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncGenerator<Leader> {
+    const { signal } = checkOptions('observe', options, { signal: must.signal })
     const over = () => signal?.aborted === true
     while (!over()) {
       try {
@@ -121,12 +124,12 @@ export class Election {
 
 /** The leadership of an election. It lasts until the leader resigns or the session is lost. */
 export class Leadership implements AsyncDisposable {
-  readonly #session: Session
+  readonly #session: Session<Namespace>
   readonly #entry: QueueEntry
 
-  constructor(session: Session, place: QueueEntry) {
+  constructor(session: Session<Namespace>, entry: QueueEntry) {
     this.#session = session
-    this.#entry = place
+    this.#entry = entry
   }
 
   get key(): string {

@@ -13,6 +13,7 @@ import {
 } from '../base/address.ts'
 import { type PemKind, pemProblem, separateBlocks } from '../base/pem.ts'
 import { connectTls, type DialTlsOptions, dialTlsOptions } from '../platform/tls/connect.ts'
+import { checkOptions, must } from './arguments.ts'
 
 export interface TlsOptions {
   /** CA certificates in PEM, trusted instead of the system's CAs. */
@@ -31,6 +32,8 @@ export function readTlsFiles(files: {
   key?: string | undefined
   insecureSkipVerify?: boolean | undefined
 }): TlsOptions {
+  const rules = { ca: must.convert, cert: must.convert, key: must.convert, insecureSkipVerify: must.boolean }
+  checkOptions('readTlsFiles', files, rules)
   const read = (path: string | undefined) => (path === undefined ? undefined : readFileSync(path))
   return {
     ca: read(files.ca),

@@ -91,6 +91,12 @@ export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable
 }
 
+/** True if the error indicates an outage, so that the same call may succeed later. */
+export function isTransient(error: unknown): boolean {
+  const code = codeOf(error)
+  return code === Code.Unavailable || code === Code.Internal || code === Code.DeadlineExceeded
+}
+
 /**
  * True if the server certainly did not process the request, so that even a write can be retried: either gRPC had no
  * connection to send it on, or the server refused the stream.

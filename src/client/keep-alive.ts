@@ -4,11 +4,14 @@
  *   await using alive = client.leases.keepAlive(id)
  *   await work({ signal: alive.lost })
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, RequestError } from '../base/errors.ts'
+import { RequestError } from '../base/errors.ts'
 import { type LeaseKeepAliveResponse, LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
-import { callError, codeOf } from './errors.ts'
+import { checkOptions, must, type OptionRules } from './arguments.ts'
+import { Scope } from './background.ts'
+import { callError, isTransient } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { retryDelayMs } from './retry.ts'
 import type { CallOptions, Transport } from './transport.ts'
@@ -24,6 +27,14 @@ export interface KeepAliveOptions {
   /** Called after each renewal. */
   readonly onRenewed?: ((renewal: Renewal) => void) | undefined
   readonly requireLeader?: boolean | undefined
+  /** The lease's remaining TTL, if known. `lost` then aborts in time even if the first renewal gets no response. */
+  readonly ttlSeconds?: number | undefined
+}
+
+const keepAliveRules: OptionRules<KeepAliveOptions> = {
+  onRenewed: must.function,
+  requireLeader: must.boolean,
+  ttlSeconds: must.integer,
 }
 
 /** Node's maximum timer delay, 24 days. Longer delays fire immediately, so a longer TTL is treated as this value. */
@@ -42,13 +53,14 @@ export class KeepAlive implements AsyncDisposable {
   readonly #transport: Transport
   readonly #id: bigint
   readonly #options: KeepAliveOptions
-  /** Fires when the lease has not been renewed for a whole TTL. Unset before the first renewal. */
+  /** Fires when the lease has not been renewed for a whole TTL. Unset until the TTL is known. */
   #watchdog: NodeJS.Timeout | undefined
 
   constructor(transport: Transport, id: bigint, options: KeepAliveOptions) {
     this.#transport = transport
     this.#id = id
-    this.#options = options
+    this.#options = checkOptions('leases.keepAlive', options, keepAliveRules)
+    if (options.ttlSeconds !== undefined) this.#resetWatchdog(Math.min(options.ttlSeconds * 1000, timerMsMax))
     this.lost = this.#lost.signal
     this.done = this.#run()
   }
@@ -64,7 +76,9 @@ export class KeepAlive implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const signal = AbortSignal.any([this.#closed.signal, this.#lost.signal])
+    const { closed } = this.#transport
+    using scope = new Scope(this.#closed.signal, this.#lost.signal, closed)
+    const { signal } = scope
     let renewed = false
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
@@ -80,12 +94,13 @@ export class KeepAlive implements AsyncDisposable {
         await this.#pauseBefore(attempt, signal)
       } catch (error) {
         if (signal.aborted) break
-        if (isRetryable(error)) await this.#pauseBefore(attempt, signal)
+        if (isTransient(error)) await this.#pauseBefore(attempt, signal)
         else if (!renewed && this.#transport.forgetToken(error)) renewed = true
         else this.#lost.abort(error)
       }
     }
     clearTimeout(this.#watchdog)
+    if (closed.aborted && !this.#closed.signal.aborted) this.#lost.abort(closed.reason)
   }
 
   async #pauseBefore(attempt: number, signal: AbortSignal): Promise<void> {
@@ -99,12 +114,6 @@ export class KeepAlive implements AsyncDisposable {
       this.#lost.abort(new RequestError('LeaseNotFound', { cause }))
     }, ttlMs)
   }
-}
-
-/** True if renewal can continue on a new stream. A dial timeout is retried until the lease expires. */
-function isRetryable(error: unknown): boolean {
-  const code = codeOf(error)
-  return code === Code.Unavailable || code === Code.Internal || code === Code.DeadlineExceeded
 }
 
 /** Renews a lease once, on a dedicated stream. */
@@ -142,12 +151,13 @@ async function* renewals(
   signal.addEventListener('abort', cancel, { once: true })
   try {
     stream.write({ id })
+    if (signal.aborted) cancel()
     for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) {
       yield renewalOf(response)
       stream.write({ id })
     }
   } catch (error) {
-    transport.leave(link)
+    if (!signal.aborted) transport.leave(link)
     throw callError(error)
   } finally {
     signal.removeEventListener('abort', cancel)

@@ -4,8 +4,10 @@
  * A key is a byte string. Callers pass a string, which is encoded as UTF-8, or a Buffer. Results always contain
  * Buffers. The wire types hold keys as latin-1 strings, with one character per byte.
  */
+
 import { bytesKey, keyBytes, openEnd, prefixEnd } from '../base/bytes.ts'
 import type { KeyValue as WireKeyValue } from '../generated/mvccpb/kv.ts'
+import { checkArgument, describeArgument, must, type OptionRules } from './arguments.ts'
 
 /** A key or a value. A string is encoded as UTF-8. */
 export type Bytes = string | Uint8Array
@@ -18,6 +20,12 @@ export interface RangeOptions {
   readonly fromKey?: boolean | undefined
   /** All keys from `key` (inclusive) to this key (exclusive). */
   readonly rangeEnd?: Bytes | undefined
+}
+
+export const rangeRules: OptionRules<RangeOptions> = {
+  prefix: must.boolean,
+  fromKey: must.boolean,
+  rangeEnd: must.bytes,
 }
 
 /**
@@ -53,26 +61,27 @@ export function wireValue(value: Bytes): Uint8Array {
 }
 
 /**
- * Validates a lease id. Untyped callers may pass a safe integer instead of a bigint.
+ * Validates a 64-bit id. Untyped callers may pass a safe integer instead of a bigint.
  * @throws TypeError for any other value
  */
-export function wireLease(id: bigint | undefined): bigint | undefined {
+export function wireId(kind: 'lease' | 'member', id: bigint): bigint {
   const given: unknown = id
-  if (given === undefined || typeof given === 'bigint') return given
   if (Number.isSafeInteger(given)) return BigInt(given as number)
-  throw new TypeError(`a lease id must be a bigint, got ${describeArgument(given)}`)
+  if (typeof given === 'bigint' && given >= -(2n ** 63n) && given < 2n ** 64n) return given
+  throw new TypeError(`a ${kind} id must be a bigint of at most 64 bits, got ${describeArgument(given)}`)
+}
+
+/** Like `wireId`, for an optional lease id. */
+export function wireLease(id: bigint | undefined): bigint | undefined {
+  return id === undefined ? undefined : wireId('lease', id)
 }
 
 /**
- * Validates named numbers and returns them unchanged.
+ * Validates named optional numbers and returns them unchanged.
  * @throws TypeError if a value is not a safe integer
  */
 export function wireNumbers<T extends Readonly<Record<string, number | undefined>>>(numbers: T): T {
-  for (const [name, given] of Object.entries<unknown>(numbers)) {
-    if (given !== undefined && !Number.isSafeInteger(given)) {
-      throw new TypeError(`${name} must be an integer, got ${describeArgument(given)}`)
-    }
-  }
+  for (const name in numbers) if (numbers[name] !== undefined) checkArgument(name, numbers[name], must.integer)
   return numbers
 }
 
@@ -81,7 +90,7 @@ export function wireNumbers<T extends Readonly<Record<string, number | undefined
  * object.
  */
 function toBytes(what: 'key' | 'value', given: unknown): Uint8Array {
-  if (typeof given === 'string') return Buffer.from(given)
+  if (typeof given === 'string') return encodeString(what, given)
   if (given instanceof Uint8Array) return given
   if (given instanceof ArrayBuffer) return new Uint8Array(given)
   throw new TypeError(
@@ -89,11 +98,11 @@ function toBytes(what: 'key' | 'value', given: unknown): Uint8Array {
   )
 }
 
-/** Describes an invalid argument for an error message. */
-export function describeArgument(given: unknown): string {
-  if (given === null || given === undefined) return String(given)
-  const text = typeof given === 'object' || typeof given === 'function' ? '' : ` ${String(given).slice(0, 50)}`
-  return `${typeof given}${text}`
+/** Rejects half of a surrogate pair, which UTF-8 cannot represent and `Buffer.from` would replace. */
+function encodeString(what: 'key' | 'value', text: string): Buffer {
+  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return Buffer.from(text)
+  const index = text.search(/\p{Surrogate}/u)
+  throw new TypeError(`a ${what} must be valid Unicode, got a lone surrogate at index ${index}: pass bytes instead`)
 }
 
 /** Returns the `(key, rangeEnd)` of a request. */

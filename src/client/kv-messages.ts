@@ -1,4 +1,5 @@
 /** Options and results of the KV calls, and their conversion to and from wire messages. */
+
 import {
   type DeleteRangeRequestInit,
   type DeleteRangeResponse,
@@ -9,13 +10,14 @@ import {
   SortOrder,
   SortTarget,
 } from '../generated/etcdserverpb/kv.ts'
+import { describeArgument, must, type OptionRules, oneOf } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import {
   type Bytes,
-  describeArgument,
   type KeyValue,
   keyValueOf,
   type RangeOptions,
+  rangeRules,
   wireKey,
   wireLease,
   wireNumbers,
@@ -76,6 +78,30 @@ export interface DeleteResult {
   readonly prevKvs: readonly KeyValue[]
 }
 
+export const putRules: OptionRules<PutOptions> = {
+  leaseId: must.convert,
+  prevKv: must.boolean,
+  ignoreValue: must.boolean,
+  ignoreLease: must.boolean,
+}
+
+export const getRules: OptionRules<GetOptions> = {
+  ...rangeRules,
+  revision: must.integer,
+  limit: must.integer,
+  sortBy: must.convert,
+  order: oneOf('ascending', 'descending'),
+  serializable: must.boolean,
+  keysOnly: must.boolean,
+  countOnly: must.boolean,
+  minModRevision: must.integer,
+  maxModRevision: must.integer,
+  minCreateRevision: must.integer,
+  maxCreateRevision: must.integer,
+}
+
+export const deleteRules: OptionRules<DeleteOptions> = { ...rangeRules, prevKv: must.boolean }
+
 const sortTargets = {
   key: SortTarget.KEY,
   version: SortTarget.VERSION,
@@ -97,8 +123,11 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions): PutRe
 
 export function getRequest(key: Bytes, options: GetOptions): RangeRequestInit {
   const { limit, revision, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = options
-  const target = options.sortBy === undefined ? SortTarget.KEY : sortTargets[options.sortBy]
-  if (target === undefined) throw new TypeError(`cannot sort keys by ${describeArgument(options.sortBy)}`)
+  const { sortBy = 'key' } = options
+  if (!Object.hasOwn(sortTargets, sortBy)) {
+    throw new TypeError(`cannot sort keys by ${describeArgument(sortBy)}: use ${Object.keys(sortTargets).join(', ')}`)
+  }
+  const target = sortTargets[sortBy]
   const descending = options.order === 'descending'
   // Keys are returned in ascending order by default. Requesting that order explicitly would make the server sort.
   const sorted = options.order !== undefined && (descending || target !== SortTarget.KEY)

@@ -1,29 +1,55 @@
 /** The KV API: put, get, delete, transactions and compaction. */
+
+import { keyBytes } from '../base/bytes.ts'
 import { KvService, type RangeStreamResponse } from '../generated/etcdserverpb/kv.ts'
+import { checkArgument, checkOptions, must, type OptionRules } from './arguments.ts'
 import { callError } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
-import { type Bytes, wireNumbers } from './keys.ts'
+import { KeyPrefix } from './key-prefix.ts'
+import { type Bytes, wireRange } from './keys.ts'
 import {
   type DeleteOptions,
   type DeleteResult,
   deleteRequest,
   deleteResult,
+  deleteRules,
   type GetOptions,
   type GetResult,
   getRequest,
   getResult,
+  getRules,
   type PutOptions,
   type PutResult,
   putRequest,
   putResult,
+  putRules,
 } from './kv-messages.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import { type CallOptions, callRules, type Transport } from './transport.ts'
 import { type Txn, type TxnResult, txnRequest, txnResult } from './txn.ts'
+
+export interface PageOptions extends Pick<GetOptions, 'revision' | 'keysOnly' | 'serializable'> {
+  /** Maximum number of keys in a page. Default 1000. */
+  readonly pageSize?: number | undefined
+}
+
+const putCallRules = { ...putRules, ...callRules }
+const getCallRules = { ...getRules, ...callRules }
+const deleteCallRules = { ...deleteRules, ...callRules }
+const compactRules = { physical: must.boolean, ...callRules }
+const pageRules: OptionRules<PageOptions & CallOptions> = {
+  pageSize: { expected: 'a positive integer', accepts: (value) => Number.isSafeInteger(value) && Number(value) > 0 },
+  revision: must.integer,
+  keysOnly: must.boolean,
+  serializable: must.boolean,
+  ...callRules,
+}
 
 export class Kv {
   readonly #transport: Transport
+  readonly #prefix: KeyPrefix
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, prefix = KeyPrefix.none) {
+    this.#prefix = prefix
     this.#transport = transport
   }
 
@@ -32,12 +58,34 @@ export class Kv {
    * applied.
    */
   async put(key: Bytes, value: Bytes, options: PutOptions & CallOptions = {}): Promise<PutResult> {
-    return putResult(await this.#transport.call(KvService.methods.put, putRequest(key, value, options), options))
+    const request = this.#prefix.request(putRequest(key, value, checkOptions('put', options, putCallRules)))
+    return putResult(this.#prefix.putResponse(await this.#transport.call(KvService.methods.put, request, options)))
   }
 
   /** Reads a key or a range. */
   async get(key: Bytes, options: GetOptions & CallOptions = {}): Promise<GetResult> {
-    return getResult(await this.#transport.call(KvService.methods.range, getRequest(key, options), options))
+    const request = this.#prefix.request(getRequest(key, checkOptions('kv.get', options, getCallRules)))
+    return getResult(this.#prefix.rangeResponse(await this.#transport.call(KvService.methods.range, request, options)))
+  }
+
+  /**
+   * Reads all keys under a prefix in key order, with one request per page. All pages are read at the same revision.
+   * @throws RequestError Compacted if that revision is compacted before the last page
+   */
+  async *pages(prefix: Bytes, options: PageOptions & CallOptions = {}): AsyncGenerator<GetResult> {
+    const { pageSize = 1000, ...getOptions } = checkOptions('kv.pages', options, pageRules)
+    const range = wireRange(prefix, { prefix: true })
+    const rangeEnd = keyBytes(range.rangeEnd)
+    let from = keyBytes(range.key)
+    let { revision } = options
+    for (;;) {
+      const page = await this.get(from, { ...getOptions, rangeEnd, revision, limit: pageSize })
+      const last = page.kvs.at(-1)
+      yield page
+      if (!page.more || last === undefined) return
+      revision ||= page.header.revision
+      from = Buffer.concat([last.key, Buffer.of(0)])
+    }
   }
 
   /**
@@ -46,12 +94,13 @@ export class Kv {
    */
   async *getStream(key: Bytes, options: GetOptions & CallOptions = {}): AsyncGenerator<GetResult> {
     const method = KvService.methods.rangeStream
-    const { stream } = await this.#transport.serverStream(method, getRequest(key, options), options)
+    const request = this.#prefix.request(getRequest(key, checkOptions('kv.getStream', options, getCallRules)))
+    const { stream } = await this.#transport.serverStream(method, request, options)
     const cancel = () => stream.cancel()
     options.signal?.addEventListener('abort', cancel, { once: true })
     try {
       for await (const piece of stream as AsyncIterable<RangeStreamResponse>) {
-        if (piece.rangeResponse !== undefined) yield getResult(piece.rangeResponse)
+        if (piece.rangeResponse !== undefined) yield getResult(this.#prefix.rangeResponse(piece.rangeResponse))
       }
     } catch (error) {
       options.signal?.throwIfAborted()
@@ -63,13 +112,16 @@ export class Kv {
   }
 
   async delete(key: Bytes, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
-    const request = deleteRequest(key, options)
-    return deleteResult(await this.#transport.call(KvService.methods.deleteRange, request, options))
+    const request = this.#prefix.request(deleteRequest(key, checkOptions('kv.delete', options, deleteCallRules)))
+    const response = await this.#transport.call(KvService.methods.deleteRange, request, options)
+    return deleteResult(this.#prefix.deleteResponse(response))
   }
 
   /** Evaluates all of `compare`, then applies `success` or `failure` atomically, in one revision. */
   async txn(txn: Txn, options: CallOptions = {}): Promise<TxnResult> {
-    return txnResult(await this.#transport.call(KvService.methods.txn, txnRequest(txn), options))
+    checkOptions('kv.txn', options, callRules)
+    const request = this.#prefix.txnRequest(txnRequest(txn))
+    return txnResult(this.#prefix.txnResponse(await this.#transport.call(KvService.methods.txn, request, options)))
   }
 
   /**
@@ -80,7 +132,8 @@ export class Kv {
     revision: number,
     options: { readonly physical?: boolean | undefined } & CallOptions = {},
   ): Promise<Header> {
-    const request = { ...wireNumbers({ revision }), physical: options.physical }
+    const { physical } = checkOptions('kv.compact', options, compactRules)
+    const request = { revision: checkArgument('revision', revision, must.integer), physical }
     return headerOrDefault((await this.#transport.call(KvService.methods.compact, request, options)).header)
   }
 }

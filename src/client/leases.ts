@@ -1,11 +1,14 @@
 /** The lease API. A lease expires unless it is renewed, and its attached keys are then deleted. */
+
 import { keyBytes } from '../base/bytes.ts'
 import { RequestError } from '../base/errors.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
+import { checkArgument, checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeepAlive, type KeepAliveOptions, type Renewal, renewOnce } from './keep-alive.ts'
-import { wireLease, wireNumbers } from './keys.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import { KeyPrefix } from './key-prefix.ts'
+import { wireId, wireLease } from './keys.ts'
+import { type CallOptions, callRules, type Transport } from './transport.ts'
 
 export interface Lease {
   readonly header: Header
@@ -27,14 +30,17 @@ export interface LeaseTimes {
 
 export class Leases {
   readonly #transport: Transport
+  readonly #prefix: KeyPrefix
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, prefix = KeyPrefix.none) {
+    this.#prefix = prefix
     this.#transport = transport
   }
 
   /** @param options `id`: the lease id to use instead of one chosen by the server */
   async grant(ttlSeconds: number, options: { readonly id?: bigint | undefined } & CallOptions = {}): Promise<Lease> {
-    const request = { ttl: wireNumbers({ ttlSeconds }).ttlSeconds, id: wireLease(options.id) }
+    checkOptions('leases.grant', options, { id: must.convert, ...callRules })
+    const request = { ttl: checkArgument('ttlSeconds', ttlSeconds, must.integer), id: wireLease(options.id) }
     const { header, id, ttl, error } = await this.#transport.call(LeaseService.methods.leaseGrant, request, options)
     if (error !== '') throw new Error(error)
     return { header: headerOrDefault(header), id, ttlSeconds: ttl }
@@ -45,8 +51,9 @@ export class Leases {
    * @throws RequestError LeaseNotFound
    */
   async revoke(id: bigint, options: CallOptions = {}): Promise<Header> {
+    checkOptions('leases.revoke', options, callRules)
     return headerOrDefault(
-      (await this.#transport.call(LeaseService.methods.leaseRevoke, { id: wireLease(id) }, options)).header,
+      (await this.#transport.call(LeaseService.methods.leaseRevoke, { id: wireId('lease', id) }, options)).header,
     )
   }
 
@@ -54,31 +61,34 @@ export class Leases {
     id: bigint,
     options: { readonly keys?: boolean | undefined } & CallOptions = {},
   ): Promise<LeaseTimes> {
-    const request = { id: wireLease(id), keys: options.keys }
+    checkOptions('leases.timeToLive', options, { keys: must.boolean, ...callRules })
+    const request = { id: wireId('lease', id), keys: options.keys }
     const response = await this.#transport.call(LeaseService.methods.leaseTimeToLive, request, options)
     return {
       header: headerOrDefault(response.header),
       id: response.id,
       ttlSeconds: response.ttl,
       grantedTtlSeconds: response.grantedTtl,
-      keys: response.keys.map(keyBytes),
+      keys: this.#prefix.leaseKeys(response.keys).map(keyBytes),
     }
   }
 
   async list(options: CallOptions = {}): Promise<{ readonly header: Header; readonly ids: readonly bigint[] }> {
+    checkOptions('leases.list', options, callRules)
     const { header, leases } = await this.#transport.call(LeaseService.methods.leaseLeases, {}, options)
     return { header: headerOrDefault(header), ids: leases.map(({ id }) => id) }
   }
 
   /** Renews once. @throws RequestError LeaseNotFound */
   async keepAliveOnce(id: bigint, options: CallOptions = {}): Promise<Renewal> {
-    const renewal = await renewOnce(this.#transport, wireLease(id) ?? 0n, options)
+    checkOptions('leases.keepAliveOnce', options, callRules)
+    const renewal = await renewOnce(this.#transport, wireId('lease', id), options)
     if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
     return renewal
   }
 
   /** Renews the lease until the result is disposed of or the lease is lost. */
   keepAlive(id: bigint, options: KeepAliveOptions = {}): KeepAlive {
-    return new KeepAlive(this.#transport, wireLease(id) ?? 0n, options)
+    return new KeepAlive(this.#transport, wireId('lease', id), options)
   }
 }

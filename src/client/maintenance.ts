@@ -1,4 +1,5 @@
 /** The maintenance API. Most calls apply to a single member, which the `endpoint` option selects. */
+
 import {
   AlarmAction,
   type AlarmMember,
@@ -7,10 +8,11 @@ import {
   MaintenanceService,
   type StatusResponse,
 } from '../generated/etcdserverpb/maintenance.ts'
+import { checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
-import { wireNumbers } from './keys.ts'
+import { wireId, wireNumbers } from './keys.ts'
 import { Snapshot } from './snapshot.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import { type CallOptions, callRules, type Transport } from './transport.ts'
 
 export { type AlarmMember, AlarmType, type HashKVResponse, type StatusResponse }
 
@@ -27,16 +29,23 @@ export class Maintenance {
   }
 
   async status(options: CallOptions = {}): Promise<StatusResponse> {
+    checkOptions('maintenance.status', options, callRules)
     return this.#transport.call(MaintenanceService.methods.status, {}, options)
   }
 
   async alarms(options: CallOptions = {}): Promise<Alarms> {
+    checkOptions('maintenance.alarms', options, callRules)
     return this.#alarm({ action: AlarmAction.GET }, options)
   }
 
   /** Disarms one alarm, or all alarms if none is given. Returns the alarms that were cleared. */
   async disarm(alarm?: AlarmMember, options: CallOptions = {}): Promise<Alarms> {
-    if (alarm !== undefined) return this.#alarm({ action: AlarmAction.DEACTIVATE, ...alarm }, options)
+    checkOptions('maintenance.disarm', options, callRules)
+    if (alarm !== undefined) {
+      checkOptions('an alarm', alarm, { memberId: must.convert, alarm: must.integer })
+      const memberId = wireId('member', alarm.memberId)
+      return this.#alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm: alarm.alarm }, options)
+    }
     const { header, alarms } = await this.alarms(options)
     const cleared: AlarmMember[] = []
     for (const each of alarms) cleared.push(...(await this.disarm(each, options)).alarms)
@@ -45,11 +54,13 @@ export class Maintenance {
 
   /** Returns one member's unused space to the file system. The member may be slow in the meantime. */
   async defragment(options: CallOptions = {}): Promise<void> {
+    checkOptions('maintenance.defragment', options, callRules)
     await this.#transport.call(MaintenanceService.methods.defragment, {}, options)
   }
 
   /** Returns the hash of the history up to `revision` (0 means the latest), which is the same on every member. */
   async hashKv(revision = 0, options: CallOptions = {}): Promise<HashKVResponse> {
+    checkOptions('maintenance.hashKv', options, callRules)
     return this.#transport.call(MaintenanceService.methods.hashKv, wireNumbers({ revision }), options)
   }
 
@@ -58,7 +69,8 @@ export class Maintenance {
    * @throws RequestError NotLeader, BadLeaderTransferee
    */
   async moveLeader(targetId: bigint, options: CallOptions = {}): Promise<void> {
-    await this.#transport.call(MaintenanceService.methods.moveLeader, { targetId }, options)
+    checkOptions('maintenance.moveLeader', options, callRules)
+    await this.#transport.call(MaintenanceService.methods.moveLeader, { targetId: wireId('member', targetId) }, options)
   }
 
   /**
@@ -66,6 +78,7 @@ export class Maintenance {
    * one.
    */
   snapshot(options: CallOptions = {}): Snapshot {
+    checkOptions('maintenance.snapshot', options, callRules)
     return new Snapshot(this.#transport, options)
   }
 

@@ -4,10 +4,9 @@
  * The keys are first copied at one revision. Each later revision is then applied as its own transaction, so readers of
  * the mirror see states that the source had. Other keys in the destination are left untouched.
  */
-import { keyBytes, prefixEnd } from '../base/bytes.ts'
 import type { RequestOpInit } from '../generated/etcdserverpb/kv.ts'
-import type { Client } from './client.ts'
-import { type Bytes, type KeyValue, wireKey } from './keys.ts'
+import { checkOptions, must, type OptionRules } from './arguments.ts'
+import type { Namespace } from './namespace.ts'
 import { op } from './txn.ts'
 
 export interface MirrorOptions {
@@ -29,7 +28,17 @@ export interface MirrorOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-const pageKeys = 1000
+const mirrorRules: OptionRules<MirrorOptions> = {
+  prefix: must.string,
+  destinationPrefix: must.string,
+  revision: must.integer,
+  txnOpsMax: must.integer,
+  onTotal: must.function,
+  onMirrored: must.function,
+  onCopied: must.function,
+  signal: must.signal,
+}
+
 const txnOpsMaxDefault = 128
 /** Maximum bytes of values per transaction. Servers reject requests larger than 1.5 MiB. */
 const txnBytesMax = 512 * 1024
@@ -38,8 +47,8 @@ const txnBytesMax = 512 * 1024
  * Runs until the signal aborts.
  * @throws any error from either cluster, or `WatchCanceled` if the mirror falls too far behind
  */
-export async function mirror(source: Client, destination: Client, options: MirrorOptions = {}): Promise<void> {
-  const { prefix = '', destinationPrefix = prefix, signal } = options
+export async function mirror(source: Namespace, destination: Namespace, options: MirrorOptions = {}): Promise<void> {
+  const { prefix = '', destinationPrefix = prefix, signal } = checkOptions('mirror', options, mirrorRules)
   const writer = new TxnBatcher(destination, options)
   const moved = (key: Buffer): Buffer => {
     return Buffer.concat([Buffer.from(destinationPrefix), key.subarray(Buffer.byteLength(prefix))])
@@ -65,25 +74,19 @@ export async function mirror(source: Client, destination: Client, options: Mirro
  * @returns the revision at which they were read
  */
 async function copyAll(
-  source: Client,
+  source: Namespace,
   prefix: string,
   moved: (key: Buffer) => Buffer,
   writer: TxnBatcher,
   { onTotal, signal }: MirrorOptions,
 ): Promise<number> {
-  const end = prefix === '' ? { fromKey: true } : { rangeEnd: keyBytes(prefixEnd(wireKey(prefix))) }
-  let from: Bytes = prefix
   let revision = 0
-  for (;;) {
-    const page = await source.kv.get(from, { ...end, revision, limit: pageKeys, signal })
+  for await (const page of source.kv.pages(prefix, { signal })) {
     if (revision === 0) {
       revision = page.header.revision
       onTotal?.(page.count)
     }
     for (const kv of page.kvs) await writer.add(op.put(moved(kv.key), kv.value), kv.value.length)
-    const last: KeyValue | undefined = page.kvs.at(-1)
-    if (!page.more || last === undefined) break
-    from = Buffer.concat([last.key, Buffer.of(0)])
   }
   await writer.flush()
   return revision
@@ -91,13 +94,13 @@ async function copyAll(
 
 /** Batches operations into transactions. */
 class TxnBatcher {
-  readonly #destination: Client
+  readonly #destination: Namespace
   readonly #options: MirrorOptions
   readonly #opsMax: number
   #ops: RequestOpInit[] = []
   #bytes = 0
 
-  constructor(destination: Client, options: MirrorOptions) {
+  constructor(destination: Namespace, options: MirrorOptions) {
     this.#destination = destination
     this.#options = options
     this.#opsMax = options.txnOpsMax ?? txnOpsMaxDefault

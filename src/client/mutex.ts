@@ -2,17 +2,19 @@
  * A fair distributed lock: sessions acquire it in the order in which they requested it. The key layout matches etcd's
  * Go client, so both can contend for the same lock.
  */
+import { checkArgument, checkOptions, must } from './arguments.ts'
 import type { Header } from './header.ts'
+import type { Namespace } from './namespace.ts'
 import type { Session } from './session.ts'
 import { QueueEntry } from './wait-queue.ts'
 
 export class Mutex {
-  readonly #session: Session
+  readonly #session: Session<Namespace>
   readonly #name: string
 
-  constructor(session: Session, name: string) {
+  constructor(session: Session<Namespace>, name: string) {
     this.#session = session
-    this.#name = name
+    this.#name = checkArgument('a lock name', name, must.string)
   }
 
   /**
@@ -21,22 +23,23 @@ export class Mutex {
    * @param options `signal`: stops waiting and leaves the queue
    * @throws SessionExpired
    */
-  async lock({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<Lock> {
-    const place = await QueueEntry.enqueue(this.#session, this.#name, '', signal)
-    if (place.first) return new Lock(place, place.header)
+  async lock(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<Lock> {
+    const { signal } = checkOptions('lock', options, { signal: must.signal })
+    const entry = await QueueEntry.enqueue(this.#session, this.#name, '', signal)
+    if (entry.first) return new Lock(entry, entry.header)
     try {
-      return new Lock(place, await place.waitForTurn(signal))
+      return new Lock(entry, await entry.waitForTurn(signal))
     } catch (error) {
-      await place.abandon()
+      await entry.abandon()
       throw error
     }
   }
 
   /** Acquires the lock only if no other session holds it or is waiting for it. */
   async tryLock(): Promise<Lock | undefined> {
-    const place = await QueueEntry.enqueue(this.#session, this.#name, '')
-    if (place.first) return new Lock(place, place.header)
-    await place.leave()
+    const entry = await QueueEntry.enqueue(this.#session, this.#name, '')
+    if (entry.first) return new Lock(entry, entry.header)
+    await entry.leave()
     return undefined
   }
 }
@@ -47,8 +50,8 @@ export class Lock implements AsyncDisposable {
   /** The header of the response that granted the lock. */
   readonly header: Header
 
-  constructor(place: QueueEntry, header: Header) {
-    this.#entry = place
+  constructor(entry: QueueEntry, header: Header) {
+    this.#entry = entry
     this.header = header
   }
 

@@ -6,12 +6,15 @@
  *   await using lock = await session.mutex('jobs/nightly').lock()
  *   await work({ signal: session.lost })
  */
+import { checkOptions, must, type OptionRules } from './arguments.ts'
 import type { Client } from './client.ts'
 import { Election } from './election.ts'
 import { codeOf } from './errors.ts'
 import type { KeepAlive } from './keep-alive.ts'
+import { wireId } from './keys.ts'
 import { Mutex } from './mutex.ts'
-import type { CallOptions } from './transport.ts'
+import type { Namespace } from './namespace.ts'
+import { type CallOptions, callRules } from './transport.ts'
 
 export interface SessionOptions {
   /** How long the session's locks and leaderships outlive a dead owner. Default 60. */
@@ -20,23 +23,32 @@ export interface SessionOptions {
   readonly leaseId?: bigint | undefined
 }
 
-const defaultTtlSeconds = 60
+const sessionRules: OptionRules<SessionOptions & CallOptions> = {
+  ttlSeconds: must.integer,
+  leaseId: must.convert,
+  ...callRules,
+}
 
-export class Session implements AsyncDisposable {
-  readonly client: Client
+const defaultTtlSeconds = 60
+/** The default TTL of `lock`, `elect` and `register`. */
+export const shortTtlSeconds = 10
+
+export class Session<C extends Namespace = Client> implements AsyncDisposable {
+  readonly client: C
   readonly leaseId: bigint
   readonly #alive: KeepAlive
 
-  private constructor(client: Client, leaseId: bigint) {
+  private constructor(client: C, leaseId: bigint, ttlSeconds?: number) {
     this.client = client
     this.leaseId = leaseId
-    this.#alive = client.leases.keepAlive(leaseId)
+    this.#alive = client.leases.keepAlive(leaseId, { ttlSeconds })
   }
 
-  static async open(client: Client, options: SessionOptions & CallOptions = {}): Promise<Session> {
-    if (options.leaseId !== undefined) return new Session(client, options.leaseId)
-    const { id } = await client.leases.grant(options.ttlSeconds ?? defaultTtlSeconds, options)
-    return new Session(client, id)
+  static async open<C extends Namespace>(client: C, options: SessionOptions & CallOptions = {}): Promise<Session<C>> {
+    const { leaseId, ttlSeconds = defaultTtlSeconds, ...callOptions } = checkOptions('session', options, sessionRules)
+    if (leaseId !== undefined) return new Session(client, wireId('lease', leaseId))
+    const lease = await client.leases.grant(ttlSeconds, callOptions)
+    return new Session(client, lease.id, lease.ttlSeconds)
   }
 
   /**

@@ -12,11 +12,11 @@ import { type Reason, RequestError } from '../base/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 import { grpcTarget, waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
+import { checkArgument, checkOptions, checkPassword, describeArgument, must, type OptionRules } from './arguments.ts'
 import { CallLimiter } from './call-limiter.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { credentialsFor, parseEndpoint, type TlsOptions } from './endpoint.ts'
 import { callError, isUnavailable, WatchCanceled, wasNeverProcessed } from './errors.ts'
-import { describeArgument } from './keys.ts'
 import { isRepeatable, retryDelayMs } from './retry.ts'
 
 export interface ClientOptions {
@@ -65,6 +65,37 @@ export interface CallOptions {
   readonly requireLeader?: boolean | undefined
 }
 
+const clientRules: OptionRules<ClientOptions> = {
+  endpoints: must.convert,
+  tls: must.object,
+  credentials: must.convert,
+  token: must.string,
+  dialTimeoutMs: must.number,
+  requestTimeoutMs: must.number,
+  keepAliveMs: must.number,
+  keepAliveTimeoutMs: must.number,
+  keepAliveIdle: must.boolean,
+  requestBytesMax: must.number,
+  responseBytesMax: must.number,
+}
+
+const tlsRules: OptionRules<TlsOptions> = {
+  ca: must.bytes,
+  cert: must.bytes,
+  key: must.bytes,
+  insecureSkipVerify: must.boolean,
+}
+
+export const callRules: OptionRules<CallOptions> = {
+  timeoutMs: must.number,
+  signal: must.signal,
+  triesMax: must.number,
+  endpoint: must.string,
+  token: must.string,
+  atOnce: must.boolean,
+  requireLeader: must.boolean,
+}
+
 /** The connection to one endpoint. */
 export interface Link {
   readonly endpoint: string
@@ -86,12 +117,18 @@ export class Transport {
   #connecting: Promise<Link> | undefined
   readonly #limiter = new CallLimiter()
   #token: Promise<string | undefined> | undefined
-  #closed = false
+  readonly #closed = new AbortController()
 
   constructor(options: ClientOptions) {
+    checkClientOptions(options)
     this.#options = options
     this.#order = endpointList(options.endpoints)
     for (const endpoint of this.#order) parseEndpoint(endpoint, options.tls)
+  }
+
+  /** Aborts when the transport is closed. The reason is the error that later calls fail with. */
+  get closed(): AbortSignal {
+    return this.#closed.signal
   }
 
   get endpoints(): readonly string[] {
@@ -120,11 +157,11 @@ export class Transport {
     const endMs = timeoutMs === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
     // A call without a timeout, such as waiting for a lock, bypasses the limiter so that it cannot block other calls.
     if (timeoutMs === 0 || options.atOnce === true) return this.#callUntil(method, request, options, link, endMs)
-    const end = await this.#limiter.acquire(options.signal)
+    const release = await this.#limiter.acquire(options.signal)
     try {
       return await this.#callUntil(method, request, options, link, performance.now() + timeoutMs)
     } finally {
-      end()
+      release()
     }
   }
 
@@ -138,7 +175,11 @@ export class Transport {
     let link = first
     let renewed = false
     for (let attempt = 1; ; attempt++) {
+      this.closed.throwIfAborted()
       const token = options.token ?? (await this.#tokenFor(method, link, end))
+      this.closed.throwIfAborted()
+      // The signal may have aborted while the call waited, and its listener is not attached yet.
+      options.signal?.throwIfAborted()
       try {
         return await sendUnary(link, method, request, {
           metadata: metadataOf(options, token),
@@ -187,6 +228,7 @@ export class Transport {
     const link = await this.connect(options)
     const end = options.timeoutMs ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY
     const token = options.token ?? (await this.#tokenFor(method, link, end))
+    this.closed.throwIfAborted()
     return { link, metadata: metadataOf(options, token), deadline: deadlineOf(end) }
   }
 
@@ -197,7 +239,7 @@ export class Transport {
    */
   async connect(options: CallOptions = {}, end = Number.POSITIVE_INFINITY): Promise<Link> {
     options.signal?.throwIfAborted()
-    if (this.#closed) throw new RequestError('Canceled', { cause: new Error('this client is closed') })
+    this.closed.throwIfAborted()
     if (options.endpoint !== undefined) return this.#dial([this.#linkTo(options.endpoint)], options, end)
     if (this.#current !== undefined && isReady(this.#current)) return this.#current
     if (end !== Number.POSITIVE_INFINITY) return this.#dialAny(options, end)
@@ -217,8 +259,8 @@ export class Transport {
   }
 
   async #dial(links: readonly Link[], { signal }: CallOptions, end: number): Promise<Link> {
-    const standing = links.find(isReady)
-    if (standing !== undefined) return standing
+    const connected = links.find(isReady)
+    if (connected !== undefined) return connected
     const dialMs = this.#options.dialTimeoutMs ?? 2000
     const waitMs = Math.max(0, Math.min(dialMs, end - performance.now()))
     // The dial timeout starts after the DNS lookup, which has a limit of its own.
@@ -231,6 +273,7 @@ export class Transport {
       return await abortable(Promise.any(links.map(connect)), signal)
     } catch (error) {
       signal?.throwIfAborted()
+      this.closed.throwIfAborted()
       const names = links.map(({ endpoint }) => endpoint).join(', ')
       const why = await this.#describeFailures(links)
       const cause = new Error(`cannot connect to ${names} within ${Math.round(waitMs)} ms${why}`, { cause: error })
@@ -261,12 +304,16 @@ export class Transport {
   }
 
   close(): void {
-    this.#closed = true
+    const error = new RequestError('Canceled', { cause: new Error('this client is closed') })
+    error.message += ': this client is closed'
+    this.#closed.abort(error)
     for (const link of this.#links.values()) link.grpc.close()
     this.#links.clear()
   }
 
   #linkTo(endpoint: string): Link {
+    // A dial that was scheduled before `close` must not open a new connection.
+    this.closed.throwIfAborted()
     const known = this.#links.get(endpoint)
     if (known !== undefined) return known
     const { tls, keepAliveMs, keepAliveTimeoutMs, keepAliveIdle, requestBytesMax, responseBytesMax } = this.#options
@@ -318,13 +365,25 @@ export class Transport {
   }
 }
 
+function checkClientOptions(options: ClientOptions): void {
+  const { tls, credentials } = checkOptions('Client', options, clientRules)
+  if (tls !== undefined) checkOptions('tls', tls, tlsRules)
+  if (credentials === undefined) return
+  // These messages omit the value, which may contain the password.
+  if (!must.object.accepts(credentials)) {
+    throw new TypeError(`credentials must be { user, password }, got ${typeof credentials}`)
+  }
+  checkOptions('credentials', credentials, { user: must.string, password: must.convert })
+  checkArgument('credentials.user', credentials.user, must.string)
+  checkPassword(credentials.password)
+}
+
 /** @throws TypeError unless `given` is a string or a non-empty list of strings */
 function endpointList(given: unknown): string[] {
   const endpoints: unknown = typeof given === 'string' ? given.split(',').map((each) => each.trim()) : given
   if (!Array.isArray(endpoints))
     throw new TypeError(`endpoints must be a list of strings, got ${describeArgument(given)}`)
-  const odd = endpoints.find((each) => typeof each !== 'string')
-  if (odd !== undefined) throw new TypeError(`an endpoint must be a string, got ${describeArgument(odd)}`)
+  for (const endpoint of endpoints) checkArgument('an endpoint', endpoint, must.string)
   const list = [...new Set(endpoints as string[])]
   if (list.length === 0) throw new TypeError('a client needs at least one endpoint')
   return list

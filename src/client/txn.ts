@@ -18,21 +18,25 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../generated/etcdserverpb/kv.ts'
+import { checkArgument, checkOptions, must, type OptionRules, oneOf, type Rule } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
-import { type Bytes, type RangeOptions, wireLease, wireRange, wireValue } from './keys.ts'
+import { type Bytes, type RangeOptions, rangeRules, wireId, wireRange, wireValue } from './keys.ts'
 import {
   type DeleteOptions,
   type DeleteResult,
   deleteRequest,
   deleteResult,
+  deleteRules,
   type GetOptions,
   type GetResult,
   getRequest,
   getResult,
+  getRules,
   type PutOptions,
   type PutResult,
   putRequest,
   putResult,
+  putRules,
 } from './kv-messages.ts'
 
 export type Comparison = '=' | '!=' | '<' | '>'
@@ -67,59 +71,84 @@ const comparisons = {
   '>': CompareResult.GREATER,
 } as const
 
+/** Accepts unsafe integers too, which serve as upper bounds. */
+const int64Rule: Rule = {
+  expected: 'an integer',
+  accepts: (value) => Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 63,
+}
+const operatorRule = oneOf(...Object.keys(comparisons))
+
+function startComparison(key: Bytes, is: Comparison, range: RangeOptions): CompareInit {
+  return {
+    ...wireRange(key, checkOptions('a comparison', range, rangeRules)),
+    result: comparisons[checkArgument('a comparison operator', is, operatorRule)],
+  }
+}
+
 /**
  * Builds comparisons against stored keys. With a range option, the comparison must be true for every key in the range.
  */
 export const compare = {
   value: (key: Bytes, is: Comparison, value: Bytes, range: RangeOptions = {}): CompareInit => ({
-    ...wireRange(key, range),
-    result: comparisons[is],
+    ...startComparison(key, is, range),
     target: CompareTarget.VALUE,
     targetUnion: { case: 'value', value: wireValue(value) },
   }),
   /** A key that does not exist has version 0. */
   version: (key: Bytes, is: Comparison, version: number, range: RangeOptions = {}): CompareInit => ({
-    ...wireRange(key, range),
-    result: comparisons[is],
+    ...startComparison(key, is, range),
     target: CompareTarget.VERSION,
-    targetUnion: { case: 'version', value: version },
+    targetUnion: { case: 'version', value: checkArgument('version', version, int64Rule) },
   }),
   /** A key that does not exist has create revision 0. */
   createRevision: (key: Bytes, is: Comparison, revision: number, range: RangeOptions = {}): CompareInit => ({
-    ...wireRange(key, range),
-    result: comparisons[is],
+    ...startComparison(key, is, range),
     target: CompareTarget.CREATE,
-    targetUnion: { case: 'createRevision', value: revision },
+    targetUnion: { case: 'createRevision', value: checkArgument('revision', revision, int64Rule) },
   }),
   modRevision: (key: Bytes, is: Comparison, revision: number, range: RangeOptions = {}): CompareInit => ({
-    ...wireRange(key, range),
-    result: comparisons[is],
+    ...startComparison(key, is, range),
     target: CompareTarget.MOD,
-    targetUnion: { case: 'modRevision', value: revision },
+    targetUnion: { case: 'modRevision', value: checkArgument('revision', revision, int64Rule) },
   }),
   lease: (key: Bytes, is: Comparison, leaseId: bigint, range: RangeOptions = {}): CompareInit => ({
-    ...wireRange(key, range),
-    result: comparisons[is],
+    ...startComparison(key, is, range),
     target: CompareTarget.LEASE,
-    targetUnion: { case: 'lease', value: wireLease(leaseId) ?? 0n },
+    targetUnion: { case: 'lease', value: wireId('lease', leaseId) },
   }),
 }
 
 /** Builds the operations of a transaction. */
 export const op = {
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): RequestOpInit => ({
-    request: { case: 'requestPut', value: putRequest(key, value, options) },
+    request: { case: 'requestPut', value: putRequest(key, value, checkOptions('op.put', options, putRules)) },
   }),
   get: (key: Bytes, options: GetOptions = {}): RequestOpInit => ({
-    request: { case: 'requestRange', value: getRequest(key, options) },
+    request: { case: 'requestRange', value: getRequest(key, checkOptions('op.get', options, getRules)) },
   }),
   delete: (key: Bytes, options: DeleteOptions = {}): RequestOpInit => ({
-    request: { case: 'requestDeleteRange', value: deleteRequest(key, options) },
+    request: { case: 'requestDeleteRange', value: deleteRequest(key, checkOptions('op.delete', options, deleteRules)) },
   }),
   txn: (txn: Txn): RequestOpInit => ({ request: { case: 'requestTxn', value: txnRequest(txn) } }),
 }
 
+const txnRules: OptionRules<Txn> = { compare: must.list, success: must.list, failure: must.list }
+
+function builtWith(builder: string, field: string): Rule {
+  return {
+    expected: `built with ${builder}`,
+    accepts: (value) => typeof value === 'object' && value !== null && field in value,
+  }
+}
+
+const comparisonRule = builtWith('compare.value(…), compare.version(…) or a similar function', 'key')
+const operationRule = builtWith('op.put(…), op.get(…), op.delete(…) or op.txn(…)', 'request')
+
 export function txnRequest(txn: Txn): TxnRequestInit {
+  checkOptions('a transaction', txn, txnRules)
+  for (const each of txn.compare ?? []) checkArgument('an entry of compare', each, comparisonRule)
+  for (const each of txn.success ?? []) checkArgument('an entry of success', each, operationRule)
+  for (const each of txn.failure ?? []) checkArgument('an entry of failure', each, operationRule)
   return { compare: txn.compare, success: txn.success, failure: txn.failure }
 }
 

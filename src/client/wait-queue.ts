@@ -5,10 +5,13 @@
  * the head of the queue. Every other session watches only the key directly before its own, so a deletion wakes one
  * session instead of all. The key layout matches etcd's Go client, so sessions of both clients can share a queue.
  */
-import type { Client } from './client.ts'
-import { codeOf, SessionExpired, WatchCanceled } from './errors.ts'
+import { realClock, sleep } from '../platform/io/clock.ts'
+import { Scope } from './background.ts'
+import { codeOf, isTransient, SessionExpired, WatchCanceled } from './errors.ts'
 import type { Header } from './header.ts'
-import type { Bytes, KeyValue } from './keys.ts'
+import type { Bytes } from './keys.ts'
+import type { Namespace } from './namespace.ts'
+import { retryDelayMs } from './retry.ts'
 import type { Session } from './session.ts'
 import { compare, op } from './txn.ts'
 
@@ -18,7 +21,7 @@ export function queuePrefix(name: string): string {
 }
 
 export class QueueEntry {
-  readonly #session: Session
+  readonly #session: Session<Namespace>
   readonly #prefix: string
   readonly key: string
   /** The create revision of the key, which determines the position in the queue. */
@@ -30,7 +33,7 @@ export class QueueEntry {
   readonly header: Header
 
   private constructor(
-    session: Session,
+    session: Session<Namespace>,
     prefix: string,
     taken: Pick<QueueEntry, 'key' | 'revision' | 'first' | 'earlierValue' | 'header'>,
   ) {
@@ -44,7 +47,12 @@ export class QueueEntry {
   }
 
   /** Adds the session to the end of the queue, unless it is already queued. */
-  static async enqueue(session: Session, name: string, value: Bytes, signal?: AbortSignal): Promise<QueueEntry> {
+  static async enqueue(
+    session: Session<Namespace>,
+    name: string,
+    value: Bytes,
+    signal?: AbortSignal,
+  ): Promise<QueueEntry> {
     const prefix = queuePrefix(name)
     const key = prefix + session.leaseId.toString(16)
     const head = op.get(prefix, { prefix: true, sortBy: 'createRevision', order: 'ascending', limit: 1 })
@@ -69,7 +77,8 @@ export class QueueEntry {
    */
   async waitForTurn(signal: AbortSignal | undefined): Promise<Header> {
     const { client, lost } = this.#session
-    const end = signal === undefined ? lost : AbortSignal.any([signal, lost])
+    using scope = new Scope(signal, lost)
+    const end = scope.signal
     try {
       for (;;) {
         const { header, kvs } = await client.kv.get(this.#prefix, {
@@ -82,7 +91,7 @@ export class QueueEntry {
         })
         const [ahead] = kvs
         if (ahead === undefined) break
-        await waitForDeletion(client, ahead, header.revision + 1, end)
+        await waitForDeletion(client, ahead.key, header.revision + 1, end)
       }
       const { header, kvs } = await client.kv.get(this.key, { signal: end })
       if (kvs[0]?.createRevision !== this.revision) throw new SessionExpired()
@@ -117,15 +126,39 @@ export class QueueEntry {
   }
 }
 
-/** @param from the first revision at which the deletion may have happened */
-async function waitForDeletion(client: Client, { key }: KeyValue, from: number, signal: AbortSignal): Promise<void> {
+/**
+ * Resolves when the key has been deleted, even across outages and compactions.
+ * @param from the first revision at which the deletion may have happened
+ * @throws the signal's reason
+ */
+export async function waitUntilDeleted(
+  client: Namespace,
+  key: Bytes,
+  from: number,
+  signal: AbortSignal,
+): Promise<void> {
+  let revision = from
+  for (let attempt = 1; !(await waitForDeletion(client, key, revision, signal)); attempt++) {
+    try {
+      const { header, count } = await client.kv.get(key, { countOnly: true, signal })
+      if (count === 0) return
+      revision = header.revision + 1
+    } catch (error) {
+      if (!isTransient(error)) throw error
+      await sleep(realClock, retryDelayMs(attempt), signal)
+    }
+  }
+}
+
+/** Returns false if the revision `from` has been compacted, in which case the caller must read the key again. */
+async function waitForDeletion(client: Namespace, key: Bytes, from: number, signal: AbortSignal): Promise<boolean> {
   try {
     for await (const { events } of client.watch(key, { startRevision: from, without: 'puts', signal })) {
-      if (events.length > 0) return
+      if (events.length > 0) return true
     }
   } catch (error) {
-    // If the watch's revision was compacted, the caller reads the queue again.
     if (!(error instanceof WatchCanceled) || error.compactRevision === 0) throw error
   }
   signal.throwIfAborted()
+  return false
 }

@@ -3,9 +3,12 @@ import { Code, RequestError } from '../base/errors.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } from '../generated/etcdserverpb/watch.ts'
 import { type Event, EventType } from '../generated/mvccpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
+import { checkOptions, must, type OptionRules, oneOf } from './arguments.ts'
+import { Scope } from './background.ts'
 import { callError, codeOf, WatchCanceled } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
-import { type Bytes, type KeyValue, keyValueOf, type RangeOptions, wireNumbers, wireRange } from './keys.ts'
+import { KeyPrefix } from './key-prefix.ts'
+import { type Bytes, type KeyValue, keyValueOf, type RangeOptions, rangeRules, wireRange } from './keys.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Link, Transport } from './transport.ts'
 
@@ -26,6 +29,18 @@ export interface WatchOptions extends RangeOptions {
   readonly token?: string | undefined
   /** Ends the watch without an error. */
   readonly signal?: AbortSignal | undefined
+}
+
+const watchRules: OptionRules<WatchOptions> = {
+  ...rangeRules,
+  startRevision: must.integer,
+  prevKv: must.boolean,
+  without: oneOf('puts', 'deletes'),
+  progressNotify: must.boolean,
+  fragment: must.boolean,
+  requireLeader: must.boolean,
+  token: must.string,
+  signal: must.signal,
 }
 
 export interface WatchEvent {
@@ -62,19 +77,20 @@ const filters = { puts: [FilterType.NOPUT], deletes: [FilterType.NODELETE] } as 
  */
 export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   readonly #transport: Transport
-  readonly #key: Bytes
+  readonly #range: { readonly key: string; readonly rangeEnd: string }
+  readonly #prefix: KeyPrefix
   readonly #options: WatchOptions
   readonly #ended = new AbortController()
   #stream: WatchStream | undefined
   #next: number
   #read = false
 
-  constructor(transport: Transport, key: Bytes, options: WatchOptions) {
+  constructor(transport: Transport, key: Bytes, options: WatchOptions, prefix = KeyPrefix.none) {
     this.#transport = transport
-    this.#key = key
-    this.#options = options
-    this.#next = wireNumbers({ startRevision: options.startRevision }).startRevision ?? 0
-    wireRange(key, options)
+    this.#options = checkOptions('watch', options, watchRules)
+    this.#range = prefix.request(wireRange(key, options))
+    this.#prefix = prefix
+    this.#next = options.startRevision ?? 0
   }
 
   /** The first revision not yet delivered. Without a start revision it is 0 until the server's first response. */
@@ -107,7 +123,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     if (this.#read) throw new TypeError('a watch can be iterated only once')
     this.#read = true
     const { signal } = this.#options
-    const end = signal === undefined ? this.#ended.signal : AbortSignal.any([signal, this.#ended.signal])
+    using scope = new Scope(signal, this.#ended.signal)
+    const end = scope.signal
     let renewed = false
     for (let attempt = 1; !end.aborted; attempt++) {
       let link: Link | undefined
@@ -122,6 +139,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         }
       } catch (error) {
         if (end.aborted) return
+        this.#transport.closed.throwIfAborted()
         if (!this.#isRetryable(error)) {
           if (renewed || !this.#transport.forgetToken(error)) throw error
           renewed = true
@@ -145,7 +163,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
       requestUnion: {
         case: 'createRequest',
         value: {
-          ...wireRange(this.#key, this.#options),
+          ...this.#range,
           startRevision: this.#next,
           prevKv,
           progressNotify,
@@ -161,7 +179,9 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     const stream = this.#stream
     if (stream === undefined) return
     const cancel = () => stream.cancel()
-    end.addEventListener('abort', cancel, { once: true })
+    using scope = new Scope(end, this.#transport.closed)
+    if (scope.signal.aborted) cancel()
+    else scope.signal.addEventListener('abort', cancel, { once: true })
     try {
       let pieces: readonly Event[] = []
       for await (const response of stream as AsyncIterable<WatchResponse>) {
@@ -179,12 +199,10 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         pieces = []
         const last = events.at(-1)?.kv?.modRevision ?? header.revision
         this.#next = Math.max(this.#next, last + 1)
-        yield { header, created: false, events }
+        yield { header, created: false, events: this.#prefix.events(events) }
       }
     } catch (error) {
       throw callError(error)
-    } finally {
-      end.removeEventListener('abort', cancel)
     }
   }
 

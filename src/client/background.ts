@@ -1,0 +1,89 @@
+/** Cancellation, retries and error reporting for work that outlives a single call. */
+import { toError } from '../base/error-message.ts'
+import { realClock, sleep } from '../platform/io/clock.ts'
+import { isTransient } from './errors.ts'
+import { retryDelayMs } from './retry.ts'
+
+/** The scopes that follow each parent. One listener serves them all, because Node.js warns about more than ten. */
+const followers = new WeakMap<AbortSignal, Set<Scope>>()
+
+function getFollowers(parent: AbortSignal): Set<Scope> {
+  const known = followers.get(parent)
+  if (known !== undefined) return known
+  const scopes = new Set<Scope>()
+  followers.set(parent, scopes)
+  parent.addEventListener('abort', () => {
+    for (const scope of scopes) scope.abort(parent.reason)
+  })
+  return scopes
+}
+
+/**
+ * An abort controller that also aborts with any of its parents. Disposal aborts it and detaches it from them.
+ * `AbortSignal.any` cannot detach, so on Node.js 20 a long-lived parent would grow with every call.
+ */
+export class Scope extends AbortController implements Disposable {
+  constructor(...parents: readonly (AbortSignal | undefined)[]) {
+    super()
+    for (const parent of parents) {
+      if (parent?.aborted) this.abort(parent.reason)
+      if (parent === undefined || this.signal.aborted) continue
+      const scopes = getFollowers(parent).add(this)
+      this.signal.addEventListener('abort', () => scopes.delete(this))
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.abort()
+  }
+}
+
+export interface BackgroundOptions {
+  /**
+   * Called with each error in the background, after which the client tries again. By default, errors other than an
+   * outage are reported as process warnings.
+   */
+  readonly onError?: ((error: Error) => void) | undefined
+  /** Has the same effect as `close()`. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Returns a function that reports background errors. It warns only once about an error that repeats. */
+export function createReporter(subject: string, { onError }: BackgroundOptions): (error: unknown) => void {
+  let lastWarning: string | undefined
+  const warn = (error: unknown): void => {
+    const warning = `${subject}: ${toError(error).message}`
+    if (warning !== lastWarning) process.emitWarning(warning, 'KeelsonWarning')
+    lastWarning = warning
+  }
+  return (error) => {
+    if (onError !== undefined) invokeCallback(() => onError(toError(error)), warn)
+    else if (!isTransient(error)) warn(error)
+  }
+}
+
+/** Calls application code, and passes its exception or rejection to `report` instead of the caller. */
+export function invokeCallback(callback: () => unknown, report: (error: unknown) => void): void {
+  new Promise((resolve) => resolve(callback())).catch(report)
+}
+
+/**
+ * Repeats `step` with backoff until the signal aborts. Never rejects.
+ * @param step calls `recovered` once it has succeeded, which resets the backoff
+ */
+export async function repeatUntilAborted(
+  signal: AbortSignal,
+  report: (error: unknown) => void,
+  step: (recovered: () => void) => Promise<void>,
+): Promise<void> {
+  for (let attempt = 1; !signal.aborted; attempt++) {
+    try {
+      await step(() => {
+        attempt = 1
+      })
+    } catch (error) {
+      if (!signal.aborted) report(error)
+    }
+    await sleep(realClock, retryDelayMs(attempt), signal)
+  }
+}

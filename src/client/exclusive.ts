@@ -1,0 +1,120 @@
+/**
+ * Runs a function while holding a lock or a leadership.
+ *
+ * Each call has its own session. A lock belongs to a session, so two calls that shared one would not exclude each
+ * other.
+ */
+import { RequestError } from '../base/errors.ts'
+import type { CompareInit } from '../generated/etcdserverpb/kv.ts'
+import { realClock, sleep } from '../platform/io/clock.ts'
+import { must, type OptionRules } from './arguments.ts'
+import { Scope } from './background.ts'
+import { isTransient, SessionExpired } from './errors.ts'
+import type { Bytes } from './keys.ts'
+import type { Namespace } from './namespace.ts'
+import { retryDelayMs } from './retry.ts'
+import { shortTtlSeconds } from './session.ts'
+import { quoteKey } from './values.ts'
+import { QueueEntry, waitUntilDeleted } from './wait-queue.ts'
+
+/** The argument of a function that runs under `lock` or `elect`. */
+export interface Ownership {
+  /** Aborts when the lock or leadership is lost or released, the caller's signal aborts, or the client is closed. */
+  readonly signal: AbortSignal
+  /** Greater than the token of every earlier holder. Other systems can use it to reject a former holder's writes. */
+  readonly fencingToken: number
+  /** Returns a transaction comparison that is true only while the lock or leadership is held. */
+  isHeld(): CompareInit
+}
+
+export type ExclusiveWork<T> = (ownership: Ownership) => T | Promise<T>
+
+export interface LockOptions {
+  /** How long the lock or leadership outlives a dead process. Default 10. */
+  readonly ttlSeconds?: number | undefined
+  /** Stops waiting. If the function is already running, aborts the function's signal. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ElectOptions extends LockOptions {
+  /** The value that observers of the election see, such as this process's address. Empty by default. */
+  readonly value?: Bytes | undefined
+}
+
+export const lockRules: OptionRules<LockOptions> = { ttlSeconds: must.integer, signal: must.signal }
+export const electRules: OptionRules<ElectOptions> = { ...lockRules, value: must.bytes }
+
+/** The outcome of the function, and the reason if it lost its ownership before it finished. */
+interface Outcome<T> {
+  readonly result: PromiseSettledResult<T>
+  readonly loss: SessionExpired | undefined
+}
+
+export async function runLocked<T>(
+  client: Namespace,
+  name: string,
+  work: ExclusiveWork<T>,
+  options: LockOptions,
+): Promise<T> {
+  const { result, loss } = await runOnce(client, name, work, options)
+  if (loss !== undefined) throw loss
+  return unwrap(result)
+}
+
+export async function runElected<T>(
+  client: Namespace,
+  name: string,
+  work: ExclusiveWork<T>,
+  options: ElectOptions,
+): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    let outcome: Outcome<T> | undefined
+    try {
+      outcome = await runOnce(client, name, work, options)
+      attempt = 1
+    } catch (error) {
+      options.signal?.throwIfAborted()
+      const expired =
+        error instanceof SessionExpired || (error instanceof RequestError && error.reason === 'LeaseNotFound')
+      if (!expired && !isTransient(error)) throw error
+    }
+    if (outcome !== undefined && outcome.loss === undefined) return unwrap(outcome.result)
+    await sleep(realClock, retryDelayMs(attempt), options.signal)
+  }
+}
+
+/** Rejects only if the ownership was not acquired. Revoking the session's lease releases it. */
+async function runOnce<T>(
+  client: Namespace,
+  name: string,
+  work: ExclusiveWork<T>,
+  { ttlSeconds = shortTtlSeconds, value = '', signal: callerSignal }: ElectOptions,
+): Promise<Outcome<T>> {
+  using call = new Scope(callerSignal)
+  const { signal } = call
+  await using session = await client.session({ ttlSeconds, signal })
+  const entry = await QueueEntry.enqueue(session, name, value, signal)
+  const { revision } = entry.first ? entry.header : await entry.waitForTurn(signal)
+
+  using held = new Scope()
+  const lose = (cause: unknown): void => held.abort(new SessionExpired({ cause }))
+  using monitor = new Scope(session.lost)
+  // The watch reports a revoked lease or a deleted key immediately, whereas the session only notices at a renewal.
+  waitUntilDeleted(client, entry.key, revision + 1, monitor.signal).then(
+    () => lose(new Error(`the key ${quoteKey(entry.key)} was deleted`)),
+    lose,
+  )
+  session.lost.addEventListener('abort', () => lose(session.lost.reason), { once: true })
+  if (session.lost.aborted) throw new SessionExpired({ cause: session.lost.reason })
+
+  using running = new Scope(signal, held.signal)
+  running.signal.throwIfAborted()
+  const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.isMine() }
+  const [result] = await Promise.allSettled([(async () => work(ownership))()])
+  return { result, loss: held.signal.reason }
+}
+
+function unwrap<T>(result: PromiseSettledResult<T>): T {
+  if (result.status === 'rejected') throw result.reason
+  return result.value
+}

@@ -1,0 +1,114 @@
+/** A key that exists for as long as this process runs and can reach the cluster. */
+
+import { RequestError } from '../base/errors.ts'
+import { must, type OptionRules } from './arguments.ts'
+import { type BackgroundOptions, createReporter, repeatUntilAborted, Scope } from './background.ts'
+import type { Bytes } from './keys.ts'
+import type { Namespace } from './namespace.ts'
+import { type Session, shortTtlSeconds } from './session.ts'
+import { quoteKey } from './values.ts'
+import { waitUntilDeleted } from './wait-queue.ts'
+
+export interface RegisterOptions extends BackgroundOptions {
+  /** How long the key outlives a dead process. Default 10. */
+  readonly ttlSeconds?: number | undefined
+}
+
+export const registerRules: OptionRules<RegisterOptions> = {
+  ttlSeconds: must.integer,
+  onError: must.function,
+  signal: must.signal,
+}
+
+/**
+ * Writes the key again whenever its lease is lost or the key is deleted. A value that another client writes to the key
+ * is left alone, so that two processes with the same key do not overwrite each other in a loop.
+ */
+export class Registration implements AsyncDisposable {
+  readonly #client: Namespace
+  readonly #key: Bytes
+  readonly #value: Bytes
+  readonly #ttlSeconds: number
+  readonly #scope: Scope
+  #session: Session<Namespace> | undefined
+  #done: Promise<void> | undefined
+
+  private constructor(client: Namespace, key: Bytes, value: Bytes, ttlSeconds: number, scope: Scope) {
+    this.#client = client
+    this.#key = key
+    this.#value = value
+    this.#ttlSeconds = ttlSeconds
+    this.#scope = scope
+  }
+
+  /** Resolves once the key is written. The first write is not retried, so that a wrong endpoint or permission is noticed. */
+  static async open(
+    client: Namespace,
+    key: Bytes,
+    value: Bytes,
+    options: RegisterOptions,
+    clientClosed: AbortSignal,
+  ): Promise<Registration> {
+    const scope = new Scope(clientClosed, options.signal)
+    const registration = new Registration(client, key, value, options.ttlSeconds ?? shortTtlSeconds, scope)
+    try {
+      const first = await registration.#write()
+      registration.#done = registration.#maintain(first, createReporter(`register ${quoteKey(key)}`, options))
+      return registration
+    } catch (error) {
+      scope.abort()
+      await registration.#session?.close()
+      throw error
+    }
+  }
+
+  /** Deletes the key by revoking its lease. If the cluster is unreachable, the key expires after its TTL. */
+  async close(): Promise<void> {
+    this.#scope.abort()
+    await this.#done
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  async #maintain(first: Written, report: (error: unknown) => void): Promise<void> {
+    let pending: Written | undefined = first
+    await repeatUntilAborted(this.#scope.signal, report, async (recovered) => {
+      const { revision, lost } = pending ?? (await this.#write())
+      pending = undefined
+      using registered = new Scope(this.#scope.signal, lost)
+      try {
+        await waitUntilDeleted(this.#client, this.#key, revision + 1, registered.signal)
+      } catch (error) {
+        if (!lost.aborted) throw error
+      }
+      recovered()
+    })
+    await this.#session?.close()
+  }
+
+  async #write(): Promise<Written> {
+    const { signal } = this.#scope
+    if (this.#session === undefined || this.#session.lost.aborted) {
+      this.#session = await this.#client.session({ ttlSeconds: this.#ttlSeconds, signal })
+    }
+    const session = this.#session
+    try {
+      const { header } = await this.#client.kv.put(this.#key, this.#value, { leaseId: session.leaseId, signal })
+      return { revision: header.revision, lost: session.lost }
+    } catch (error) {
+      if (!(error instanceof RequestError && error.reason === 'LeaseNotFound')) throw error
+      // The lease has expired, and the session would only notice at its next renewal.
+      await session.orphan()
+      this.#session = undefined
+      return this.#write()
+    }
+  }
+}
+
+interface Written {
+  readonly revision: number
+  /** The signal of the session that holds the key. */
+  readonly lost: AbortSignal
+}
