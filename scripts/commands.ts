@@ -84,6 +84,7 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'server',
     commands: {
       server: ['test/bench/main.ts', 'throughput and latency, compared with etcd'],
+      client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],

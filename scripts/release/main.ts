@@ -5,8 +5,8 @@ import { release } from './release.ts'
 
 const usage = `usage: npm run release -- TAG --registry HOST/PATH [--out DIR] [--no-image]
 
-Builds the images (amd64 and arm64), the chart and the npm package of a tag into FOLDER (release/TAG).
-FOLDER/publish.sh publishes them. Needs git, Helm, and Docker with emulation (QEMU) for the other architecture.
+Builds the images (amd64 and arm64), the chart and the npm packages of a tag into DIR (release/TAG).
+DIR/publish.sh publishes them. Needs git, Helm, and Docker with emulation (QEMU) for the other architecture.
 The variables HELM and BUILDER name other programs: BUILDER=podman.`
 
 function tell(line: string): void {

@@ -1,5 +1,5 @@
 /**
- * Builds a release of one tag into one directory: the images, the chart archive, the npm package, checksums, the tag's
+ * Builds a release of one tag into one directory: the images, the chart archive, the npm packages, checksums, the tag's
  * section of the changelog, and a script that publishes them. Everything is built from `git archive`, so the working
  * tree has no effect.
  */
@@ -55,14 +55,14 @@ export function release(options: ReleaseOptions): void {
       writeNotes,
       packChart,
       buildImages,
-      packPackage,
+      packPackages,
       writePublisher,
       writeChecksums,
     ])
       step(build)
     renameSync(staged, options.out)
   } finally {
-    for (const folder of [build.source, staged]) rmSync(folder, { recursive: true, force: true })
+    for (const directory of [build.source, staged]) rmSync(directory, { recursive: true, force: true })
   }
 }
 
@@ -170,15 +170,17 @@ function imagePublishCommands(build: Build): string[] {
   ]
 }
 
-function packPackage({ source, staged, tell }: Build): void {
-  tell('building the npm package')
+function packPackages({ source, staged, tell }: Build): void {
+  tell('building the npm packages')
   run(source, 'npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
   run(source, 'npm', 'run', 'build')
   run(source, 'npm', 'pack', `--pack-destination=${staged}`)
+  run(source, process.execPath, 'scripts/release/pack-client.mjs', staged)
 }
 
 function writePublisher(build: Build): void {
   const { builder, registry, version, staged } = build
+  const distTag = version.includes('-') ? 'next' : 'latest'
   const lines = [
     '#!/bin/sh',
     `# Publishes Keelson ${version}. Log in to ${registry} and to npm first. Arguments go to npm publish.`,
@@ -187,7 +189,7 @@ function writePublisher(build: Build): void {
     'sha256sum -c SHA256SUMS',
     ...(builder === undefined ? [] : imagePublishCommands(build)),
     `helm push keelson-chart-${version}.tgz oci://${registry}/charts`,
-    `npm publish ./keelson-${version}.tgz --tag=${version.includes('-') ? 'next' : 'latest'} "$@"`,
+    ...['keelson', 'keelson-client'].map((name) => `npm publish ./${name}-${version}.tgz --tag=${distTag} "$@"`),
   ]
   writeFileSync(join(staged, 'publish.sh'), `${lines.join('\n')}\n`, { mode: 0o755 })
 }

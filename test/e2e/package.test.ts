@@ -1,9 +1,11 @@
 /** Runs `npm pack` in a fresh clone and installs the tarball without a compiler. */
+
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { readFirstSnippet } from '../support/client-guide.ts'
 import { etcdctl, etcdctlMissing } from '../support/etcdctl.ts'
 import { freePorts } from '../support/free-port.ts'
 import {
@@ -12,7 +14,6 @@ import {
   type Machine,
   machineWithoutCompiler,
   noPrebuiltRocksDb,
-  projectRoot,
 } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 
@@ -36,10 +37,9 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     assert.match(await served('app.js'), /Tree of keys/)
     assert.match(await served('licenses.txt'), /^preact \d[\s\S]*Permission is hereby granted/m)
 
-    const page = await readFile(join(projectRoot, 'docs/guides/client.md'), 'utf8')
-    const [, example = ''] = /```js\n([\s\S]*?)```/.exec(page) ?? []
-    await writeFile(join(project, 'example.mjs'), example.replace('127.0.0.1:2379', server.endpoint))
-    assert.equal(await run(project, 'node', 'example.mjs'), 'greeting hello\n')
+    const { code, output } = readFirstSnippet(server.endpoint)
+    await writeFile(join(project, 'example.mjs'), code.replace('keelson-client', 'keelson/client'))
+    assert.equal(await run(project, 'node', 'example.mjs'), output)
   })
 
   await t.test('globally', async () => {

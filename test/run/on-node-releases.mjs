@@ -10,6 +10,7 @@ import { fetchNode } from './node-releases.mjs'
 /** What depends most on the runtime: npm, the native module, sockets, TLS, worker threads and child processes. */
 const defaultPaths = [
   'test/e2e/package.test.ts',
+  'test/e2e/package-client.test.ts',
   'test/e2e/package-git.test.ts',
   'test/e2e/package-systemd.test.ts',
   'test/e2e/package-image.test.ts',

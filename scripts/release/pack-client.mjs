@@ -1,0 +1,107 @@
+/**
+ * `node scripts/release/pack-client.mjs DIRECTORY` packs `src/client` as the npm package `keelson-client` and prints the
+ * path of the tarball. The project must be built, because the type declarations come from `dist/`.
+ *
+ * The code is one CommonJS bundle, and the ES module re-exports it. With two bundles, a program that uses both `import`
+ * and `require` would have two copies of each error class, and `instanceof` would fail.
+ */
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const project = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+const dependency = '@grpc/grpc-js'
+
+const manifest = {
+  name: 'keelson-client',
+  version: project.version,
+  description:
+    'A client for etcd v3 and Keelson, with locks, leader election, service registration and a watched cache',
+  keywords: ['etcd', 'etcd3', 'keelson', 'lock', 'leader-election', 'service-discovery'],
+  license: project.license,
+  type: 'commonjs',
+  engines: project.engines,
+  main: './index.js',
+  types: './index.d.ts',
+  exports: {
+    '.': {
+      import: { types: './index.d.mts', default: './index.mjs' },
+      require: { types: './index.d.ts', default: './index.js' },
+    },
+    './package.json': './package.json',
+  },
+  dependencies: { [dependency]: project.dependencies[dependency] },
+}
+
+function write(path, text) {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text)
+}
+
+async function writeCode(staged) {
+  const options = {
+    entryPoints: [join(root, 'src/client/index.ts')],
+    absWorkingDir: root,
+    bundle: true,
+    platform: 'node',
+    target: 'node20',
+    packages: 'external',
+    keepNames: true,
+  }
+  await build({ ...options, format: 'cjs', outfile: join(staged, 'index.js') })
+  // Only an ES module build lists its exports.
+  const { metafile } = await build({ ...options, format: 'esm', write: false, metafile: true })
+  const [{ imports, exports }] = Object.values(metafile.outputs)
+  const stray = imports.find(({ path }) => path !== dependency && !isBuiltin(path))
+  if (stray !== undefined) throw new Error(`the client imports ${stray.path}, but may only depend on ${dependency}`)
+  write(
+    join(staged, 'index.mjs'),
+    `import client from './index.js'\n\nexport const { ${exports.join(', ')} } = client\n`,
+  )
+}
+
+/** Copies the declarations that the entry point reaches. Their `.ts` specifiers become `.js`, which any TypeScript accepts. */
+function writeTypes(staged) {
+  const modules = new Set(['client/index'])
+  for (const module of modules) {
+    const source = readFileSync(join(root, 'dist', `${module}.d.ts`), 'utf8')
+    const text = source.replaceAll(/(from |import ?\(?)(['"])(\.[^'"]+)\.ts\2/g, (_, keyword, quote, path) => {
+      modules.add(join(dirname(module), path))
+      return `${keyword}${quote}${path}.js${quote}`
+    })
+    write(join(staged, 'types', `${module}.d.ts`), text)
+  }
+  const references = '/// <reference types="node" />\n/// <reference lib="esnext.disposable" />\n'
+  write(join(staged, 'index.d.ts'), `${references}export * from './types/client/index.js'\n`)
+  write(join(staged, 'index.d.mts'), "export * from './index.js'\n")
+}
+
+/** The README is the client guide. Links to other pages become plain text, because the package lacks those pages. */
+function writeReadme(staged) {
+  const guide = readFileSync(join(root, 'docs/guides/client.md'), 'utf8')
+  write(join(staged, 'README.md'), guide.replaceAll(/\[([^[\]]+)\]\((?!#|\w+:)[\w./#-]+\)/g, '$1'))
+}
+
+const [destination, ...surplus] = process.argv.slice(2)
+if (destination === undefined || surplus.length > 0) {
+  console.error('usage: node scripts/release/pack-client.mjs DIRECTORY')
+  process.exit(2)
+}
+const staged = mkdtempSync(join(tmpdir(), 'keelson-client-'))
+try {
+  await writeCode(staged)
+  writeTypes(staged)
+  writeReadme(staged)
+  cpSync(join(root, 'LICENSE'), join(staged, 'LICENSE'))
+  write(join(staged, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
+  mkdirSync(destination, { recursive: true })
+  const args = ['pack', '--loglevel=error', `--pack-destination=${resolve(destination)}`]
+  console.log(resolve(destination, execFileSync('npm', args, { cwd: staged, encoding: 'utf8' }).trim()))
+} finally {
+  rmSync(staged, { recursive: true, force: true })
+}

@@ -1,0 +1,93 @@
+/**
+ * Compares this client with `etcd3` on one server. The clients take turns in one process, and the order alternates
+ * between rounds. The CPU time is that of this process, so it excludes the server.
+ */
+import { parseArgs } from 'node:util'
+import { Etcd3 } from 'etcd3'
+import { Client } from '../../src/client/index.ts'
+import { temporaryDirectory } from '../support/temporary-directory.ts'
+import { median } from './figures.ts'
+import { startEtcd, startKeelson } from './subjects.ts'
+
+const usage = 'usage: npm run bench -- client [--requests 20000] [--rounds 5] [--in-flight 1,100,10000] [--etcd]'
+
+type Request = (key: string) => PromiseLike<unknown>
+
+interface Sample {
+  readonly perSecond: number
+  readonly cpuMicros: number
+}
+
+const value = 'v'.repeat(256)
+const keys = Array.from({ length: 1000 }, (_, i) => `bench/${i}`)
+
+function parseCount(flag: string, text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text)
+  console.error(`--${flag} must be a positive integer, got "${text}"\n${usage}`)
+  process.exit(2)
+}
+
+async function measure(request: Request, count: number, inFlight: number): Promise<Sample> {
+  let sent = 0
+  const sendAll = async (): Promise<void> => {
+    while (sent < count) await request(keys[sent++ % keys.length] ?? '')
+  }
+  const [startCpu, startMs] = [process.cpuUsage(), performance.now()]
+  await Promise.all(Array.from({ length: inFlight }, sendAll))
+  const { user, system } = process.cpuUsage(startCpu)
+  return { perSecond: (count * 1000) / (performance.now() - startMs), cpuMicros: (user + system) / count }
+}
+
+/** Returns the table cells for one figure: both medians and their ratio. */
+function formatCells(ours: readonly Sample[], theirs: readonly Sample[], figure: keyof Sample): string[] {
+  const [a = 0, b = 0] = [ours, theirs].map((samples) => median(samples.map((sample) => sample[figure])))
+  return [a.toFixed(0), b.toFixed(0), (a / b).toFixed(2)]
+}
+
+const { values: flags } = parseArgs({
+  options: {
+    requests: { type: 'string', default: '20000' },
+    rounds: { type: 'string', default: '5' },
+    'in-flight': { type: 'string', default: '1,100,10000' },
+    etcd: { type: 'boolean' },
+    help: { type: 'boolean' },
+  },
+})
+if (flags.help) {
+  console.log(usage)
+  process.exit(0)
+}
+const requests = parseCount('requests', flags.requests)
+const rounds = parseCount('rounds', flags.rounds)
+const levels = flags['in-flight'].split(',').map((level) => parseCount('in-flight', level))
+
+await using directory = await temporaryDirectory()
+const server = await (flags.etcd ? startEtcd : startKeelson)(1, directory.path)
+const client = new Client({ endpoints: server.endpoint })
+const etcd3 = new Etcd3({ hosts: server.endpoint })
+const workloads: Record<string, readonly [ours: Request, theirs: Request]> = {
+  put: [(key) => client.put(key, value), (key) => etcd3.put(key).value(value).exec()],
+  get: [(key) => client.get(key), (key) => etcd3.get(key).string()],
+}
+try {
+  console.log('| Request | In flight | Requests/s | etcd3 | Ratio | CPU µs per request | etcd3 | Ratio |')
+  console.log('|---|---|---|---|---|---|---|---|')
+  for (const [name, pair] of Object.entries(workloads)) {
+    // The warm-up connects both clients, compiles their code, and writes the keys.
+    for (const request of pair) await measure(request, requests, 100)
+    for (const inFlight of levels) {
+      const samples: [Sample[], Sample[]] = [[], []]
+      for (let round = 0; round < rounds; round++) {
+        for (const side of round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
+          samples[side].push(await measure(pair[side], Math.max(requests, inFlight), inFlight))
+        }
+      }
+      const cells = [name, inFlight, ...formatCells(...samples, 'perSecond'), ...formatCells(...samples, 'cpuMicros')]
+      console.log(`| ${cells.join(' | ')} |`)
+    }
+  }
+} finally {
+  client.close()
+  etcd3.close()
+  await server.stop()
+}

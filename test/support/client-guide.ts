@@ -1,0 +1,28 @@
+/** The code blocks of the client guide, which tests run as programs. */
+import { readFileSync } from 'node:fs'
+
+export interface Snippet {
+  readonly heading: string
+  readonly code: string
+  /** The output that the block's `// =>` comments promise. */
+  readonly output: string
+}
+
+/** Returns every code block, with the guide's endpoint replaced by `endpoint`. */
+export function readSnippets(endpoint: string): Snippet[] {
+  const page = readFileSync(new URL('../../docs/guides/client.md', import.meta.url), 'utf8')
+  return page.split(/^#+ /m).flatMap((section) =>
+    [...section.matchAll(/^```\w*\n([\s\S]*?)^```/gm)].map(([, code = '']) => ({
+      heading: section.slice(0, section.indexOf('\n')),
+      code: code.replaceAll('127.0.0.1:2379', endpoint),
+      output: [...code.matchAll(/\/\/ => (.*)/g)].map(([, line]) => `${line}\n`).join(''),
+    })),
+  )
+}
+
+/** Returns the guide's first example, which is a complete program. */
+export function readFirstSnippet(endpoint: string): Snippet {
+  const [first] = readSnippets(endpoint)
+  if (first === undefined) throw new Error('the client guide has no code block')
+  return first
+}
