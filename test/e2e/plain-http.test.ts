@@ -274,6 +274,10 @@ test('embedded requests and unusual origins get the same response whether or not
       assert.equal((await send(path, { headers })).status, 403, `${path} ${JSON.stringify(headers)}`)
     }
   }
+  // A download would not raise the error event that a blocked frame does.
+  await put('/present', Buffer.from([0xff]))
+  const framed = await send('/present', { headers: { 'upgrade-insecure-requests': '1' } })
+  assert.equal(framed.headers['content-type'], 'text/plain; charset=utf-8')
   for (const path of ['/present', '/absent']) {
     const { headers } = await send(path, { headers: { 'sec-fetch-site': 'none' } })
     assert.equal(headers['content-security-policy'], "frame-ancestors 'none'")

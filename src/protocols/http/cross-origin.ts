@@ -44,6 +44,11 @@ export function isPossibleRebinding({ open, ownHosts }: OriginRules, request: In
   return !URL.canParse(`http://${host}`) || !isTrustedHost(new URL(`http://${host}`).hostname, ownHosts)
 }
 
+/** True for a browser's navigation that does not say where it comes from, as on unencrypted addresses other than loopback. */
+export function mayBeEmbedded({ headers }: IncomingMessage): boolean {
+  return headers['upgrade-insecure-requests'] !== undefined && headers['sec-fetch-site'] === undefined
+}
+
 export function isLoopback(host: string): boolean {
   return /^(?:localhost|::1|(?:::ffff:)?127(?:\.\d+){3})$/.test(host)
 }

@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { Router } from '../../../base/router.ts'
+import { mayBeEmbedded } from '../../http/cross-origin.ts'
 import { decodeUtf8Body, readBody } from './body.ts'
 import { formatEtag } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
@@ -22,14 +23,18 @@ function nameOf({ path }: DialectRequest): string {
 }
 
 async function read(input: DialectRequest): Promise<void> {
-  const { response } = input.context
+  const { request, response } = input.context
   const name = nameOf(input)
   if (input.query.has('watch')) return watchKeys(input, name)
   if (name === '') throw new HttpError(400, 'name a key: GET /KEY')
   const value = await readValue(input, name, 'linearizable')
   if (value === undefined) return
-  // Prevent a browser from running a stored HTML page under this server's origin.
-  response.setHeader('content-type', isUtf8(value) ? 'text/plain; charset=utf-8' : 'application/octet-stream')
+  // Prevent a browser from running a stored HTML page under this server's origin. A browser would download a
+  // binary type instead of blocking the frame, and the missing error event would reveal that the key exists.
+  response.setHeader(
+    'content-type',
+    isUtf8(value) || mayBeEmbedded(request) ? 'text/plain; charset=utf-8' : 'application/octet-stream',
+  )
   response.setHeader('x-content-type-options', 'nosniff')
   response.setHeader('content-length', value.length)
   response.end(value)
