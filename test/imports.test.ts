@@ -62,12 +62,13 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'kubernetes/managed': [member, raft, peer, wal, 'state/cluster', io, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   'tools/doctor': [raft],
-  'protocols/console': [api, http, member, peer, 'tools/doctor', io, telemetry],
+  'tools/key-files': [],
+  'protocols/console': [api, http, member, peer, 'tools/doctor', 'tools/key-files', io, telemetry],
   [commandLine]: [config, rpc, telemetry],
   'tools/backup': [commandLine, io],
   // The offline snapshot commands read and write data directories through the member's code.
   'tools/keelsonctl': [
-    ...['client', commandLine, 'tools/backup', 'tools/doctor', 'kubernetes/controller'],
+    ...['client', commandLine, 'tools/backup', 'tools/doctor', 'tools/key-files', 'kubernetes/controller'],
     ...[config, member, 'state/mvcc', io, tls],
   ],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.

@@ -27,6 +27,7 @@ const long = [
   'test/chaos/chaos',
   'test/chaos/sudden-end',
   'test/clients/',
+  'test/console/incident',
   'test/consumers/',
   'test/deploy/rocksdb',
   'test/e2e/chart-scripts',

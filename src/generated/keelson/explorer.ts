@@ -2275,6 +2275,578 @@ export function fromJsonHistoryResponse(json: unknown, depth = 0): HistoryRespon
   }
 }
 
+export interface ChangesRequest {
+  readonly prefix: string
+  /** List the changes of this many recent seconds. If 0, or if this member started later, list all that are not compacted. */
+  readonly seconds: number
+  /** Return only revisions before this one. If 0, start at the newest. */
+  readonly before: number
+  /** The maximum number of revisions. */
+  readonly limit: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface ChangesRequestInit {
+  readonly prefix?: string | undefined
+  readonly seconds?: number | undefined
+  readonly before?: number | undefined
+  readonly limit?: number | undefined
+}
+
+export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
+  typeName: 'keelson.explorer.ChangesRequest',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeChangesRequest(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeChangesRequest(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeChangesRequest(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeChangesRequest(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeChangesRequest(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readChangesRequest(new Reader(buffer, start, end))
+  },
+  create: createChangesRequest,
+  toJson: toJsonChangesRequest,
+  fromJson: (json) => fromJsonChangesRequest(json),
+}
+
+export function sizeChangesRequest(m: ChangesRequestInit): number {
+  let bytes = 0
+  if (m.prefix !== undefined && m.prefix !== '') {
+    bytes += 1 + sizeLatin1(m.prefix)
+  }
+  if (m.seconds !== undefined && m.seconds !== 0) {
+    bytes += 1 + sizeUint32(m.seconds)
+  }
+  if (m.before !== undefined && m.before !== 0) {
+    bytes += 1 + sizeNumber(m.before)
+  }
+  if (m.limit !== undefined && m.limit !== 0) {
+    bytes += 1 + sizeUint32(m.limit)
+  }
+  return bytes
+}
+
+export function writeChangesRequest(m: ChangesRequestInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.prefix !== undefined && m.prefix !== '') {
+    buffer[at++] = 10
+    at = writeLatin1(buffer, at, m.prefix)
+  }
+  if (m.seconds !== undefined && m.seconds !== 0) {
+    buffer[at++] = 16
+    at = writeUint32(buffer, at, m.seconds)
+  }
+  if (m.before !== undefined && m.before !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.before)
+  }
+  if (m.limit !== undefined && m.limit !== 0) {
+    buffer[at++] = 32
+    at = writeUint32(buffer, at, m.limit)
+  }
+  return at
+}
+
+const fieldsOfChangesRequest: FieldNames = { 1: 'prefix', 2: 'seconds', 3: 'before', 4: 'limit' }
+
+export function readChangesRequest(r: Reader): ChangesRequest {
+  let prefix: string = ''
+  let seconds: number = 0
+  let before: number = 0
+  let limit: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        prefix = r.latin1()
+        break
+      case 16:
+        seconds = r.uint32()
+        break
+      case 24:
+        before = r.int64Number()
+        break
+      case 32:
+        limit = r.uint32()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.ChangesRequest', fieldsOfChangesRequest)
+    }
+  }
+  return { prefix, seconds, before, limit }
+}
+
+export function createChangesRequest(init?: ChangesRequestInit): ChangesRequest {
+  return {
+    prefix: init?.prefix ?? '',
+    seconds: init?.seconds ?? 0,
+    before: init?.before ?? 0,
+    limit: init?.limit ?? 0,
+  }
+}
+
+export function toJsonChangesRequest(m: ChangesRequestInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.prefix !== undefined && m.prefix !== '') json['prefix'] = latin1ToBase64(m.prefix)
+  if (m.seconds !== undefined && m.seconds !== 0) json['seconds'] = m.seconds
+  if (m.before !== undefined && m.before !== 0) json['before'] = String(m.before)
+  if (m.limit !== undefined && m.limit !== 0) json['limit'] = m.limit
+  return json
+}
+
+export function fromJsonChangesRequest(json: unknown, depth = 0): ChangesRequest {
+  const from = fromObject(json, 'keelson.explorer.ChangesRequest', depth)
+
+  return {
+    prefix: fromBase64Latin1(pick(from, 'prefix', 'prefix'), 'keelson.explorer.ChangesRequest.prefix'),
+    seconds: fromUint32(pick(from, 'seconds', 'seconds'), 'keelson.explorer.ChangesRequest.seconds'),
+    before: fromInt64Number(pick(from, 'before', 'before'), 'keelson.explorer.ChangesRequest.before'),
+    limit: fromUint32(pick(from, 'limit', 'limit'), 'keelson.explorer.ChangesRequest.limit'),
+  }
+}
+
+export interface ChangedKey {
+  readonly key: string
+  /** The key's version after the change: 1 if it was created, and 0 if it was deleted. */
+  readonly version: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface ChangedKeyInit {
+  readonly key?: string | undefined
+  readonly version?: number | undefined
+}
+
+export const ChangedKey: Codec<ChangedKey, ChangedKeyInit> = {
+  typeName: 'keelson.explorer.ChangedKey',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeChangedKey(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeChangedKey(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeChangedKey(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeChangedKey(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeChangedKey(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readChangedKey(new Reader(buffer, start, end))
+  },
+  create: createChangedKey,
+  toJson: toJsonChangedKey,
+  fromJson: (json) => fromJsonChangedKey(json),
+}
+
+export function sizeChangedKey(m: ChangedKeyInit): number {
+  let bytes = 0
+  if (m.key !== undefined && m.key !== '') {
+    bytes += 1 + sizeLatin1(m.key)
+  }
+  if (m.version !== undefined && m.version !== 0) {
+    bytes += 1 + sizeNumber(m.version)
+  }
+  return bytes
+}
+
+export function writeChangedKey(m: ChangedKeyInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.key !== undefined && m.key !== '') {
+    buffer[at++] = 10
+    at = writeLatin1(buffer, at, m.key)
+  }
+  if (m.version !== undefined && m.version !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.version)
+  }
+  return at
+}
+
+const fieldsOfChangedKey: FieldNames = { 1: 'key', 2: 'version' }
+
+export function readChangedKey(r: Reader): ChangedKey {
+  let key: string = ''
+  let version: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        key = r.latin1()
+        break
+      case 16:
+        version = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.ChangedKey', fieldsOfChangedKey)
+    }
+  }
+  return { key, version }
+}
+
+export function createChangedKey(init?: ChangedKeyInit): ChangedKey {
+  return {
+    key: init?.key ?? '',
+    version: init?.version ?? 0,
+  }
+}
+
+export function toJsonChangedKey(m: ChangedKeyInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
+  if (m.version !== undefined && m.version !== 0) json['version'] = String(m.version)
+  return json
+}
+
+export function fromJsonChangedKey(json: unknown, depth = 0): ChangedKey {
+  const from = fromObject(json, 'keelson.explorer.ChangedKey', depth)
+
+  return {
+    key: fromBase64Latin1(pick(from, 'key', 'key'), 'keelson.explorer.ChangedKey.key'),
+    version: fromInt64Number(pick(from, 'version', 'version'), 'keelson.explorer.ChangedKey.version'),
+  }
+}
+
+export interface ChangedRevision {
+  readonly revision: number
+  /** The approximate time when this member applied the revision, in Unix milliseconds, or 0 if unknown. */
+  readonly timeMs: number
+  /** The first ten changed keys, and the number of all of them. */
+  readonly keys: readonly ChangedKey[]
+  readonly count: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface ChangedRevisionInit {
+  readonly revision?: number | undefined
+  readonly timeMs?: number | undefined
+  readonly keys?: readonly ChangedKeyInit[] | undefined
+  readonly count?: number | undefined
+}
+
+export const ChangedRevision: Codec<ChangedRevision, ChangedRevisionInit> = {
+  typeName: 'keelson.explorer.ChangedRevision',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeChangedRevision(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeChangedRevision(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeChangedRevision(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeChangedRevision(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeChangedRevision(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readChangedRevision(new Reader(buffer, start, end))
+  },
+  create: createChangedRevision,
+  toJson: toJsonChangedRevision,
+  fromJson: (json) => fromJsonChangedRevision(json),
+}
+
+export function sizeChangedRevision(m: ChangedRevisionInit): number {
+  let bytes = 0
+  if (m.revision !== undefined && m.revision !== 0) {
+    bytes += 1 + sizeNumber(m.revision)
+  }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    bytes += 1 + sizeNumber(m.timeMs)
+  }
+  if (m.keys !== undefined) {
+    for (const item of m.keys) {
+      bytes += 1 + keep(reserve(), sizeChangedKey(item))
+    }
+  }
+  if (m.count !== undefined && m.count !== 0) {
+    bytes += 1 + sizeNumber(m.count)
+  }
+  return bytes
+}
+
+export function writeChangedRevision(m: ChangedRevisionInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.revision !== undefined && m.revision !== 0) {
+    buffer[at++] = 8
+    at = writeNumber(buffer, at, m.revision)
+  }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.timeMs)
+  }
+  if (m.keys !== undefined) {
+    for (const item of m.keys) {
+      buffer[at++] = 26
+      at = writeKept(buffer, at)
+      at = writeChangedKey(item, buffer, at)
+    }
+  }
+  if (m.count !== undefined && m.count !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.count)
+  }
+  return at
+}
+
+const fieldsOfChangedRevision: FieldNames = { 1: 'revision', 2: 'time_ms', 3: 'keys', 4: 'count' }
+
+export function readChangedRevision(r: Reader): ChangedRevision {
+  let revision: number = 0
+  let timeMs: number = 0
+  const keys: ChangedKey[] = []
+  let count: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        revision = r.int64Number()
+        break
+      case 16:
+        timeMs = r.int64Number()
+        break
+      case 26: {
+        const outer = r.enter()
+        keys.push(readChangedKey(r))
+        r.leave(outer)
+        break
+      }
+      case 32:
+        count = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.ChangedRevision', fieldsOfChangedRevision)
+    }
+  }
+  return { revision, timeMs, keys, count }
+}
+
+export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevision {
+  return {
+    revision: init?.revision ?? 0,
+    timeMs: init?.timeMs ?? 0,
+    keys: init?.keys?.map((item) => createChangedKey(item)) ?? [],
+    count: init?.count ?? 0,
+  }
+}
+
+export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson = allAtOnce): JsonObject {
+  const json: JsonObject = {}
+  if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)
+  if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
+  if (m.keys !== undefined && m.keys.length > 0) json['keys'] = lists(m.keys, (item) => toJsonChangedKey(item, lists))
+  if (m.count !== undefined && m.count !== 0) json['count'] = String(m.count)
+  return json
+}
+
+export function fromJsonChangedRevision(json: unknown, depth = 0): ChangedRevision {
+  const from = fromObject(json, 'keelson.explorer.ChangedRevision', depth)
+
+  return {
+    revision: fromInt64Number(pick(from, 'revision', 'revision'), 'keelson.explorer.ChangedRevision.revision'),
+    timeMs: fromInt64Number(pick(from, 'time_ms', 'timeMs'), 'keelson.explorer.ChangedRevision.time_ms'),
+    keys: fromList(pick(from, 'keys', 'keys'), 'keelson.explorer.ChangedRevision.keys', (item) =>
+      fromJsonChangedKey(item, depth + 1),
+    ),
+    count: fromInt64Number(pick(from, 'count', 'count'), 'keelson.explorer.ChangedRevision.count'),
+  }
+}
+
+export interface ChangesResponse {
+  readonly header: ResponseHeader | undefined
+  /** Newest first. */
+  readonly revisions: readonly ChangedRevision[]
+  readonly more: boolean
+  /** Set if a compaction has removed part of the requested period. Only later revisions are listed. */
+  readonly compactRevision: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface ChangesResponseInit {
+  readonly header?: ResponseHeaderInit | undefined
+  readonly revisions?: readonly ChangedRevisionInit[] | undefined
+  readonly more?: boolean | undefined
+  readonly compactRevision?: number | undefined
+}
+
+export const ChangesResponse: Codec<ChangesResponse, ChangesResponseInit> = {
+  typeName: 'keelson.explorer.ChangesResponse',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeChangesResponse(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeChangesResponse(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeChangesResponse(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeChangesResponse(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeChangesResponse(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readChangesResponse(new Reader(buffer, start, end))
+  },
+  create: createChangesResponse,
+  toJson: toJsonChangesResponse,
+  fromJson: (json) => fromJsonChangesResponse(json),
+}
+
+export function sizeChangesResponse(m: ChangesResponseInit): number {
+  let bytes = 0
+  if (m.header !== undefined) {
+    bytes += 1 + keep(reserve(), sizeResponseHeader(m.header))
+  }
+  if (m.revisions !== undefined) {
+    for (const item of m.revisions) {
+      bytes += 1 + keep(reserve(), sizeChangedRevision(item))
+    }
+  }
+  if (m.more !== undefined && m.more) {
+    bytes += 1 + 1
+  }
+  if (m.compactRevision !== undefined && m.compactRevision !== 0) {
+    bytes += 1 + sizeNumber(m.compactRevision)
+  }
+  return bytes
+}
+
+export function writeChangesResponse(m: ChangesResponseInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.header !== undefined) {
+    buffer[at++] = 10
+    at = writeKept(buffer, at)
+    at = writeResponseHeader(m.header, buffer, at)
+  }
+  if (m.revisions !== undefined) {
+    for (const item of m.revisions) {
+      buffer[at++] = 18
+      at = writeKept(buffer, at)
+      at = writeChangedRevision(item, buffer, at)
+    }
+  }
+  if (m.more !== undefined && m.more) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.more)
+  }
+  if (m.compactRevision !== undefined && m.compactRevision !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.compactRevision)
+  }
+  return at
+}
+
+const fieldsOfChangesResponse: FieldNames = { 1: 'header', 2: 'revisions', 3: 'more', 4: 'compact_revision' }
+
+export function readChangesResponse(r: Reader): ChangesResponse {
+  let header: ResponseHeader | undefined
+  const revisions: ChangedRevision[] = []
+  let more: boolean = false
+  let compactRevision: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10: {
+        const outer = r.enter()
+        header = readResponseHeader(r, header)
+        r.leave(outer)
+        break
+      }
+      case 18: {
+        const outer = r.enter()
+        revisions.push(readChangedRevision(r))
+        r.leave(outer)
+        break
+      }
+      case 24:
+        more = r.bool()
+        break
+      case 32:
+        compactRevision = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.explorer.ChangesResponse', fieldsOfChangesResponse)
+    }
+  }
+  return { header, revisions, more, compactRevision }
+}
+
+export function createChangesResponse(init?: ChangesResponseInit): ChangesResponse {
+  return {
+    header: init?.header === undefined ? undefined : createResponseHeader(init.header),
+    revisions: init?.revisions?.map((item) => createChangedRevision(item)) ?? [],
+    more: init?.more ?? false,
+    compactRevision: init?.compactRevision ?? 0,
+  }
+}
+
+export function toJsonChangesResponse(m: ChangesResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+  const json: JsonObject = {}
+  if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
+  if (m.revisions !== undefined && m.revisions.length > 0)
+    json['revisions'] = lists(m.revisions, (item) => toJsonChangedRevision(item, lists))
+  if (m.more !== undefined && m.more) json['more'] = m.more
+  if (m.compactRevision !== undefined && m.compactRevision !== 0) json['compact_revision'] = String(m.compactRevision)
+  return json
+}
+
+export function fromJsonChangesResponse(json: unknown, depth = 0): ChangesResponse {
+  const from = fromObject(json, 'keelson.explorer.ChangesResponse', depth)
+
+  return {
+    header: optional(pick(from, 'header', 'header'), (value) => fromJsonResponseHeader(value, depth + 1)),
+    revisions: fromList(pick(from, 'revisions', 'revisions'), 'keelson.explorer.ChangesResponse.revisions', (item) =>
+      fromJsonChangedRevision(item, depth + 1),
+    ),
+    more: fromBool(pick(from, 'more', 'more'), 'keelson.explorer.ChangesResponse.more'),
+    compactRevision: fromInt64Number(
+      pick(from, 'compact_revision', 'compactRevision'),
+      'keelson.explorer.ChangesResponse.compact_revision',
+    ),
+  }
+}
+
 export interface LocksRequest {
   readonly prefix: string
 }
@@ -2375,6 +2947,8 @@ export interface LockClaim {
   readonly createRevision: number
   /** The first 256 bytes of the value. */
   readonly value: Buffer
+  /** The approximate time of `create_revision` in Unix milliseconds, or 0 if unknown. */
+  readonly timeMs: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2383,6 +2957,7 @@ export interface LockClaimInit {
   readonly lease?: bigint | undefined
   readonly createRevision?: number | undefined
   readonly value?: Uint8Array | undefined
+  readonly timeMs?: number | undefined
 }
 
 export const LockClaim: Codec<LockClaim, LockClaimInit> = {
@@ -2429,6 +3004,9 @@ export function sizeLockClaim(m: LockClaimInit): number {
   if (m.value !== undefined && m.value.length > 0) {
     bytes += 1 + sizeBytes(m.value)
   }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    bytes += 1 + sizeNumber(m.timeMs)
+  }
   return bytes
 }
 
@@ -2450,16 +3028,21 @@ export function writeLockClaim(m: LockClaimInit, buffer: Buffer, start: number):
     buffer[at++] = 34
     at = writeBytes(buffer, at, m.value)
   }
+  if (m.timeMs !== undefined && m.timeMs !== 0) {
+    buffer[at++] = 40
+    at = writeNumber(buffer, at, m.timeMs)
+  }
   return at
 }
 
-const fieldsOfLockClaim: FieldNames = { 1: 'key', 2: 'lease', 3: 'create_revision', 4: 'value' }
+const fieldsOfLockClaim: FieldNames = { 1: 'key', 2: 'lease', 3: 'create_revision', 4: 'value', 5: 'time_ms' }
 
 export function readLockClaim(r: Reader): LockClaim {
   let key: string = ''
   let lease: bigint = 0n
   let createRevision: number = 0
   let value: Buffer = noBytes
+  let timeMs: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2476,11 +3059,14 @@ export function readLockClaim(r: Reader): LockClaim {
       case 34:
         value = r.bytes()
         break
+      case 40:
+        timeMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.LockClaim', fieldsOfLockClaim)
     }
   }
-  return { key, lease, createRevision, value }
+  return { key, lease, createRevision, value, timeMs }
 }
 
 export function createLockClaim(init?: LockClaimInit): LockClaim {
@@ -2489,6 +3075,7 @@ export function createLockClaim(init?: LockClaimInit): LockClaim {
     lease: init?.lease ?? 0n,
     createRevision: init?.createRevision ?? 0,
     value: toBuffer(init?.value),
+    timeMs: init?.timeMs ?? 0,
   }
 }
 
@@ -2498,6 +3085,7 @@ export function toJsonLockClaim(m: LockClaimInit, _lists?: ListsToJson): JsonObj
   if (m.lease !== undefined && m.lease !== 0n) json['lease'] = String(m.lease)
   if (m.createRevision !== undefined && m.createRevision !== 0) json['create_revision'] = String(m.createRevision)
   if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
+  if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
   return json
 }
 
@@ -2512,6 +3100,7 @@ export function fromJsonLockClaim(json: unknown, depth = 0): LockClaim {
       'keelson.explorer.LockClaim.create_revision',
     ),
     value: fromBase64(pick(from, 'value', 'value'), 'keelson.explorer.LockClaim.value'),
+    timeMs: fromInt64Number(pick(from, 'time_ms', 'timeMs'), 'keelson.explorer.LockClaim.time_ms'),
   }
 }
 
@@ -2519,12 +3108,18 @@ export interface LockQueue {
   readonly name: string
   /** The first claim holds the lock. The others are waiting, in this order. */
   readonly claims: readonly LockClaim[]
+  /** The revision at which the first claim acquired the lock. If that is compacted, the revision that created the claim. */
+  readonly acquiredRevision: number
+  /** The approximate time of that revision in Unix milliseconds, or 0 if unknown. */
+  readonly acquiredMs: number
 }
 
 /** To be encoded: what is missing has its default. */
 export interface LockQueueInit {
   readonly name?: string | undefined
   readonly claims?: readonly LockClaimInit[] | undefined
+  readonly acquiredRevision?: number | undefined
+  readonly acquiredMs?: number | undefined
 }
 
 export const LockQueue: Codec<LockQueue, LockQueueInit> = {
@@ -2567,6 +3162,12 @@ export function sizeLockQueue(m: LockQueueInit): number {
       bytes += 1 + keep(reserve(), sizeLockClaim(item))
     }
   }
+  if (m.acquiredRevision !== undefined && m.acquiredRevision !== 0) {
+    bytes += 1 + sizeNumber(m.acquiredRevision)
+  }
+  if (m.acquiredMs !== undefined && m.acquiredMs !== 0) {
+    bytes += 1 + sizeNumber(m.acquiredMs)
+  }
   return bytes
 }
 
@@ -2583,14 +3184,24 @@ export function writeLockQueue(m: LockQueueInit, buffer: Buffer, start: number):
       at = writeLockClaim(item, buffer, at)
     }
   }
+  if (m.acquiredRevision !== undefined && m.acquiredRevision !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.acquiredRevision)
+  }
+  if (m.acquiredMs !== undefined && m.acquiredMs !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.acquiredMs)
+  }
   return at
 }
 
-const fieldsOfLockQueue: FieldNames = { 1: 'name', 2: 'claims' }
+const fieldsOfLockQueue: FieldNames = { 1: 'name', 2: 'claims', 3: 'acquired_revision', 4: 'acquired_ms' }
 
 export function readLockQueue(r: Reader): LockQueue {
   let name: string = ''
   const claims: LockClaim[] = []
+  let acquiredRevision: number = 0
+  let acquiredMs: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2604,17 +3215,25 @@ export function readLockQueue(r: Reader): LockQueue {
         r.leave(outer)
         break
       }
+      case 24:
+        acquiredRevision = r.int64Number()
+        break
+      case 32:
+        acquiredMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.LockQueue', fieldsOfLockQueue)
     }
   }
-  return { name, claims }
+  return { name, claims, acquiredRevision, acquiredMs }
 }
 
 export function createLockQueue(init?: LockQueueInit): LockQueue {
   return {
     name: init?.name ?? '',
     claims: init?.claims?.map((item) => createLockClaim(item)) ?? [],
+    acquiredRevision: init?.acquiredRevision ?? 0,
+    acquiredMs: init?.acquiredMs ?? 0,
   }
 }
 
@@ -2623,6 +3242,9 @@ export function toJsonLockQueue(m: LockQueueInit, lists: ListsToJson = allAtOnce
   if (m.name !== undefined && m.name !== '') json['name'] = latin1ToBase64(m.name)
   if (m.claims !== undefined && m.claims.length > 0)
     json['claims'] = lists(m.claims, (item) => toJsonLockClaim(item, lists))
+  if (m.acquiredRevision !== undefined && m.acquiredRevision !== 0)
+    json['acquired_revision'] = String(m.acquiredRevision)
+  if (m.acquiredMs !== undefined && m.acquiredMs !== 0) json['acquired_ms'] = String(m.acquiredMs)
   return json
 }
 
@@ -2634,6 +3256,11 @@ export function fromJsonLockQueue(json: unknown, depth = 0): LockQueue {
     claims: fromList(pick(from, 'claims', 'claims'), 'keelson.explorer.LockQueue.claims', (item) =>
       fromJsonLockClaim(item, depth + 1),
     ),
+    acquiredRevision: fromInt64Number(
+      pick(from, 'acquired_revision', 'acquiredRevision'),
+      'keelson.explorer.LockQueue.acquired_revision',
+    ),
+    acquiredMs: fromInt64Number(pick(from, 'acquired_ms', 'acquiredMs'), 'keelson.explorer.LockQueue.acquired_ms'),
   }
 }
 
@@ -3541,11 +4168,13 @@ export function fromJsonEditRequest(json: unknown, depth = 0): EditRequest {
 export interface KeyChange {
   readonly key: string
   readonly action: ChangeAction
-  /** The first 256 bytes of each value, and the full sizes. */
+  /** Up to 256 bytes of each value, starting at `offset`, and the full sizes. */
   readonly before: Buffer
   readonly after: Buffer
   readonly beforeBytes: number
   readonly afterBytes: number
+  /** Shortly before the first byte that differs. Both values are equal up to here. */
+  readonly offset: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3556,6 +4185,7 @@ export interface KeyChangeInit {
   readonly after?: Uint8Array | undefined
   readonly beforeBytes?: number | undefined
   readonly afterBytes?: number | undefined
+  readonly offset?: number | undefined
 }
 
 export const KeyChange: Codec<KeyChange, KeyChangeInit> = {
@@ -3608,6 +4238,9 @@ export function sizeKeyChange(m: KeyChangeInit): number {
   if (m.afterBytes !== undefined && m.afterBytes !== 0) {
     bytes += 1 + sizeUint32(m.afterBytes)
   }
+  if (m.offset !== undefined && m.offset !== 0) {
+    bytes += 1 + sizeUint32(m.offset)
+  }
   return bytes
 }
 
@@ -3637,6 +4270,10 @@ export function writeKeyChange(m: KeyChangeInit, buffer: Buffer, start: number):
     buffer[at++] = 48
     at = writeUint32(buffer, at, m.afterBytes)
   }
+  if (m.offset !== undefined && m.offset !== 0) {
+    buffer[at++] = 56
+    at = writeUint32(buffer, at, m.offset)
+  }
   return at
 }
 
@@ -3647,6 +4284,7 @@ const fieldsOfKeyChange: FieldNames = {
   4: 'after',
   5: 'before_bytes',
   6: 'after_bytes',
+  7: 'offset',
 }
 
 export function readKeyChange(r: Reader): KeyChange {
@@ -3656,6 +4294,7 @@ export function readKeyChange(r: Reader): KeyChange {
   let after: Buffer = noBytes
   let beforeBytes: number = 0
   let afterBytes: number = 0
+  let offset: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3678,11 +4317,14 @@ export function readKeyChange(r: Reader): KeyChange {
       case 48:
         afterBytes = r.uint32()
         break
+      case 56:
+        offset = r.uint32()
+        break
       default:
         r.skip(tag, 'keelson.explorer.KeyChange', fieldsOfKeyChange)
     }
   }
-  return { key, action, before, after, beforeBytes, afterBytes }
+  return { key, action, before, after, beforeBytes, afterBytes, offset }
 }
 
 export function createKeyChange(init?: KeyChangeInit): KeyChange {
@@ -3693,6 +4335,7 @@ export function createKeyChange(init?: KeyChangeInit): KeyChange {
     after: toBuffer(init?.after),
     beforeBytes: init?.beforeBytes ?? 0,
     afterBytes: init?.afterBytes ?? 0,
+    offset: init?.offset ?? 0,
   }
 }
 
@@ -3704,6 +4347,7 @@ export function toJsonKeyChange(m: KeyChangeInit, _lists?: ListsToJson): JsonObj
   if (m.after !== undefined && m.after.length > 0) json['after'] = toBase64(m.after)
   if (m.beforeBytes !== undefined && m.beforeBytes !== 0) json['before_bytes'] = m.beforeBytes
   if (m.afterBytes !== undefined && m.afterBytes !== 0) json['after_bytes'] = m.afterBytes
+  if (m.offset !== undefined && m.offset !== 0) json['offset'] = m.offset
   return json
 }
 
@@ -3717,6 +4361,7 @@ export function fromJsonKeyChange(json: unknown, depth = 0): KeyChange {
     after: fromBase64(pick(from, 'after', 'after'), 'keelson.explorer.KeyChange.after'),
     beforeBytes: fromUint32(pick(from, 'before_bytes', 'beforeBytes'), 'keelson.explorer.KeyChange.before_bytes'),
     afterBytes: fromUint32(pick(from, 'after_bytes', 'afterBytes'), 'keelson.explorer.KeyChange.after_bytes'),
+    offset: fromUint32(pick(from, 'offset', 'offset'), 'keelson.explorer.KeyChange.offset'),
   }
 }
 
@@ -3878,8 +4523,8 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
 }
 
 /**
- * Server-side key space queries for the console and keelsonctl. Tree, Search, Weigh and Locks read this member's local state,
- * like a serializable range, and omit keys that the caller has no permission to read.
+ * Server-side key space queries for the console and keelsonctl. Tree, Search, Weigh, Changes and Locks read this member's local
+ * state, like a serializable range, and omit keys that the caller has no permission to read.
  */
 export const ExplorerService = {
   name: 'keelson.explorer.Explorer',
@@ -3921,6 +4566,16 @@ export const ExplorerService = {
       request: HistoryRequest,
       response: HistoryResponse,
       rest: ['/v3/explorer/history'],
+    },
+    /** Lists the revisions that changed a key under a prefix. */
+    changes: {
+      name: 'Changes',
+      path: '/keelson.explorer.Explorer/Changes',
+      requestStream: false,
+      responseStream: false,
+      request: ChangesRequest,
+      response: ChangesResponse,
+      rest: ['/v3/explorer/changes'],
     },
     /** Lists locks and elections: keys named NAME/LEASE, where LEASE is the ID of the key's lease. */
     locks: {

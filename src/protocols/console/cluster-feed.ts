@@ -18,12 +18,14 @@ import {
 import type { Finding } from '../../tools/doctor/finding.ts'
 import { MetricsText } from '../../tools/doctor/metrics-text.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
-import type { ClusterMember, ClusterRegion, ClusterUpdate, Sample } from './messages.ts'
-import { samplesKept } from './sample-ring.ts'
+import type { ClusterMember, ClusterRegion, ClusterUpdate, MemberEvent, Sample } from './messages.ts'
+import { addReplicationLag, samplesKept } from './sample-ring.ts'
 
 interface PolledMember extends MemberView {
-  readonly details?: Report['details']
+  readonly details?: Required<Report['details']>
+  readonly followers?: Report['followers'] | undefined
   readonly samples: readonly Sample[]
+  readonly events: readonly MemberEvent[]
   /** The member is up but runs a release without the console. */
   readonly isOlder?: boolean
 }
@@ -78,13 +80,22 @@ export class ClusterFeed {
       ...(regions && { regions }),
     }
     const summary = host.summary()
+    const allSamples = seen.flatMap(({ samples }) => samples).sort((a, b) => a.atMs - b.atMs)
+    // A deposed leader may still report followers, so the highest term comes first.
+    const byTerm = seen.toSorted((a, b) => (b.status?.raftTerm ?? 0) - (a.status?.raftTerm ?? 0))
     return {
       atMs: clock.wallMs(),
       clusterId: hexId(host.clusterId),
       revision: summary.revision,
       compactRevision: Math.max(0, summary.compactRevision),
       keys: summary.keyCount,
-      members: seen.map((each) => toClusterMember(each, view)),
+      members: seen.map((each) => {
+        const id = hexId(each.member.id)
+        const member = toClusterMember(each, view)
+        const replication =
+          member.role === 'leader' ? undefined : byTerm.find(({ followers }) => followers?.[id])?.followers?.[id]
+        return { ...member, replication, samples: addReplicationLag(id, each.samples, allSamples) }
+      }),
       regions: regions?.map(toClusterRegion) ?? [],
       alarms: alarms.map(({ memberId, alarm }) => ({
         memberId: hexId(memberId),
@@ -96,8 +107,8 @@ export class ClusterFeed {
 
   async #pollMember(member: MemberInfo): Promise<PolledMember> {
     const { clock } = this.#ports
-    const samples = this.#seen.find((each) => each.member.id === member.id)?.samples ?? []
-    const known = { member, endpoint: member.peerUrls[0] ?? '', samples, trouble: '', roundTripMs: 0 }
+    const { samples = [], events = [] } = this.#seen.find((each) => each.member.id === member.id) ?? {}
+    const known = { member, endpoint: member.peerUrls[0] ?? '', samples, events, trouble: '', roundTripMs: 0 }
     const startMs = clock.monotonicMs()
     try {
       const report = await this.#calls.report(member.id, samples.at(-1)?.atMs ?? 0)
@@ -108,7 +119,9 @@ export class ClusterFeed {
         status: StatusResponse.decode(Buffer.from(report.status, 'base64')),
         metrics: new MetricsText(report.metrics),
         http: { memberMs: report.nowMs - (report.nowMs % 1000), localMs: clock.wallMs(), roundTripMs },
-        details: report.details,
+        details: { applyBacklog: 0, peers: [], ...report.details },
+        followers: report.followers,
+        events: report.events ?? [],
         samples: [...samples, ...report.samples].slice(-samplesKept),
       }
     } catch (error) {
@@ -121,7 +134,7 @@ export class ClusterFeed {
 }
 
 function toClusterMember(
-  { member, status, details, trouble, samples }: PolledMember,
+  { member, status, details, trouble, samples, events }: PolledMember,
   view: ClusterView,
 ): ClusterMember {
   const { id, peerUrls, clientUrls, isLearner } = member
@@ -134,6 +147,7 @@ function toClusterMember(
     clientUrls,
     trouble,
     samples,
+    events,
   } as const
   if (status === undefined || details === undefined) return shown
   const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota, fastPath } = status

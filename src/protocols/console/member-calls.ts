@@ -4,6 +4,7 @@
  * URLs.
  */
 
+import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
@@ -13,7 +14,9 @@ import type { Host } from '../../server/member/host.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
 import { checkedMetrics } from '../../tools/doctor/checks.ts'
 import { statusResponse } from '../api/maintenance.ts'
-import type { MemberStatus, Sample } from './messages.ts'
+import type { EventLog } from './event-log.ts'
+import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
+import { observeFollowers, observeMember } from './observation.ts'
 import { p99Ms, type SampleRing, sumHistograms } from './sample-ring.ts'
 
 type MemberRequest =
@@ -21,19 +24,24 @@ type MemberRequest =
   | { readonly ask: 'defragment' }
   | { readonly ask: 'moveLeader'; readonly to: string }
 
+/** A member that runs an earlier release omits the optional fields. */
 export interface Report {
   /** A `StatusResponse` in base64. */
   readonly status: string
   /** The metrics lines that the doctor's checks use. */
   readonly metrics: string
   readonly nowMs: number
-  readonly details: Pick<MemberStatus, 'startedMs' | 'leaderChanges' | 'diskP99Ms' | 'peerP99Ms' | 'certificates'>
+  readonly details: Pick<MemberStatus, 'startedMs' | 'leaderChanges' | 'diskP99Ms' | 'peerP99Ms' | 'certificates'> &
+    Partial<Pick<MemberStatus, 'applyBacklog' | 'peers'>>
+  readonly followers?: Readonly<Record<string, Replication>>
+  readonly events?: readonly MemberEvent[]
   readonly samples: readonly Sample[]
 }
 
 export interface MemberPorts {
-  readonly host: MemberPort & Pick<Host, 'summary' | 'transferLeadership' | 'peers'>
+  readonly host: MemberPort & Pick<Host, 'summary' | 'transferLeadership' | 'peers' | 'member'>
   readonly metrics: Metrics
+  readonly eventLog: EventLog
   readonly ring: SampleRing
   readonly clock: Clock
   /** Set only with `--enable-c-raft`. */
@@ -74,28 +82,36 @@ export class MemberCalls {
     return Buffer.from(JSON.stringify(await this.#handle(JSON.parse(body.toString()) as MemberRequest)))
   }
 
-  async #callMember(id: bigint, question: MemberRequest): Promise<unknown> {
+  async #callMember(id: bigint, request: MemberRequest): Promise<unknown> {
     const { memberId, peers } = this.#ports.host
-    if (id === memberId) return this.#handle(question)
+    if (id === memberId) return this.#handle(request)
     if (peers === undefined) throw new RequestError('Stopped')
-    const options = { timeoutMs: timeoutsMs[question.ask], idempotent: question.ask === 'report' }
-    const answer = await peers.transport.call(id, 'console', Buffer.from(JSON.stringify(question)), options)
-    return JSON.parse(answer.toString())
+    const options = { timeoutMs: timeoutsMs[request.ask], idempotent: request.ask === 'report' }
+    const response = await peers.transport.call(id, 'console', Buffer.from(JSON.stringify(request)), options)
+    return JSON.parse(response.toString())
   }
 
-  async #handle(question: MemberRequest): Promise<Report | null> {
+  async #handle(request: MemberRequest): Promise<Report | null> {
     const { host } = this.#ports
-    if (question.ask === 'report') return this.#ownReport(question.afterMs)
-    if (question.ask === 'defragment') await host.maintenance.defragment()
-    else if (question.ask === 'moveLeader') await host.transferLeadership(BigInt(question.to), timeoutsMs.moveLeader)
+    if (request.ask === 'report') return this.#ownReport(request.afterMs)
+    if (request.ask === 'defragment') await host.maintenance.defragment()
+    else if (request.ask === 'moveLeader') await host.transferLeadership(BigInt(request.to), timeoutsMs.moveLeader)
     else throw new RequestError('UnknownMethod')
     return null
   }
 
   async #ownReport(afterMs: number): Promise<Report> {
-    const { host, metrics, ring, clock } = this.#ports
+    const { host, metrics, ring, eventLog, clock } = this.#ports
+    const doctorMetrics = await this.#doctorMetrics()
+    const { member, peers } = host
+    eventLog.record(observeMember(member, peers))
+    const roundTrips = new Map(
+      [...metrics.peerRoundTrip.entries()].map(({ values: [id], cell }) => [id, p99Ms(sumHistograms([cell]))]),
+    )
     return {
-      metrics: await this.#doctorMetrics(),
+      metrics: doctorMetrics,
+      followers: observeFollowers(member, peers),
+      events: eventLog.events,
       status: StatusResponse.encode(statusResponse(host)).toString('base64'),
       nowMs: clock.wallMs(),
       details: {
@@ -103,6 +119,10 @@ export class MemberCalls {
         leaderChanges: host.summary().leaderChanges,
         diskP99Ms: p99Ms(sumHistograms([metrics.walFsync])),
         peerP99Ms: p99Ms(sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell))),
+        applyBacklog: member.consensus.applyBacklog,
+        peers: [...(peers?.transport.peers() ?? [])]
+          .filter(({ known }) => known)
+          .map(({ id, active }) => ({ id: hexId(id), connected: active, p99Ms: roundTrips.get(hexId(id)) ?? null })),
         certificates: [...metrics.certificateNotAfter.entries()].map(({ values: [file = ''], cell }) => ({
           file,
           notAfterMs: cell.value * 1000,

@@ -35,6 +35,8 @@ export const routes = {
   weigh: 'api/v3/explorer/weigh',
   /** POST `HistoryRequest`: `HistoryResponse`. */
   history: 'api/v3/explorer/history',
+  /** POST `ChangesRequest`: `ChangesResponse`. */
+  changes: 'api/v3/explorer/changes',
   /** POST `LocksRequest`: `LocksResponse`. */
   locks: 'api/v3/explorer/locks',
   /** POST `EditRequest`: `EditResponse`. Changes nothing. */
@@ -92,8 +94,38 @@ export interface Sample {
   /** Latency of the KV calls that this member served. */
   readonly p99Ms: number | null
   readonly diskP99Ms: number | null
-  /** Entries known to be committed but not yet applied. */
+  readonly peerP99Ms: number | null
+  /**
+   * Committed entries that this member has not applied. A member records only those that it has received, and the
+   * cluster stream adds those that it is missing.
+   */
   readonly lag: number
+  /** The commit index that this member knew. */
+  readonly commit: number
+  /** On a leader: the committed entries that each follower has not stored, by member ID. */
+  readonly followerLag?: Readonly<Record<string, number>>
+}
+
+/** A leader's view of one follower. */
+export interface Replication {
+  /** Committed entries that the follower has not stored. Null if it has not responded to this leader. */
+  readonly lag: number | null
+  readonly state: 'probe' | 'replicate' | 'snapshot'
+  readonly connected: boolean
+  /** Unacknowledged entries. If the window is full, the leader sends no more until the follower responds. */
+  readonly inflightBytes: number
+  readonly inflightFull: boolean
+  /** Set while a snapshot is being sent. */
+  readonly snapshot?: { readonly sentBytes: number; readonly estimatedBytes: number }
+}
+
+export interface MemberEvent {
+  /** When the member noticed the event, which is at most one sample interval after it happened. */
+  readonly atMs: number
+  readonly kind: 'start' | 'election' | 'alarm' | 'membership' | 'network' | 'snapshot' | 'disk'
+  readonly text: string
+  /** The other member of a network or snapshot event. */
+  readonly peerId?: string
 }
 
 export interface MemberStatus {
@@ -110,6 +142,9 @@ export interface MemberStatus {
   readonly leaderChanges: number
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
+  /** Committed entries that the member has received but not applied. */
+  readonly applyBacklog: number
+  readonly peers: readonly { readonly id: string; readonly connected: boolean; readonly p99Ms: number | null }[]
   readonly certificates: readonly { readonly file: string; readonly notAfterMs: number }[]
   /** Absent without `--enable-fast-path`. `reason` explains why the fast path is closed. */
   readonly fastPath?: { readonly open: boolean; readonly reason: string } | undefined
@@ -124,6 +159,10 @@ export interface ClusterMember {
   /** Absent if the member reported no status. `trouble` gives the reason. */
   readonly status?: MemberStatus
   readonly trouble: string
+  /** Absent for a leader, while no leader responds, and under C-Raft. */
+  readonly replication?: Replication | undefined
+  /** The most recent events, oldest first. If the member does not respond, those that it last reported. */
+  readonly events: readonly MemberEvent[]
   /** Samples not yet sent on this stream, oldest first. The first update has up to an hour of them. */
   readonly samples: readonly Sample[]
 }
@@ -294,6 +333,32 @@ export interface HistoryResponse extends ResponseWithHeader {
   readonly compact_revision?: Int64
 }
 
+export interface ChangesRequest {
+  readonly prefix?: Base64
+  /** List the changes of the last this many seconds. By default, all uncompacted changes are listed. */
+  readonly seconds?: number
+  /** Return only revisions below this one. Pass the last `revision` of the previous page. */
+  readonly before?: Int64
+  readonly limit?: number
+}
+
+export interface ChangedRevision {
+  readonly revision: Int64
+  /** The approximate time in Unix milliseconds. Absent if the revision predates this member's start. */
+  readonly time_ms?: Int64
+  /** The first ten of the `count` changed keys. A deletion has no version. */
+  readonly keys: readonly { readonly key: Base64; readonly version?: Int64 }[]
+  readonly count: Int64
+}
+
+export interface ChangesResponse extends ResponseWithHeader {
+  /** Newest first. */
+  readonly revisions?: readonly ChangedRevision[]
+  readonly more?: boolean
+  /** Set if a compaction has removed part of the requested period. */
+  readonly compact_revision?: Int64
+}
+
 export interface LocksRequest {
   readonly prefix?: Base64
 }
@@ -302,13 +367,23 @@ export interface LockClaim {
   readonly key: Base64
   readonly lease: Int64
   readonly create_revision: Int64
+  /** The approximate time of that revision. Absent if it predates this member's start. */
+  readonly time_ms?: Int64
   /** The start of an election candidate's proclaimed value. Absent for locks. */
   readonly value?: Base64
 }
 
-export interface LocksResponse extends ResponseWithHeader {
+export interface LockQueue {
+  readonly name?: Base64
   /** The first claim is the lock holder or leader. The others wait in this order. */
-  readonly locks?: readonly { readonly name?: Base64; readonly claims: readonly LockClaim[] }[]
+  readonly claims: readonly LockClaim[]
+  /** When the first claim acquired the lock. */
+  readonly acquired_revision: Int64
+  readonly acquired_ms?: Int64
+}
+
+export interface LocksResponse extends ResponseWithHeader {
+  readonly locks?: readonly LockQueue[]
   readonly more?: boolean
 }
 
@@ -340,7 +415,8 @@ export interface KeyChange {
   readonly key: Base64
   /** SKIP means that the key's lease has ended. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
-  /** The first 256 bytes of each value, followed by the full sizes. */
+  /** Up to 256 bytes of each value from `offset`, which is shortly before the first difference, and the full sizes. */
+  readonly offset?: number
   readonly before?: Base64
   readonly after?: Base64
   readonly before_bytes?: number

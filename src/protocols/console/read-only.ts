@@ -17,7 +17,7 @@ const readMethods: ReadonlySet<string> = new Set([
   ...['Range', 'RangeStream', 'Watch', 'LeaseTimeToLive', 'LeaseLeases', 'Leader', 'Observe'],
   ...['MemberList', 'Status', 'Hash', 'HashKV'],
   ...['AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'],
-  ...['Tree', 'Search', 'Weigh', 'History', 'Locks', 'Preview'],
+  ...['Tree', 'Search', 'Weigh', 'History', 'Changes', 'Locks', 'Preview'],
   'Snapshot',
 ])
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Histogram } from '../../platform/telemetry/metric-cells.ts'
-import { SampleRing, sumHistograms } from './sample-ring.ts'
+import { addReplicationLag, SampleRing, sumHistograms } from './sample-ring.ts'
 
 test('a sample covers only its own five seconds, and an hour of samples is kept', () => {
   let nowMs = 0
@@ -15,7 +15,10 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
       watchEvents: 0,
       requests: sumHistograms([requests]),
       disk: sumHistograms([]),
+      peers: sumHistograms([]),
       lag: 3,
+      commit: 9,
+      followers: {},
     })
   }
   requests.observe(0.9)
@@ -24,10 +27,43 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
   add(150)
   add(0)
   assert.deepEqual(ring.after(0), [
-    { atMs: 10_000, puts: 10, reads: 20, watchEvents: 0, p99Ms: 1.99, diskP99Ms: null, lag: 3 },
-    { atMs: 15_000, puts: 0, reads: 0, watchEvents: 0, p99Ms: null, diskP99Ms: null, lag: 3 },
+    {
+      atMs: 10_000,
+      puts: 10,
+      reads: 20,
+      watchEvents: 0,
+      p99Ms: 1.99,
+      diskP99Ms: null,
+      peerP99Ms: null,
+      lag: 3,
+      commit: 9,
+    },
+    {
+      atMs: 15_000,
+      puts: 0,
+      reads: 0,
+      watchEvents: 0,
+      p99Ms: null,
+      diskP99Ms: null,
+      peerP99Ms: null,
+      lag: 3,
+      commit: 9,
+    },
   ])
   for (let i = 0; i < 1000; i++) add(0)
   assert.equal(ring.after(0).length, 720)
   assert.equal(ring.after(nowMs - 5000).length, 1)
+})
+
+test("a member's lag includes the entries that the leader recently reported as missing, or else those committed elsewhere", () => {
+  const idle = { puts: 0, reads: 0, watchEvents: 0, p99Ms: null, diskP99Ms: null, peerP99Ms: null, lag: 1, commit: 10 }
+  const own = [0, 5_000, 10_000, 60_000].map((atMs) => ({ ...idle, atMs }))
+  const leader = [
+    { ...idle, atMs: 1_000, followerLag: { a: 100, b: 7 } },
+    { ...idle, atMs: 6_000, commit: 50, followerLag: { a: 200, b: 7 } },
+  ]
+  assert.deepEqual(
+    addReplicationLag('a', own, leader).map(({ lag }) => lag),
+    [1, 101, 201, 41],
+  )
 })

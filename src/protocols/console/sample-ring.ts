@@ -5,7 +5,7 @@
 import { histogramQuantile } from '../../base/quantile.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Histogram } from '../../platform/telemetry/metric-cells.ts'
-import { type Sample, sampleMs } from './messages.ts'
+import { type Replication, type Sample, sampleMs } from './messages.ts'
 
 export const samplesKept = 3_600_000 / sampleMs
 
@@ -15,14 +15,18 @@ export interface Timings {
   readonly counts: readonly number[]
 }
 
-/** All fields except `lag` are cumulative since the member started. */
+/** All fields except the lags and `commit` are cumulative since the member started. */
 export interface Reading {
   readonly puts: number
   readonly reads: number
   readonly watchEvents: number
   readonly requests: Timings
   readonly disk: Timings
+  readonly peers: Timings
   readonly lag: number
+  readonly commit: number
+  /** Empty unless the member is a leader. */
+  readonly followers: Readonly<Record<string, Pick<Replication, 'lag'>>>
 }
 
 export function sumHistograms(histograms: readonly Histogram[]): Timings {
@@ -57,6 +61,9 @@ export class SampleRing {
     // Counters reset when a snapshot replaces the member's state.
     const rate = (name: 'puts' | 'reads' | 'watchEvents'): number =>
       rounded((Math.max(0, reading[name] - last.reading[name]) * 1000) / (ms - last.ms))
+    const lags = Object.entries(reading.followers).flatMap(([id, { lag }]) =>
+      lag === null ? [] : [[id, lag] as const],
+    )
     this.#samples.push({
       atMs: this.#clock.wallMs(),
       puts: rate('puts'),
@@ -64,7 +71,10 @@ export class SampleRing {
       watchEvents: rate('watchEvents'),
       p99Ms: p99Ms(reading.requests, last.reading.requests),
       diskP99Ms: p99Ms(reading.disk, last.reading.disk),
+      peerP99Ms: p99Ms(reading.peers, last.reading.peers),
       lag: reading.lag,
+      commit: reading.commit,
+      ...(lags.length > 0 && { followerLag: Object.fromEntries(lags) }),
     })
     if (this.#samples.length > samplesKept) this.#samples.shift()
   }
@@ -72,6 +82,26 @@ export class SampleRing {
   after(atMs: number): Sample[] {
     return this.#samples.filter((sample) => sample.atMs > atMs)
   }
+}
+
+/**
+ * Adds to each of a member's samples the entries that it had not received at that time, as a leader's most recent
+ * sample reports them. Without such a sample, as under C-Raft, the highest commit index that any member had sampled by
+ * then gives a lower bound.
+ * @param all the samples of all members, oldest first
+ */
+export function addReplicationLag(id: string, samples: readonly Sample[], all: readonly Sample[]): Sample[] {
+  let next = 0
+  let commit = 0
+  let report: Sample | undefined
+  return samples.map((sample) => {
+    for (let other = all[next]; other !== undefined && other.atMs <= sample.atMs; other = all[++next]) {
+      if (other.commit > commit) commit = other.commit
+      if (other.followerLag !== undefined) report = other
+    }
+    const reported = sample.atMs - (report?.atMs ?? 0) <= 2 * sampleMs ? report?.followerLag?.[id] : undefined
+    return { ...sample, lag: sample.lag + (reported ?? (commit > sample.commit ? commit - sample.commit : 0)) }
+  })
 }
 
 function rounded(value: number): number {

@@ -9,8 +9,10 @@ import { realClock, type Timer } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import type { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import type { ConsoleOptions, WebConsole } from '../../protocols/console/console.ts'
+import { EventLog } from '../../protocols/console/event-log.ts'
 import type { Exposure, Mount } from '../../protocols/console/exposure.ts'
 import { sampleMs } from '../../protocols/console/messages.ts'
+import { observeFollowers, observeMember } from '../../protocols/console/observation.ts'
 import { SampleRing, sumHistograms } from '../../protocols/console/sample-ring.ts'
 import { isLoopback } from '../../protocols/http/cross-origin.ts'
 import type { GatewayOptions } from '../../protocols/http/gateway.ts'
@@ -32,6 +34,7 @@ interface MountOptions {
 export class ConsoleMount {
   readonly #options: MountOptions
   readonly #ring = new SampleRing(realClock)
+  readonly #eventLog = new EventLog(() => realClock.wallMs())
   readonly #stopping = new AbortController()
   /** Set once the member serves clients. */
   #sampling: Timer | undefined
@@ -76,6 +79,7 @@ export class ConsoleMount {
         new loaded.WebConsole({
           ...this.#options,
           ring: this.#ring,
+          eventLog: this.#eventLog,
           clock: realClock,
           readOnly: config.console === 'read-only',
           memberName: config.name,
@@ -91,13 +95,17 @@ export class ConsoleMount {
     if (host.running === undefined) return
     const { machine, consensus } = host.running
     times.note(machine.store.revision)
+    this.#eventLog.record(observeMember(host.running, host.peers))
     this.#ring.add({
       puts: machine.store.stats.puts,
       reads: machine.store.stats.ranges,
       watchEvents: machine.hub.stats.events,
       requests: sumHistograms([...metrics.requestDuration.entries()].map(({ cell }) => cell)),
       disk: sumHistograms([metrics.walFsync]),
+      peers: sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell)),
       lag: consensus.applyBacklog,
+      commit: consensus.status().commit,
+      followers: observeFollowers(host.running, host.peers),
     })
   }
 }

@@ -3,7 +3,7 @@ import { type EditRequest, type EditResponse, ExplorerService, type Weight } fro
 import { type Rewrite, rewriteEntry } from './forward.ts'
 
 export function explorerRewrites(namespace: string): [string, Rewrite][] {
-  const { tree, search, weigh, history, locks, preview, apply } = ExplorerService.methods
+  const { tree, search, weigh, history, changes, locks, preview, apply } = ExplorerService.methods
   const strip = (key: string): string => key.slice(namespace.length)
   const stripKey = <T extends { readonly key: string }>(item: T): T => ({ ...item, key: strip(item.key) })
   const stripWeight = (weight: Weight): Weight => ({ ...weight, prefix: strip(weight.prefix) })
@@ -39,11 +39,18 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       }),
     }),
     rewriteEntry(history, { request: (request) => ({ ...request, key: addNamespace(namespace, request.key) }) }),
+    rewriteEntry(changes, {
+      request: (request) => ({ ...request, prefix: namespace + request.prefix }),
+      response: (response) => ({
+        ...response,
+        revisions: response.revisions.map((revision) => ({ ...revision, keys: revision.keys.map(stripKey) })),
+      }),
+    }),
     rewriteEntry(locks, {
       request: ({ prefix }) => ({ prefix: namespace + prefix }),
       response: (response) => ({
         ...response,
-        locks: response.locks.map(({ name, claims }) => ({ name: strip(name), claims: claims.map(stripKey) })),
+        locks: response.locks.map((lock) => ({ ...lock, name: strip(lock.name), claims: lock.claims.map(stripKey) })),
       }),
     }),
     rewriteEntry(preview, edit),

@@ -55,6 +55,7 @@ export const accessSteps: Steps = {
       'search/?q=web-1': '/shop/till/',
       'history//shop/motd': 'Open until six',
       'history//edit/a': 'permission denied',
+      'changes/': '/shop/motd',
       'weight/': '/shop/',
       [`watch//shop/?rev=${motdRevision}`]: 'Open until six',
       'watch/': 'what your roles allow',
@@ -65,7 +66,11 @@ export const accessSteps: Steps = {
     }
     await tour(tab, texts, async (screen) => {
       await tab.loaded()
-      assert.doesNotMatch(await tab.page.locator('main').innerText(), /private|registry|colour/, screen)
+      assert.doesNotMatch(
+        await tab.page.locator('main').innerText(),
+        /private|registry|colour|rpc error|etcdserver/,
+        screen,
+      )
     })
     assert.equal(await tab.page.locator('main button').count(), 0)
     await tab.go('keys//shop/motd')
@@ -93,6 +98,7 @@ export const accessSteps: Steps = {
       'keys//registry/': 'services/',
       'search/?q=web-1': '/private/job/',
       'history//shop/motd': 'Closed today',
+      'changes/': '/private/job/',
       'weight/': '/private/',
       [`watch/?rev=${motdRevision}`]: 'Closed today',
       'leases/': '/edit/a',
@@ -144,7 +150,7 @@ export const accessSteps: Steps = {
     }
     await tab.go('keys//shop/motd')
     await tab.sees('Closed today')
-    assert.equal(await tab.page.getByRole('button', { name: /Edit|Delete|Copy|Rename|Import|New key/ }).count(), 0)
+    assert.equal(await tab.page.getByRole('button', { name: /Edit|Delete|^Copy$|Rename|Import|New key/ }).count(), 0)
   },
 
   async 'the fast path is shown as closed if only one member enables it'({ tab }) {

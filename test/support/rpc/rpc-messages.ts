@@ -209,6 +209,10 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
     message: fc.record({ prefix: key, depth: count, limit: count, order: enumeration(4), seconds: count }),
   },
   { method: ExplorerService.methods.history, message: fc.record({ key, before: int64, limit: count }) },
+  {
+    method: ExplorerService.methods.changes,
+    message: fc.record({ prefix: key, seconds: count, before: int64, limit: count }),
+  },
   { method: ExplorerService.methods.locks, message: fc.record({ prefix: key }) },
   { method: ExplorerService.methods.preview, message: editRequest },
   { method: ExplorerService.methods.apply, message: editRequest },

@@ -3,6 +3,7 @@ import { Code, RequestError } from '../../../base/errors.ts'
 import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type * as Wire from '../../../generated/keelson/explorer.ts'
 import type { Call, MemberPort } from '../../../server/member/member-port.ts'
+import { listChanges } from '../../../state/mvcc/explore/changes.ts'
 import { readKeyHistory } from '../../../state/mvcc/explore/history.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { findLocks } from '../../../state/mvcc/explore/locks.ts'
@@ -73,22 +74,45 @@ export class Explorer {
       ...request,
       limit: clampLimit(request, { usual: 100, most: 500 }),
     })
-    const { times } = this.#ports
     return {
       header: header(this.#backend, survey.revision),
       revisions: revisions.map((kv) => ({
         ...kv,
         deleted: kv.version === 0,
-        timeMs: times?.timeOf(kv.modRevision) ?? 0,
+        timeMs: this.#timeOf(kv.modRevision),
       })),
       more,
       compactRevision: Math.max(0, survey.state.compactRevision),
     }
   }
 
-  async locks({ prefix }: Wire.LocksRequest): Promise<Wire.LocksResponseInit> {
+  async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
     const survey = this.#survey()
-    return { header: header(this.#backend), ...(await findLocks(survey, prefix)) }
+    const start = (request.seconds > 0 ? this.#ports.times?.revisionAgo(request.seconds) : undefined) ?? 0
+    const after = Math.max(start, survey.state.compactRevision)
+    // A compaction during the scan would remove revisions from only the keys that are scanned later.
+    survey.includeRevision(after)
+    const limit = clampLimit(request, { usual: 50, most: 200 })
+    const { revisions, more } = await listChanges(survey, { ...request, after, limit })
+    return {
+      header: header(this.#backend, survey.revision),
+      revisions: revisions.map((change) => ({ ...change, timeMs: this.#timeOf(change.revision) })),
+      more,
+      compactRevision: after > start ? after : 0,
+    }
+  }
+
+  async locks({ prefix }: Wire.LocksRequest): Promise<Wire.LocksResponseInit> {
+    const { locks, more } = await findLocks(this.#survey(), prefix)
+    return {
+      header: header(this.#backend),
+      locks: locks.map((lock) => ({
+        ...lock,
+        acquiredMs: this.#timeOf(lock.acquiredRevision),
+        claims: lock.claims.map((claim) => ({ ...claim, timeMs: this.#timeOf(claim.createRevision) })),
+      })),
+      more,
+    }
   }
 
   async preview(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
@@ -112,6 +136,10 @@ export class Explorer {
       if (this.#call.canceled) throw failure(Code.Canceled, 'context canceled')
       if (this.#backend.keys !== keys) throw new RequestError('Stopped')
     })
+  }
+
+  #timeOf(revision: number): number {
+    return this.#ports.times?.timeOf(revision) ?? 0
   }
 
   #since(seconds: number, compactRevision: number): { sinceRevision: number; sinceMs: number } {

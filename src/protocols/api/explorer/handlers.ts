@@ -38,6 +38,7 @@ export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCoun
     tree: unary((explorer, request) => explorer.tree(request)),
     weigh: unary((explorer, request) => explorer.weigh(request)),
     history: unary((explorer, request) => explorer.history(request)),
+    changes: unary((explorer, request) => explorer.changes(request)),
     locks: unary((explorer, request) => explorer.locks(request)),
     preview: unary((explorer, request) => explorer.preview(request)),
     apply: unary((explorer, request) => explorer.apply(request)),

@@ -16,6 +16,8 @@ export type Content = Pick<KeyValue, 'value' | 'lease'>
 const changesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
 const envelopeBytes = 256
+/** How much of the equal bytes before a difference a preview shows. */
+const contextBytes = 24
 
 export class EditPlan {
   readonly changes: KeyChangeInit[] = []
@@ -92,7 +94,25 @@ function isSame(a: Content | undefined, b: Content | undefined): boolean {
   return a === undefined || b === undefined ? a === b : a.lease === b.lease && a.value.equals(b.value)
 }
 
+/** Returns an offset shortly before the first difference, at the start of a UTF-8 character. */
+function findExcerptOffset(before: Buffer, after: Buffer): number {
+  const length = Math.min(before.length, after.length)
+  let same = 0
+  while (same < length && before[same] === after[same]) same++
+  if (same <= 2 * contextBytes) return 0
+  let offset = same - contextBytes
+  for (let steps = 0; steps < 3 && before.readUInt8(offset) >> 6 === 0b10; steps++) offset--
+  return offset
+}
+
 function beforeAndAfter(now: Content | undefined, wanted: Content | undefined): KeyChangeInit {
   const [before, after] = [now?.value ?? emptyValue, wanted?.value ?? emptyValue]
-  return { before: excerpt(before), after: excerpt(after), beforeBytes: before.length, afterBytes: after.length }
+  const offset = before.equals(after) ? 0 : findExcerptOffset(before, after)
+  return {
+    before: excerpt(before.subarray(offset)),
+    after: excerpt(after.subarray(offset)),
+    beforeBytes: before.length,
+    afterBytes: after.length,
+    offset,
+  }
 }

@@ -28,7 +28,19 @@ export class RevisionTimes {
   /** Returns a time by which the revision existed, or 0 for revisions up to the first sample. */
   timeOf(revision: number): number {
     if (revision <= (this.#samples[0]?.revision ?? revision)) return 0
-    return this.#samples.find((mark) => mark.revision >= revision)?.atMs ?? this.#wallMs()
+    let [low, high] = [0, this.#samples.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#samples[middle]?.revision ?? revision) < revision) low = middle + 1
+      else high = middle
+    }
+    return this.#samples[low]?.atMs ?? this.#wallMs()
+  }
+
+  /** Returns a revision that existed `seconds` ago, or undefined if sampling started later. */
+  revisionAgo(seconds: number): number | undefined {
+    const atMs = this.#wallMs() - seconds * 1000
+    return this.#samples.findLast((sample) => sample.atMs <= atMs)?.revision
   }
 
   /** Returns a few hundred samples. A sample is omitted if its neighbors are closer together than 1 % of its age. */

@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import type { Span } from '../key-tree.ts'
 import { Batch } from './batch.ts'
+import { listChanges } from './changes.ts'
 import { readKeyHistory } from './history.ts'
 import { KeyspaceReader, prefixSpan } from './keyspace-reader.ts'
 import { measurePrefixUsage } from './prefix-usage.ts'
@@ -165,3 +166,25 @@ test('history stops at the compact revision, before and after rows are deleted, 
   store.applyCompaction(7)
   await assert.rejects(survey.pause(), { reason: 'Compacted' })
 })
+
+test('the pages of changes list each revision at which the readable keys differ from the revision before', () =>
+  fc.assert(
+    fc.asyncProperty(world, fc.integer({ min: 1, max: 5 }), async (drawn, limit) => {
+      const { store, survey, shown } = await build(drawn)
+      const after = Math.max(1, store.compactRevision)
+      const expected: [number, number][] = []
+      for (let revision = store.revision; revision > after; revision--) {
+        const [now, earlier] = [await shown(revision), await shown(revision - 1)]
+        const deleted = earlier.filter(({ key }) => !now.some((kv) => kv.key === key))
+        const count = deleted.length + now.filter(({ modRevision }) => modRevision === revision).length
+        if (count > 0) expected.push([revision, count])
+      }
+      const listed: [number, number][] = []
+      for (let more = true; more; ) {
+        const page = await listChanges(survey, { prefix: drawn.prefix, after, before: listed.at(-1)?.[0] ?? 0, limit })
+        for (const { revision, count } of page.revisions) listed.push([revision, count])
+        more = page.more
+      }
+      assert.deepEqual(listed, expected)
+    }),
+  ))

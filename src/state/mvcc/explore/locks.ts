@@ -2,12 +2,15 @@
  * Finds locks and elections created by etcd's recipes. Each claim is a key `NAME/LEASE` attached to that lease, and the
  * oldest claim holds the lock.
  */
+import { none } from '../key-index.ts'
 import type { KeyValue } from '../key-value.ts'
 import { excerpt, type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
 export interface LockQueue {
   readonly name: string
   readonly claims: readonly KeyValue[]
+  /** When the first claim acquired the lock. If that revision is compacted, when the claim was created. */
+  readonly acquiredRevision: number
 }
 
 /** If `more` is true, the last lock is omitted, because its holder may be among the unread claims. */
@@ -20,21 +23,52 @@ export async function findLocks(
   for await (const claim of claimsUnder(survey, prefix)) {
     bytes += claim.key.length + claim.value.length
     if (bytes > listBytesMax) {
-      return { locks: buildLockQueues(byName).filter(({ name }) => !claim.key.startsWith(`${name}/`)), more: true }
+      const complete = [...byName].filter(([name]) => !claim.key.startsWith(`${name}/`))
+      return { locks: await buildLockQueues(survey, complete), more: true }
     }
     const name = claim.key.slice(0, claim.key.lastIndexOf('/'))
     const claims = byName.get(name) ?? []
     claims.push(claim)
     byName.set(name, claims)
   }
-  return { locks: buildLockQueues(byName), more: false }
+  return { locks: await buildLockQueues(survey, byName), more: false }
 }
 
-function buildLockQueues(byName: ReadonlyMap<string, KeyValue[]>): LockQueue[] {
-  return [...byName].map(([name, claims]) => ({
-    name,
-    claims: claims.sort((a, b) => a.createRevision - b.createRevision),
-  }))
+async function buildLockQueues(survey: KeyspaceReader, byName: Iterable<[string, KeyValue[]]>): Promise<LockQueue[]> {
+  const locks: LockQueue[] = []
+  for (const [name, claims] of byName) {
+    const created = claims.sort((a, b) => a.createRevision - b.createRevision)[0]?.createRevision ?? 0
+    const hasOtherKeys = survey.index.countAll(prefixSpan(`${name}/`)) > 1
+    locks.push({
+      name,
+      claims,
+      acquiredRevision: hasOtherKeys ? await findAcquisition(survey, name, created) : created,
+    })
+  }
+  return locks
+}
+
+/** A claim that had to wait acquired the lock when the last of the older claims was deleted. */
+async function findAcquisition(survey: KeyspaceReader, name: string, created: number): Promise<number> {
+  const { index } = survey
+  let acquired = created
+  for await (const slots of survey.slices(prefixSpan(`${name}/`))) {
+    for (const slot of slots) {
+      if (!/^[0-9a-f]+$/.test(index.slots.keyOf(slot).slice(name.length + 1))) continue
+      // A session reuses its key, so later claims may follow the deletion.
+      let deleted = 0
+      for (let record = survey.recordAt(slot, survey.revision); record !== none; ) {
+        const revision = index.mainOf(slot, record)
+        if (index.versionOf(slot, record) === 0) deleted = revision
+        else if (index.createOf(slot, record) < created) {
+          acquired = Math.max(acquired, deleted)
+          break
+        }
+        record = revision > created ? survey.recordAt(slot, revision - 1) : none
+      }
+    }
+  }
+  return acquired
 }
 
 async function* claimsUnder(survey: KeyspaceReader, prefix: string): AsyncGenerator<KeyValue> {

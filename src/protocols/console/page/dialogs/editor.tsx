@@ -1,12 +1,18 @@
 /** Edits one key with compare-and-set. On a conflict, both versions are shown and the draft is kept. */
 import { useMemo, useState } from 'preact/hooks'
-import { type Bytes, encodeText, escapeBytes, parseEscaped, plainText } from '../formats/bytes.ts'
-import { isJsonDocument, jsonError } from '../formats/json.ts'
+import { type Bytes, encodeText, escapeBytes, parseEscaped, plainText } from '../../../../tools/key-files/bytes.ts'
+import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
+import { describeKubernetesValue, stripBom } from '../formats/views.ts'
 import { compareAndSet, type KeyValue, parseLeaseName } from '../server/etcd.ts'
 import { Comparison } from '../ui/comparison.tsx'
-import { FormDialog } from '../ui/dialog.tsx'
-import { Field, type Fields } from '../ui/form.tsx'
-import { KeyText, keyAddress, Notice } from '../ui/parts.tsx'
+import { Dialog, FormDialog } from '../ui/dialog.tsx'
+import { Check, Field, type Fields } from '../ui/form.tsx'
+import { Button, KeyText, keyAddress, Notice } from '../ui/parts.tsx'
+
+interface EditorProps {
+  readonly kv?: KeyValue
+  readonly prefix?: Bytes
+}
 
 interface Conflict {
   readonly key: Bytes
@@ -14,12 +20,28 @@ interface Conflict {
   readonly found: KeyValue | undefined
 }
 
-/** The text being edited. A value that a text area would alter (CR, bytes that are not UTF-8) is edited with escapes. */
+/**
+ * A value that a text area would alter (CR, bytes that are not UTF-8) is edited with escapes. JSON on a single line is
+ * formatted for editing. Other JSON keeps its author's formatting.
+ */
+function openDraft(original: Bytes) {
+  const reformatted = isJsonDocument(original) && !original.trimEnd().includes('\n')
+  const shown = reformatted ? prettyJson(original) : original
+  const plain = plainText(shown)
+  const initial = plain ?? escapeBytes(shown, { multiline: true })
+  return { initial, reformatted, escaped: plain === undefined, wasJson: isJsonDocument(stripBom(original)) }
+}
+
+/** The text being edited, and the bytes to save. An untouched draft saves the original bytes. */
 function useDraft(original: Bytes) {
-  const plain = useMemo(() => plainText(original), [original])
-  const [text, setText] = useState(() => plain ?? escapeBytes(original, { multiline: true }))
-  const escaped = plain === undefined
-  return { text, setText, escaped, value: escaped ? parseEscaped(text) : encodeText(text) }
+  const { initial, reformatted, escaped, wasJson } = useMemo(() => openDraft(original), [original])
+  const [text, setText] = useState(initial)
+  const typed = escaped ? parseEscaped(text) : encodeText(text)
+  const expectsJson = wasJson || (original === '' && /^\s*(\{|\[\s*[{"])/.test(text))
+  const jsonError = expectsJson ? findJsonError(escaped ? stripBom(typed) : text) : undefined
+  const edited =
+    reformatted && jsonError === undefined ? compactJson(typed) + original.slice(original.trimEnd().length) : typed
+  return { text, setText, escaped, reformatted, jsonError, value: text === initial ? original : edited }
 }
 
 function BothVersions({ found, mine }: { found: KeyValue | undefined; mine: Bytes }) {
@@ -39,12 +61,13 @@ function BothVersions({ found, mine }: { found: KeyValue | undefined; mine: Byte
   )
 }
 
-/** Edits `kv`, keeping its lease, or creates a new key under `prefix`. */
-export function Editor({ kv, prefix = '' }: { kv?: KeyValue; prefix?: Bytes }) {
+function EditorForm({ kv, prefix = '' }: EditorProps) {
   const original = kv?.value ?? ''
-  const { text, setText, escaped, value } = useDraft(original)
+  const { text, setText, escaped, reformatted, jsonError, value } = useDraft(original)
   const [conflict, setConflict] = useState<Conflict>()
   const work = async (fields: Fields) => {
+    if (jsonError !== undefined && fields('invalid') === '')
+      throw new Error('Not saved, because the value was not valid JSON.')
     const key = kv?.key ?? parseEscaped(fields('key'))
     const seen = conflict?.key === key ? conflict.found : kv
     const lease = fields('lease') ? parseLeaseName(fields('lease').trim()) : (seen ?? kv)?.lease
@@ -54,7 +77,6 @@ export function Editor({ kv, prefix = '' }: { kv?: KeyValue; prefix?: Bytes }) {
     return 'Saved.'
   }
   const mayClose = () => value === original || confirm('Discard your changes?')
-  const brokenJson = isJsonDocument(original) && jsonError(value)
   return (
     <FormDialog
       wide
@@ -81,7 +103,39 @@ export function Editor({ kv, prefix = '' }: { kv?: KeyValue; prefix?: Bytes }) {
           onInput={(event) => setText(event.currentTarget.value)}
         />
       </label>
-      {brokenJson && <Notice tone="warn">This is no longer valid JSON: {brokenJson}</Notice>}
+      {jsonError === undefined ? (
+        reformatted && (
+          <p class="muted">Valid JSON. It is formatted for editing, and is saved on one line like the original.</p>
+        )
+      ) : (
+        <>
+          <Notice tone="warn">{jsonError}</Notice>
+          <Check name="invalid">Save it although it is not valid JSON</Check>
+        </>
+      )}
     </FormDialog>
+  )
+}
+
+/** Edits `kv`, keeping its lease, or creates a new key under `prefix`. */
+export function Editor(props: EditorProps) {
+  const { kv } = props
+  const [accepted, setAccepted] = useState(false)
+  const kind = kv && !accepted ? describeKubernetesValue(kv.key, kv.value) : undefined
+  if (kind === undefined) return <EditorForm {...props} />
+  return (
+    <Dialog title="Edit a Kubernetes object?">
+      <div class="stack">
+        <Notice tone="warn">
+          This value is {kind}. An edit here bypasses the API server's validation, and one wrong byte can make the API
+          server fail to list all objects of this kind. Use <code>kubectl edit</code> if you can.
+        </Notice>
+        <footer>
+          <Button kind="danger" onClick={() => setAccepted(true)}>
+            Edit as bytes
+          </Button>
+        </footer>
+      </div>
+    </Dialog>
   )
 }

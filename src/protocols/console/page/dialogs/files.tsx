@@ -1,42 +1,20 @@
 /** Import and export. */
 import { useRef } from 'preact/hooks'
-import { fileName, parseEscaped } from '../formats/bytes.ts'
-import { type FileFormat, type Pair, readKeyFile, writeKeyFile } from '../formats/key-files.ts'
-import { counted, formatSize } from '../formats/units.ts'
+import { collectPages, splitIntoBatches } from '../../../../tools/key-files/batches.ts'
+import { fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type FileFormat, findFormat } from '../../../../tools/key-files/documents.ts'
+import { type Pair, readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
+import { counted } from '../formats/units.ts'
 import { range, readPages, type Selection } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
-import { Field, type Fields, Select } from '../ui/form.tsx'
+import { Check, Field, type Fields, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Excerpt, KeyText } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { preview } from './preview.tsx'
 import { Selected } from './selection.tsx'
-
-/** Limited because an export is assembled in the browser's memory. */
-const exportBytesMax = 128 << 20
-/** The server rejects edits with more keys. */
-const batchKeysMax = 10_000
-
-/** The approximate size of a pair in a transaction, where the key also appears in a comparison. */
-function sizeOf({ key, value }: Pair): number {
-  return 2 * key.length + value.length + 32
-}
-
-function inBatches(pairs: readonly Pair[], bytesMax: number): Pair[][] {
-  const batches: Pair[][] = []
-  let room = 0
-  for (const pair of pairs) {
-    if (sizeOf(pair) > room || batches.at(-1)?.length === batchKeysMax) {
-      batches.push([])
-      room = bytesMax
-    }
-    batches.at(-1)?.push(pair)
-    room -= sizeOf(pair)
-  }
-  return batches
-}
 
 export function Import() {
   const input = useRef<HTMLInputElement>(null)
@@ -44,11 +22,12 @@ export function Import() {
     const file = input.current?.files?.[0]
     if (file === undefined) throw new Error('Choose a file first.')
     const prefix = parseEscaped(fields('prefix'))
-    const pairs = readKeyFile(new Uint8Array(await file.arrayBuffer())).map(({ key, value }) => ({
+    const options = { format: findFormat(file.name), flatten: fields('flatten') !== '' }
+    const pairs = readKeyFile(new Uint8Array(await file.arrayBuffer()), options).map(({ key, value }) => ({
       key: prefix + key,
       value,
     }))
-    const edits = inBatches(pairs, session().maxRequestBytes / 2).map((batch) => ({
+    const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
     return preview({ title: `Import ${counted(pairs.length, 'key')}`, name: prefix || 'import', edits })
@@ -64,30 +43,18 @@ export function Import() {
         <input ref={input} type="file" required />
       </label>
       <Field label="Prefix to put before each key" name="prefix" placeholder="none" />
+      <Check name="flatten">
+        Flatten nested mappings and lists with <code>/</code>
+      </Check>
     </FormDialog>
   )
-}
-
-async function readAll(selection: Selection, revision: number | undefined): Promise<Pair[]> {
-  const pairs: Pair[] = []
-  let bytes = 0
-  for await (const page of readPages(selection, revision)) {
-    pairs.push(...page)
-    bytes += page.reduce((sum, pair) => sum + sizeOf(pair), 0)
-    if (bytes > exportBytesMax) {
-      throw new Error(
-        `The export exceeds ${formatSize(exportBytesMax)}. Export a longer prefix, or download a snapshot.`,
-      )
-    }
-  }
-  return pairs
 }
 
 export function Export({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const first = useLoad((signal) => range(selection, { revision, limit: 5 }, signal), [selection, revision])
   const work = async (fields: Fields) => {
     const format = fields('format') as FileFormat
-    const pairs = await readAll(selection, revision)
+    const pairs = await collectPages(readPages(selection, revision))
     download(fileName(selection.key, format), writeKeyFile(pairs, format))
     return `Exported ${counted(pairs.length, 'key')}.`
   }

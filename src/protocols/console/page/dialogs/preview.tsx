@@ -1,13 +1,16 @@
 /** The last step of restore, copy, rename and import: lists the changes, then applies exactly those. */
-import { useRef } from 'preact/hooks'
-import { type Base64, type Edit, type EditResponse, type KeyChange, routes } from '../../messages.ts'
-import { type Bytes, escapeBytes } from '../formats/bytes.ts'
+import { GitCompareArrows } from 'lucide-preact'
+import { useRef, useState } from 'preact/hooks'
+import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
+import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
+import { describeError } from '../formats/errors.ts'
 import { counted, formatCount } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
-import { Badge, Excerpt, KeyText, Notice } from '../ui/parts.tsx'
+import { Badge, Button, Excerpt, KeyText, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
+import { Difference, type PlannedChange } from './difference.tsx'
 
 interface Plan {
   readonly title: string
@@ -26,11 +29,20 @@ export function nameToType(key: Bytes): string {
   return escapeBytes(key.slice(-80)) || 'all keys'
 }
 
-function excerpt(value: Base64 | undefined, size = 0) {
-  return <Excerpt value={decodeBase64(value)} size={size} />
+function excerpt(value: Base64 | undefined, size = 0, offset = 0) {
+  return (
+    <>
+      {offset > 0 && <span class="muted">…</span>}
+      <Excerpt value={decodeBase64(value)} size={size} />
+    </>
+  )
 }
 
-function Changes({ changes, unchanged }: { changes: readonly KeyChange[]; unchanged: number }) {
+function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; unchanged: number }) {
+  const [chosenKey, choose] = useState<Base64>()
+  const compared = changes.find(({ key, action }) =>
+    chosenKey === undefined ? action === 'UPDATE' : key === chosenKey,
+  )
   return (
     <>
       <p class="row">
@@ -55,16 +67,23 @@ function Changes({ changes, unchanged }: { changes: readonly KeyChange[]; unchan
             <Badge tone={tones[action]}>{action === 'SKIP' ? 'skip: lease ended' : action.toLowerCase()}</Badge>
           ),
           Key: ({ key }) => <KeyText bytes={decodeBase64(key)} />,
-          Now: (change) => excerpt(change.before, change.before_bytes),
-          Afterwards: (change) => excerpt(change.after, change.after_bytes),
+          Now: (change) => excerpt(change.before, change.before_bytes, change.offset),
+          Afterwards: (change) => excerpt(change.after, change.after_bytes, change.offset),
+          Actions: ({ key }) => (
+            <Button kind="quiet" icon={GitCompareArrows} label="Show the difference" onClick={() => choose(key)} />
+          ),
         }}
       />
+      {compared && <Difference change={compared} />}
     </>
   )
 }
 
 function Preview({ title, name, edits, next, previews }: Plan & { previews: readonly EditResponse[] }) {
-  const changes = previews.flatMap((one) => one.changes ?? [])
+  const changes = edits.flatMap((edit, i) => {
+    const revision = int64ToNumber(previews[i]?.header.revision)
+    return previews[i]?.changes?.map((change) => ({ ...change, edit, revision })) ?? []
+  })
   const writes = changes.filter(({ action }) => action !== 'SKIP')
   const list = (
     <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
@@ -73,7 +92,7 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
   const explain = (cause: Error) => {
     if (applied.current === 0) throw cause
     throw new Error(
-      `${applied.current} of ${edits.length} transactions were applied before this error: ${cause.message}`,
+      `${applied.current} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}`,
       {
         cause,
       },

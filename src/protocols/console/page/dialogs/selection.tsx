@@ -1,7 +1,7 @@
 /** Dialogs that work on either a key or a prefix: restore, copy, rename and delete. */
 import { useState } from 'preact/hooks'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { buildAddress } from '../formats/address.ts'
-import { escapeBytes, parseEscaped } from '../formats/bytes.ts'
 import { counted } from '../formats/units.ts'
 import { deleteUnchanged, range, type Selection } from '../server/etcd.ts'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
@@ -39,6 +39,20 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
       <Field label="Revision" name="revision" type="number" initial={chosen} required />
       <Check name="ended">Also restore keys whose lease has ended, without a lease</Check>
     </FormDialog>
+  )
+}
+
+/** Previews the restore of a prefix without a form. The preview is reloaded if applying it fails. */
+export function RestorePoint({ prefix, revision }: { prefix: Bytes; revision: number }) {
+  const title = `Restore revision ${revision}`
+  const revert = { key: btoa(prefix), prefix: true, revision: String(revision) }
+  const load = useLoad(() => preview({ title, name: prefix, edits: [{ revert }] }), revert)
+  return (
+    load.value ?? (
+      <Dialog wide title={title}>
+        <Loaded load={load}>{() => null}</Loaded>
+      </Dialog>
+    )
   )
 }
 

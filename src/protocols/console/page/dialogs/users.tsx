@@ -1,7 +1,7 @@
 /** Dialogs for changing users, roles and permissions. */
 import { openEnd, prefixEnd } from '../../../../base/bytes.ts'
+import { escapeName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import type { Base64 } from '../../messages.ts'
-import { escapeName, parseEscaped } from '../formats/bytes.ts'
 import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'
 import { loadSession } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'

@@ -1,5 +1,5 @@
 /** The URL fragment, such as `#/keys/app/db?rev=7`. It holds everything needed to share the current screen. */
-import { type Bytes, encodeText, hexOf } from './bytes.ts'
+import { type Bytes, encodeText, hexOf } from '../../../../tools/key-files/bytes.ts'
 
 export interface Address {
   readonly screen: string

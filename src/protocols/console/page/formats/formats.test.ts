@@ -3,15 +3,19 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { parse } from 'yaml'
+import { encodeText, escapeBytes, fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
+import type { ClusterMember } from '../../messages.ts'
 import { buildAddress, parseAddress } from './address.ts'
-import { encodeText, escapeBytes, fileName, parseEscaped } from './bytes.ts'
+import { decodeCbor } from './cbor.ts'
+import { diagnose } from './diagnosis.ts'
 import { changedWords, sideBySide } from './differences.ts'
-import { prettyJson } from './json.ts'
-import { readKeyFile, writeKeyFile } from './key-files.ts'
+import { describeError } from './errors.ts'
+import { compactJson, prettyJson } from './json.ts'
 import { describeRevision, stepsBack } from './moments.ts'
-import { splitAtGaps, valueAt } from './series.ts'
+import { fillGaps, splitAtGaps, valueAt } from './series.ts'
 import { formatMoment } from './units.ts'
-import { renderView, viewsOf } from './views.ts'
+import { describeKubernetesValue, renderView, viewsOf } from './views.ts'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })
 
@@ -123,58 +127,6 @@ test('any keys and values round-trip through export and import', () => {
   )
 })
 
-test('an import rejects UTF-32 by name', () => {
-  assert.throws(() => readKeyFile(Buffer.from('fffe00007b0000007d000000', 'hex')), /UTF-32. Save it as UTF-8/)
-})
-
-const ordinaryFiles = {
-  'YAML with a byte order mark and CRLF': Buffer.from('\ufeff# note\r\na: 1.10\r\n'),
-  'JSON in UTF-16': Buffer.from('\ufeff{\r\n\t"a": 1.10\r\n}', 'utf16le'),
-  'UTF-16LE without a mark': Buffer.from('a: 1.10', 'utf16le'),
-  'UTF-16BE without a mark': Buffer.from('a: 1.10', 'utf16le').swap16(),
-  'YAML with CR alone': Buffer.from('# note\ra: 1.10\r'),
-  'YAML between separators': Buffer.from('---\na: 1.10\n---\n'),
-  'one entry without a list, as PowerShell writes it': Buffer.from('{"key":"a","value":"1.10"}'),
-  'a list with a number': Buffer.from('[{"key":"a","value":1.10}]'),
-  'the output of etcdctl': Buffer.from('{"header":{"revision":2},"kvs":[{"key":"YQ==","value":"MS4xMA=="}]}'),
-}
-for (const [name, file] of Object.entries(ordinaryFiles)) {
-  test(`an import reads ${name}`, () => assert.deepEqual(readKeyFile(file), [{ key: 'a', value: '1.10' }]))
-}
-
-test('an import reads JSON Lines and several YAML documents', () => {
-  for (const text of ['{"key":"a","value":1}\r\n\r\n{"key":"b","value":"null"}\r\n', 'a: 1\n---\nb: "null"']) {
-    assert.deepEqual(readKeyFile(Buffer.from(text)), [
-      { key: 'a', value: '1' },
-      { key: 'b', value: 'null' },
-    ])
-  }
-})
-
-test('an import reports what is wrong with a file', () => {
-  const rows: [string, RegExp][] = [
-    ['', /is empty/],
-    ['a=b', /must hold a list/],
-    ['a: b\na: c', /Line 2 repeats the key "a"/],
-    ['a: b\npassword: !abc', /Line 2 has the YAML tag !abc/],
-    ['{"a": null}', /Line 1 has null/],
-    ['{\n// note\n"a": "b"}', /Line 2 .*Remove comments/],
-    ['{"a": 1 // note\n}', /Line 1 .*Remove comments/],
-    [encodeText('{“a”: “b”}'), /straight quotes/],
-    ['{"header":{},"kvs":[{"key":"YQ=="}]}', /without --keys-only/],
-    ['[{"key":"YQ==","mod_revision":2,"value":"Yg=="}]', /"mod_revision", so it may be in base64/],
-    ['{"key":"YQ==","mod_revision":2,"value":"Yg=="}', /may be in base64/],
-    ['[{"key":"a","flags":0,"value":"Yg=="}]', /"flags", so it may be in base64/],
-    ['{"a": "b"', /not valid JSON or YAML.*line 1/],
-    ['a: \xe9', /Save it as UTF-8/],
-    ['a: {b: c}', /Entry 1 \("a"\) needs either "value"/],
-    ['[{key: a, valueBase64: "*"}]', /"a".*not base64/],
-    ['[{key: a, value: b}, {key: a, value: c}]', /Entry 2 \("a"\) repeats/],
-    ['{"": "b"}', /empty key/],
-  ]
-  for (const [text, message] of rows) assert.throws(() => readKeyFile(Buffer.from(text, 'latin1')), message)
-})
-
 test('a step back in time picks a revision that existed then, and is not offered once compacted', () => {
   const marks = Object.entries({ 5: 0, 20: 85, 30: 91, 40: 99.5 }).map(([revision, minute]) => ({
     revision: Number(revision),
@@ -197,4 +149,58 @@ test('a chart has neither a line nor a value where samples are missing', () => {
     [9, 40, 70, 90].map((second) => valueAt(points, second * 1000)),
     [5, undefined, 66, undefined],
   )
+})
+
+test('fallback points are used only where a series has a gap', () => {
+  const at = (value: number, ...seconds: number[]) => seconds.map((second) => ({ timeMs: second * 1000, value }))
+  assert.deepEqual(fillGaps(at(1, 0, 5, 60), at(2, 3, 8, 30)), [...at(1, 0, 5), ...at(2, 30), ...at(1, 60)])
+})
+
+test('compacting formatted JSON restores the original', () => {
+  fc.assert(fc.property(fc.json(), (json) => compactJson(prettyJson(json)) === json))
+})
+
+test('CBOR is decoded, and malformed CBOR is reported', () => {
+  const cbor = (hex: string) => Buffer.from(`d9d9f7${hex}`, 'hex').toString('latin1')
+  const rows: [string, unknown][] = [
+    ['1bffffffffffffffff', 2n ** 64n - 1n],
+    ['3903e7', -1000n],
+    ['83f93e00fa47c35000fb3ff199999999999a', [1.5, 100000, 1.1]],
+    ['9ff4f5f6ff', [false, true, null]],
+    ['7f657374726561646d696e67ff', 'streaming'],
+    ['a14161d642ff00', new Map([['a', '/wA=']])],
+  ]
+  for (const [hex, expected] of rows) assert.deepEqual(decodeCbor(cbor(hex)), expected)
+  for (const hex of ['', '9bffffffffffffffff', '81'.repeat(9999), '0000', 'ff']) {
+    assert.match(renderView(cbor(hex), 'CBOR'), /^Malformed CBOR at byte/)
+  }
+  fc.assert(fc.property(anyBytes, (bytes) => renderView(cbor('') + bytes, 'CBOR') !== ''))
+})
+
+test('values that Kubernetes stores are recognized in every encoding', () => {
+  const json = '{"apiVersion":"a/v1","kind":"Widget"}'
+  for (const value of [service('pb'), 'k8s:enc:kms:v2:vault:\xff', '\xd9\xd9\xf7\xa0', json]) {
+    assert.notEqual(describeKubernetesValue('/registry/a', value), undefined)
+  }
+  assert.equal(describeKubernetesValue('/templates/a', json), undefined)
+})
+
+test('errors are shown without gRPC wrapping', () => {
+  assert.equal(
+    describeError('rpc error: code = PermissionDenied desc = etcdserver: permission denied'),
+    'Permission denied.',
+  )
+  assert.equal(describeError('etcdserver: requested lease not found'), 'Requested lease not found')
+})
+
+test('a lag is attributed to applying, the disk or the network', () => {
+  const explain = (lag: number, applyBacklog: number, diskP99Ms: number) => {
+    const status = { lag, applyBacklog, startedMs: 0 }
+    const member = { role: 'follower', status, samples: [{ atMs: 1, diskP99Ms }] } as unknown as ClusterMember
+    return diagnose(member, [member]).text
+  }
+  assert.match(explain(900, 800, 1), /800 entries that it has not applied/)
+  assert.match(explain(900, 0, 400), /disk is slow/)
+  assert.match(explain(900, 0, 1), /check the network/)
+  assert.match(explain(0, 0, 1), /No leader responds/)
 })

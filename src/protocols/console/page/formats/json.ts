@@ -1,22 +1,40 @@
 /** Formats JSON token by token, which preserves large numbers, field order and duplicate fields. */
+import { JsonParser } from '../../../../tools/key-files/json-parser.ts'
+import { PositionError } from '../../../../tools/key-files/syntax.ts'
 
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g
 /** Deeper levels get no extra indentation, because the output would grow quadratically with depth. */
 const depthMax = 32
 
-/** Returns the parse error, or undefined if the text is valid JSON. */
-export function jsonError(text: string): string | undefined {
+function isJson(text: string): boolean {
   try {
     JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Returns the syntax error with its line and column, or undefined if the text is valid JSON. */
+export function findJsonError(text: string): string | undefined {
+  if (isJson(text)) return undefined
+  try {
+    new JsonParser(text).parseDocument()
     return undefined
   } catch (error) {
-    return (error as SyntaxError).message
+    if (error instanceof PositionError) return error.describe(text)
+    throw error
   }
 }
 
 /** Whether the text is a JSON object or array. */
 export function isJsonDocument(text: string): boolean {
-  return /^\s*[{[]/.test(text) && jsonError(text) === undefined
+  return /^\s*[{[]/.test(text) && isJson(text)
+}
+
+/** Removes the whitespace between tokens. @param text valid JSON */
+export function compactJson(text: string): string {
+  return text.replace(token, (word) => (word.startsWith('"') ? word : word.replace(/\s/g, '')))
 }
 
 /** @param text valid JSON */

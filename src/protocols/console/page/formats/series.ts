@@ -19,3 +19,10 @@ export function valueAt(points: readonly Point[], atMs: number): number | undefi
   const point = points.findLast(({ timeMs }) => timeMs <= atMs)
   return point !== undefined && atMs - point.timeMs <= gapMs ? point.value : undefined
 }
+
+/** Adds the `fallback` points that lie in the gaps of `points`. */
+export function fillGaps(points: readonly Point[], fallback: readonly Point[]): Point[] {
+  const runs = splitAtGaps(points).map((run) => [run[0]?.timeMs ?? 0, run.at(-1)?.timeMs ?? 0] as const)
+  const isInGap = ({ timeMs }: Point) => runs.every(([fromMs, toMs]) => timeMs < fromMs || timeMs > toMs + sampleMs)
+  return [...points, ...fallback.filter(isInGap)].sort((a, b) => a.timeMs - b.timeMs)
+}

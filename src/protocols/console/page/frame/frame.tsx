@@ -1,14 +1,16 @@
 /** The menu and the screen selected by the address. */
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
-import { buildAddress, parseAddress } from '../formats/address.ts'
-import { escapeBytes, escapeName } from '../formats/bytes.ts'
+import { escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
+import { parseAddress } from '../formats/address.ts'
+import { loadHome } from '../server/home.ts'
 import { session } from '../server/requests.ts'
+import { useLoad } from '../ui/load.tsx'
 import { Badge, Button, Empty, Failure } from '../ui/parts.tsx'
 import { Store, useStore } from '../ui/store.ts'
 import { onShortcut, showHelp } from './keyboard.tsx'
 import { Logout } from './login.tsx'
-import { screens } from './screens.ts'
+import { homeStore, screens, startAddress } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
 const addressStore = new Store(parseAddress(location.hash))
@@ -17,6 +19,7 @@ addEventListener('keydown', onShortcut)
 
 function Sidebar({ current }: { current: string }) {
   const { memberName, user, readOnly, authEnabled } = session()
+  useStore(homeStore)
   return (
     <aside class="sidebar">
       <div>
@@ -25,7 +28,7 @@ function Sidebar({ current }: { current: string }) {
         </p>
         <nav class="screens" aria-label="Screens">
           {screens.map(({ name, title, Icon }) => (
-            <a key={name} href={buildAddress(name)} aria-current={name === current && 'page'}>
+            <a key={name} href={startAddress(name)} aria-current={name === current && 'page'}>
               <Icon />
               {title}
             </a>
@@ -44,7 +47,18 @@ function Sidebar({ current }: { current: string }) {
   )
 }
 
+/** Loads the user's home, and opens it unless the address names a screen. Returns the error if loading fails. */
+function useHome(): Error | undefined {
+  const { value: home, error } = useLoad(loadHome, session().admin)
+  useLayoutEffect(() => {
+    homeStore.set(home)
+    if (home !== undefined && /^#?\/?$/.test(location.hash)) location.replace(startAddress('keys'))
+  }, [home])
+  return error
+}
+
 export function Frame() {
+  const homeError = useHome()
   const address = useStore(addressStore)
   const screen = screens.find(({ name }) => name === address.screen)
   const main = useRef<HTMLElement>(null)
@@ -62,6 +76,7 @@ export function Frame() {
     <div class="frame">
       <Sidebar current={address.screen} />
       <main ref={main} class="stack" tabIndex={-1} aria-label={screen?.title}>
+        {address.screen === 'keys' && address.path === '' && <Failure error={homeError} />}
         {error ? <Failure error={error} /> : screen && <screen.Screen {...address} />}
         {!screen && <Empty icon={Compass}>There is no screen “{address.screen}”. Choose one from the menu.</Empty>}
       </main>

@@ -2,7 +2,7 @@
 import { buildAddress } from '../formats/address.ts'
 import { Dialog, openDialog } from '../ui/dialog.tsx'
 import { refresh } from '../ui/load.tsx'
-import { screens } from './screens.ts'
+import { screens, startAddress } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
 const shortcuts = [
@@ -13,7 +13,7 @@ const shortcuts = [
   ...screens.map(({ name, title, letter }) => ({
     keys: `g ${letter}`,
     does: `Go to ${title}`,
-    run: () => location.assign(buildAddress(name)),
+    run: () => location.assign(startAddress(name)),
   })),
 ]
 let previousKey = ''

@@ -1,5 +1,19 @@
 /** Each screen's name in the address, its menu entry, and its shortcut letter after `g`. */
-import { Activity, FolderTree, History, Lock, Radio, Search, Timer, Users, Weight, Wrench } from 'lucide-preact'
+import {
+  Activity,
+  FileClock,
+  FolderTree,
+  History,
+  Lock,
+  Radio,
+  Search,
+  Timer,
+  Users,
+  Weight,
+  Wrench,
+} from 'lucide-preact'
+import { buildAddress } from '../formats/address.ts'
+import { ChangesScreen } from '../screens/changes.tsx'
 import { ClusterScreen } from '../screens/cluster.tsx'
 import { HistoryScreen } from '../screens/history.tsx'
 import { KeysScreen } from '../screens/keys.tsx'
@@ -10,11 +24,15 @@ import { SearchScreen } from '../screens/search.tsx'
 import { UsersScreen } from '../screens/users.tsx'
 import { WatchScreen } from '../screens/watch.tsx'
 import { WeightScreen } from '../screens/weight.tsx'
+import type { Selection } from '../server/etcd.ts'
+import { folderAddress, keyAddress } from '../ui/parts.tsx'
+import { Store } from '../ui/store.ts'
 
 export const screens = [
   { name: 'cluster', title: 'Cluster', letter: 'c', Icon: Activity, Screen: ClusterScreen },
   { name: 'keys', title: 'Keys', letter: 'k', Icon: FolderTree, Screen: KeysScreen },
   { name: 'search', title: 'Search', letter: 's', Icon: Search, Screen: SearchScreen },
+  { name: 'changes', title: 'Changes', letter: 'a', Icon: FileClock, Screen: ChangesScreen },
   { name: 'history', title: 'History', letter: 'h', Icon: History, Screen: HistoryScreen },
   { name: 'weight', title: 'Weight', letter: 'b', Icon: Weight, Screen: WeightScreen },
   { name: 'watch', title: 'Watch', letter: 'w', Icon: Radio, Screen: WatchScreen },
@@ -23,3 +41,13 @@ export const screens = [
   { name: 'users', title: 'Users', letter: 'u', Icon: Users, Screen: UsersScreen },
   { name: 'operate', title: 'Operate', letter: 'o', Icon: Wrench, Screen: OperateScreen },
 ] as const
+
+/** Where a user without the root role starts. Undefined for users who may read all keys. */
+export const homeStore = new Store<Selection | undefined>(undefined)
+
+/** The address that the menu opens for a screen, which for a restricted user is at their own keys. */
+export function startAddress(screen: string): string {
+  const home = homeStore.value
+  if (screen === 'keys' && home) return home.prefix ? folderAddress(home.key) : keyAddress(home.key)
+  return buildAddress(screen, home?.prefix && (screen === 'changes' || screen === 'watch') ? home.key : '')
+}

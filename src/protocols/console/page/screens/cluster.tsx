@@ -1,24 +1,17 @@
 /** The cluster overview: findings, members and charts of the last hour. */
 import type { ComponentChildren } from 'preact'
-import type { ClusterMember, ClusterUpdate, MemberStatus, Sample } from '../../messages.ts'
-import { formatClock, formatCount, formatMs, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'
+import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
+import { type Address, buildAddress } from '../formats/address.ts'
+import { findLag, normalLag } from '../formats/diagnosis.ts'
+import { formatClock, formatCount, formatMs, formatSeconds, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
-import { Chart, seriesClass } from '../ui/chart.tsx'
-import { Badge, Card, Facts, Failure, Heading } from '../ui/parts.tsx'
+import { seriesClass } from '../ui/chart.tsx'
+import { Badge, Card, Empty, Facts, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
+import { Charts } from './charts.tsx'
 import { Findings } from './findings.tsx'
+import { MemberDetails } from './member.tsx'
 import { Regions } from './regions.tsx'
-
-const charts: readonly [title: string, field: keyof Sample, format: (value: number) => string][] = [
-  ['Puts per second', 'puts', formatRounded],
-  ['Reads per second', 'reads', formatRounded],
-  ['Watch events per second', 'watchEvents', formatRounded],
-  ['Request latency, p99', 'p99Ms', formatMs],
-  ['Disk latency, p99', 'diskP99Ms', formatMs],
-  ['Lag in entries', 'lag', formatCount],
-]
-
-const chartMsMin = 60_000
 
 export function Role({ member }: { member: ClusterMember }) {
   return (
@@ -45,6 +38,12 @@ function fastPathOf({ fastPath }: MemberStatus) {
   )
 }
 
+function formatLag(member: ClusterMember) {
+  const lag = findLag(member)
+  if (lag === undefined) return '–'
+  return lag > normalLag ? <Badge tone="warn">{formatCount(lag)}</Badge> : formatCount(lag)
+}
+
 function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
   const regionOf = ({ id }: ClusterMember) => {
     const region = regions.find(({ memberIds }) => memberIds.includes(id))
@@ -66,7 +65,10 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
       columns={{
         Member: (member) => (
           <div title={member.clientUrls.join('\n')}>
-            <span class={`dot ${seriesClass(members.indexOf(member))}`} /> <b>{member.name || 'not started'}</b>
+            <span class={`dot ${seriesClass(members.indexOf(member))}`} />{' '}
+            <a href={buildAddress('cluster', member.id)}>
+              <b>{member.name || 'not started'}</b>
+            </a>
             <small>{member.id}</small>
           </div>
         ),
@@ -82,7 +84,7 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
         ),
         ...(regions.length > 0 && { Region: regionOf }),
         ...(members.some(({ status }) => status?.fastPath) && { 'Fast path': statusCell(fastPathOf) }),
-        Lag: statusCell(({ lag }) => formatCount(lag)),
+        Lag: formatLag,
         Database: statusCell(({ dbSize, dbSizeQuota }) => (
           <>
             {formatSize(dbSize)} {dbSizeQuota > 0 && <small>of {formatSize(dbSizeQuota)}</small>}
@@ -101,35 +103,27 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
   )
 }
 
-function seriesOf(member: ClusterMember, field: keyof Sample) {
-  const points = member.samples.flatMap(({ atMs, [field]: value }) => (value === null ? [] : { timeMs: atMs, value }))
-  return { name: memberName(member), points }
-}
-
-function Charts({ members, atMs }: ClusterUpdate) {
-  const times = members.flatMap(({ samples }) => samples.map((sample) => sample.atMs))
-  const span = { fromMs: Math.min(atMs - chartMsMin, ...times), toMs: times.length === 0 ? atMs : Math.max(...times) }
-  return (
-    <section class="charts" aria-label="The last hour">
-      {charts.map(([title, field, format]) => (
-        <Chart
-          key={field}
-          title={title}
-          format={format}
-          series={members.map((member) => seriesOf(member, field))}
-          {...span}
-        />
-      ))}
-    </section>
+function findTones({ members, alarms }: ClusterUpdate) {
+  const voters = members.filter(({ role }) => role !== 'learner')
+  const hasQuorum = voters.filter(({ status }) => status).length > voters.length / 2
+  const quotaUsed = Math.max(
+    0,
+    ...members.map(({ status }) => (status?.dbSizeQuota ? status.dbSize / status.dbSizeQuota : 0)),
   )
+  return {
+    'Members responding': members.every(({ status }) => status) ? undefined : hasQuorum ? 'warn' : 'bad',
+    Leader: members.some(({ role }) => role === 'leader') ? undefined : 'bad',
+    'Largest database': quotaUsed >= 0.95 ? 'bad' : quotaUsed >= 0.8 ? 'warn' : undefined,
+    Alarms: alarms.length > 0 ? 'bad' : undefined,
+  } as const
 }
 
 function Overview(cluster: ClusterUpdate) {
   const { members } = cluster
-  const answering = members.flatMap(({ status }) => status ?? [])
+  const responding = members.flatMap(({ status }) => status ?? [])
   const leader = members.find(({ role }) => role === 'leader')
   const facts = {
-    'Members responding': `${answering.length} of ${members.length}`,
+    'Members responding': `${responding.length} of ${members.length}`,
     Leader: (
       <>
         {leader?.name ?? 'none'} {leader?.status && <small>term {leader.status.term}</small>}
@@ -137,27 +131,34 @@ function Overview(cluster: ClusterUpdate) {
     ),
     Keys: formatCount(cluster.keys),
     Revision: formatCount(cluster.revision),
-    'Largest database': formatSize(Math.max(0, ...answering.map(({ dbSize }) => dbSize))),
+    'Largest database': formatSize(Math.max(0, ...responding.map(({ dbSize }) => dbSize))),
     Alarms: cluster.alarms.length || 'none',
   }
   return (
     <>
-      <Facts kind="tiles" facts={facts} />
+      <Facts kind="tiles" facts={facts} tones={findTones(cluster)} />
       <Findings findings={cluster.findings} />
       <Regions {...cluster} />
       <Card title="Members">
         <Members {...cluster} />
       </Card>
-      <Charts {...cluster} />
+      <Charts
+        cluster={cluster}
+        members={members}
+        fields={['puts', 'reads', 'watchEvents', 'p99Ms', 'diskP99Ms', 'lag']}
+      />
     </>
   )
 }
 
-export function ClusterScreen() {
+/** The address may select one member by its ID or name. */
+export function ClusterScreen({ path }: Address) {
   const { cluster, error } = useCluster()
+  const member = path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === path)
+  const about = member ? `ID ${member.id} · ${member.peerUrls.join(', ')}` : cluster && `ID ${cluster.clusterId}`
   return (
     <>
-      <Heading title="Cluster" about={cluster ? `ID ${cluster.clusterId}` : 'Connecting…'}>
+      <Heading title={member ? `Member ${memberName(member)}` : 'Cluster'} about={about ?? 'Connecting…'}>
         {cluster && (
           <Badge tone={error ? 'bad' : 'good'}>
             <span class="dot" /> {error ? `as of ${formatClock(cluster.atMs)}, reconnecting` : 'live'}
@@ -165,7 +166,9 @@ export function ClusterScreen() {
         )}
       </Heading>
       <Failure error={error} />
-      {cluster && <Overview {...cluster} />}
+      {cluster && path === '' && <Overview {...cluster} />}
+      {cluster && member && <MemberDetails cluster={cluster} member={member} />}
+      {cluster && path !== '' && !member && <Empty>The cluster has no such member. It may have been removed.</Empty>}
     </>
   )
 }

@@ -3,10 +3,10 @@
  */
 import { GitCompareArrows, History, RotateCcw } from 'lucide-preact'
 import { useState } from 'preact/hooks'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type HistoryResponse, type KeyRevision, routes } from '../../messages.ts'
 import { Restore } from '../dialogs/selection.tsx'
 import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
-import { type Bytes, escapeBytes, parseEscaped } from '../formats/bytes.ts'
 import { formatMoment } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
@@ -135,7 +135,7 @@ export function HistoryScreen(address: Address) {
       {address.path === '' ? (
         <Empty icon={History}>
           Name a key, or find it in <a href={buildAddress('keys', '', { deleted: 'on' })}>the tree with deleted keys</a>
-          . A whole prefix is restored from its folder there.
+          . A whole prefix is restored from <a href={buildAddress('changes')}>its changes</a>.
         </Empty>
       ) : (
         <KeyHistory {...address} />

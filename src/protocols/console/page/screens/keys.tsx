@@ -2,6 +2,7 @@
 import {
   Copy,
   Download,
+  FileClock,
   FileQuestionMark,
   FileText,
   Folder,
@@ -16,16 +17,20 @@ import {
   Trash2,
   Upload,
 } from 'lucide-preact'
-import type { TreeEntry } from '../../messages.ts'
+import { useLayoutEffect } from 'preact/hooks'
+import { escapeBytes, fileName, parseEscaped, toArray } from '../../../../tools/key-files/bytes.ts'
+import { routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { Editor } from '../dialogs/editor.tsx'
 import { Export, Import } from '../dialogs/files.tsx'
 import { Delete, Move, Restore } from '../dialogs/selection.tsx'
 import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
-import { escapeBytes, fileName, parseEscaped, toArray } from '../formats/bytes.ts'
+import { isPermissionDenied } from '../formats/errors.ts'
 import { counted, formatSize } from '../formats/units.ts'
 import { int64ToNumber, type KeyValue, range, type Selection } from '../server/etcd.ts'
+import { call } from '../server/requests.ts'
 import { Action } from '../ui/action.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
+import { CopyButton } from '../ui/clipboard.tsx'
 import { openDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
 import { AddressForm, Check, Field, type Fields } from '../ui/form.tsx'
@@ -102,6 +107,9 @@ function FolderPanel({ place, from }: { place: Place; from: string | undefined }
         <a class="button quiet" href={buildAddress('search', path)}>
           <Search /> Search
         </a>
+        <a class="button quiet" href={buildAddress('changes', path)}>
+          <FileClock /> Changes
+        </a>
         <a class="button quiet" href={buildAddress('watch', path)}>
           <Radio /> Watch
         </a>
@@ -146,24 +154,52 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
       </Actions>
       <Facts facts={facts} />
       <Value value={kv.value}>
-        <Button kind="quiet" onClick={() => download(fileName(kv.key, 'bin'), toArray(kv.value))}>
-          Download value
-        </Button>
+        <div class="row">
+          <CopyButton name="value" bytes={kv.value} />
+          <Button kind="quiet" onClick={() => download(fileName(kv.key, 'bin'), toArray(kv.value))}>
+            Download value
+          </Button>
+        </div>
       </Value>
     </>
   )
 }
 
+/** A user who may read only `a/` is denied the key `a`, so a denied key can also turn out to be a folder. */
+async function loadKey(
+  { path, revision, deleted }: Place,
+  signal: AbortSignal,
+): Promise<{ kv?: KeyValue; isFolder?: boolean }> {
+  const checkFolder = async () => {
+    const request = { prefix: btoa(`${path}/`), revision, deleted, limit: 1 }
+    return (await call<TreeResponse>(routes.tree, request, signal)).entries !== undefined
+  }
+  try {
+    const [kv] = (await range({ key: path, prefix: false }, { revision }, signal)).kvs
+    return kv ? { kv } : { isFolder: await checkFolder() }
+  } catch (error) {
+    if (isPermissionDenied(error as Error) && (await checkFolder())) return { isFolder: true }
+    throw error
+  }
+}
+
 function KeyPanel(place: Place) {
   const { path, revision } = place
-  const load = useLoad((signal) => range({ key: path, prefix: false }, { revision }, signal), [path, revision])
+  const load = useLoad((signal) => loadKey(place, signal), place)
+  useLayoutEffect(() => {
+    if (load.value?.isFolder) location.replace(addressFrom(place, `${path}/`))
+  }, [load.value])
   const missing = (
     <Empty icon={FileQuestionMark}>
       There is no such key. Look at <a href={buildAddress('history', path)}>its history</a>, or at{' '}
       <a href={addressFrom(place, path, { as: 'prefix' })}>the keys that begin with it</a>.
     </Empty>
   )
-  return <Loaded load={load}>{({ kvs: [kv] }) => (kv ? <KeyDetails kv={kv} revision={revision} /> : missing)}</Loaded>
+  return (
+    <Loaded load={load}>
+      {({ kv, isFolder }) => (kv ? <KeyDetails kv={kv} revision={revision} /> : !isFolder && missing)}
+    </Loaded>
+  )
 }
 
 function addressOfForm(fields: Fields): string {
@@ -205,7 +241,10 @@ export function KeysScreen({ path, query }: Address) {
       )}
       <div class="split">
         <Tree {...place} />
-        <Card title={<Breadcrumbs path={path} to={(prefix) => addressFrom(place, prefix)} />}>
+        <Card
+          title={<Breadcrumbs path={path} to={(prefix) => addressFrom(place, prefix)} />}
+          actions={path !== '' && <CopyButton name={isFolder ? 'prefix' : 'key'} bytes={path} />}
+        >
           {isFolder ? <FolderPanel place={place} from={query.get('from') ?? undefined} /> : <KeyPanel {...place} />}
         </Card>
       </div>

@@ -2,6 +2,7 @@
 import { Plus } from 'lucide-preact'
 import type { Int64 } from '../../messages.ts'
 import { type Address, buildAddress } from '../formats/address.ts'
+import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { counted, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, etcd, int64ToNumber, type Lease, leaseName, parseLeaseName } from '../server/etcd.ts'
 import { Action } from '../ui/action.tsx'
@@ -14,13 +15,23 @@ import { Table } from '../ui/table.tsx'
 const pageSize = 25
 const pollMs = 3000
 
-function timeLeft({ TTL }: Lease): string {
+export function timeLeft({ TTL }: Lease): string {
   return int64ToNumber(TTL) < 0 ? 'ended' : `${formatSeconds(int64ToNumber(TTL))} left`
 }
 
 function leaseWithKeys(ID: Int64, signal: AbortSignal): Promise<Lease> {
   return etcd('lease/timetolive', { ID, keys: true }, signal)
 }
+
+/** The member denies a lease's keys unless the user may read all of them. The lease is then loaded without keys. */
+export async function loadLease(ID: Int64, signal: AbortSignal): Promise<Lease & { keysHidden?: boolean }> {
+  return leaseWithKeys(ID, signal).catch(async (error: Error) => {
+    if (!isPermissionDenied(error)) throw error
+    return { ...(await etcd<Lease>('lease/timetolive', { ID }, signal)), keysHidden: true }
+  })
+}
+
+export const hiddenKeysText = 'Hidden, because your roles do not cover all of them.'
 
 export function LeaseLink({ id }: { id: Int64 }) {
   return (
@@ -34,7 +45,7 @@ export function LeaseWithTime({ id }: { id: Int64 }) {
   const { value, error } = useLoad((signal) => etcd<Lease>('lease/timetolive', { ID: id }, signal), id, 1000)
   return (
     <div class="row">
-      <LeaseLink id={id} /> <span>{value ? timeLeft(value) : error?.message}</span>
+      <LeaseLink id={id} /> <span>{value ? timeLeft(value) : error && describeError(error.message)}</span>
     </div>
   )
 }
@@ -127,14 +138,14 @@ function AllLeases({ from }: { from: string }) {
 
 function OneLease({ name }: { name: string }) {
   return (
-    <Loaded load={useLoad(async (signal) => leaseWithKeys(parseLeaseName(name), signal), name, pollMs)}>
+    <Loaded load={useLoad(async (signal) => loadLease(parseLeaseName(name), signal), name, pollMs)}>
       {(lease) => (
         <Card title={<code>{name}</code>} actions={columns.Actions(lease)}>
           <Facts facts={{ Time: columns.Time(lease), Granted: columns.Granted(lease) }} />
           <Table
             label="Keys of the lease"
             rows={lease.keys ?? []}
-            empty="It has no keys."
+            empty={lease.keysHidden ? `Keys: ${hiddenKeysText}` : 'It has no keys.'}
             columns={{ Key: (key) => <KeyLink bytes={decodeBase64(key)} /> }}
           />
         </Card>

@@ -1,20 +1,55 @@
 /** Locks and elections, with their holder or leader and their waiters. */
 import { LockOpen } from 'lucide-preact'
-import { type LockClaim, type LocksResponse, routes } from '../../messages.ts'
+import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
 import { type Address, buildAddress } from '../formats/address.ts'
-import { type Bytes, escapeBytes, parseEscaped } from '../formats/bytes.ts'
-import { decodeBase64 } from '../server/etcd.ts'
+import { describeTime } from '../formats/moments.ts'
+import { counted, formatSeconds } from '../formats/units.ts'
+import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { Action } from '../ui/action.tsx'
 import { AddressForm, Field } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Card, Empty, Heading, KeyText, Notice } from '../ui/parts.tsx'
-import { Table } from '../ui/table.tsx'
-import { LeaseLink, Revoke } from './leases.tsx'
+import { Badge, Card, Empty, Facts, Heading, KeyLink, KeyText, Notice } from '../ui/parts.tsx'
+import { Table, useFirst } from '../ui/table.tsx'
+import { hiddenKeysText, LeaseLink, loadLease, Revoke, timeLeft } from './leases.tsx'
 
 const pollMs = 3000
 
-function Queue({ name, claims }: { name: Bytes; claims: readonly LockClaim[] }) {
+/** Each lock on the screen polls its holder's lease. */
+const locksShown = 10
+const otherKeysShown = 10
+
+function Holder({ lock, claim }: { lock: LockQueue; claim: LockClaim }) {
+  const load = useLoad((signal) => loadLease(claim.lease, signal), claim.lease, pollMs)
+  return (
+    <Loaded load={load}>
+      {(lease) => {
+        const others = lease.keys?.filter((key) => key !== claim.key) ?? []
+        const list = (
+          <ul>
+            {others.slice(0, otherKeysShown).map((key) => (
+              <li key={key}>
+                <KeyLink bytes={decodeBase64(key)} />
+              </li>
+            ))}
+            {others.length > otherKeysShown && <li>and {counted(others.length - otherKeysShown, 'more key')}</li>}
+          </ul>
+        )
+        const facts = {
+          'Held since': `${describeTime(int64ToNumber(lock.acquired_ms))} (revision ${lock.acquired_revision})`,
+          "Holder's lease": `${timeLeft(lease)} of ${formatSeconds(int64ToNumber(lease.grantedTTL))}`,
+          'Other keys of the lease': lease.keysHidden ? hiddenKeysText : others.length === 0 ? 'none' : list,
+        }
+        return <Facts facts={facts} />
+      }}
+    </Loaded>
+  )
+}
+
+function Queue({ lock }: { lock: LockQueue }) {
+  const { claims } = lock
+  const name = decodeBase64(lock.name)
   const isElection = claims.some(({ value }) => value !== undefined)
   const first = <Badge tone="good">{isElection ? 'leads' : 'holds'}</Badge>
   return (
@@ -26,6 +61,7 @@ function Queue({ name, claims }: { name: Bytes; claims: readonly LockClaim[] }) 
         </span>
       }
     >
+      {claims[0] && <Holder lock={lock} claim={claims[0]} />}
       <Table
         label={escapeBytes(name)}
         rows={claims}
@@ -33,7 +69,11 @@ function Queue({ name, claims }: { name: Bytes; claims: readonly LockClaim[] }) 
         columns={{
           Place: (claim) => (claim === claims[0] ? first : <Badge>waits, no. {claims.indexOf(claim)}</Badge>),
           Lease: ({ lease }) => <LeaseLink id={lease} />,
-          'Since revision': (claim) => claim.create_revision,
+          Requested: ({ time_ms, create_revision }) => (
+            <>
+              {describeTime(int64ToNumber(time_ms))} <small>revision {create_revision}</small>
+            </>
+          ),
           ...(isElection && { Candidate: ({ value }: LockClaim) => <KeyText bytes={decodeBase64(value)} /> }),
           Actions: ({ lease }) => (
             <Action kind="danger" opens={<Revoke id={lease} />}>
@@ -48,6 +88,7 @@ function Queue({ name, claims }: { name: Bytes; claims: readonly LockClaim[] }) 
 
 export function LocksScreen({ path }: Address) {
   const load = useLoad((signal) => call<LocksResponse>(routes.locks, { prefix: btoa(path) }, signal), path, pollMs)
+  const [shown, more] = useFirst(load.value?.locks ?? [], locksShown)
   return (
     <>
       <Heading title="Locks and elections" about="Lock holders, election leaders and their waiters, in order." />
@@ -57,11 +98,14 @@ export function LocksScreen({ path }: Address) {
       {load.value?.more && <Notice tone="warn">The list is truncated. Enter a prefix to see the rest.</Notice>}
       <Loaded load={load}>
         {({ locks }) =>
-          locks?.map(({ name, claims }) => <Queue key={name} name={decodeBase64(name)} claims={claims} />) ?? (
+          locks ? (
+            shown.map((lock) => <Queue key={lock.name} lock={lock} />)
+          ) : (
             <Empty icon={LockOpen}>No lock is held and no election is running.</Empty>
           )
         }
       </Loaded>
+      {more}
     </>
   )
 }

@@ -1,9 +1,9 @@
 /** Server-side search with streamed results. */
 import { Search } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { escapeBytes, escapeName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { routes, type SearchMatch, type SearchResponse } from '../../messages.ts'
 import { type Address, buildAddress } from '../formats/address.ts'
-import { escapeBytes, escapeName, parseEscaped } from '../formats/bytes.ts'
 import { counted, formatCount } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { stream } from '../server/requests.ts'

@@ -1,9 +1,9 @@
 /** The key tree. Folders are loaded on demand, one page at a time, so it scales to any number of keys. */
 import { ChevronDown, FileText, FileX } from 'lucide-preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
+import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import { type Base64, routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { buildAddress, type Query } from '../formats/address.ts'
-import { type Bytes, escapeBytes } from '../formats/bytes.ts'
 import { formatCount } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'

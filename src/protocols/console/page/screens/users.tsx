@@ -1,5 +1,6 @@
 /** Users with their roles, and roles with their permissions. Users without the root role see only their own. */
 import { Plus, X } from 'lucide-preact'
+import { escapeName } from '../../../../tools/key-files/bytes.ts'
 import {
   AddRole,
   AddUser,
@@ -14,7 +15,6 @@ import {
   RevokeRole,
   SwitchAuthentication,
 } from '../dialogs/users.tsx'
-import { escapeName } from '../formats/bytes.ts'
 import { etcd } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
 import { Action } from '../ui/action.tsx'

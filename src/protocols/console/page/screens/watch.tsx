@@ -1,8 +1,8 @@
 /** Live changes under a prefix. */
 import { Pause, Play } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
-import { escapeBytes, parseEscaped } from '../formats/bytes.ts'
 import { counted, formatClock } from '../formats/units.ts'
 import { PrefixWatch, type SeenEvent } from '../server/watch.ts'
 import { AddressForm, Field } from '../ui/form.tsx'

@@ -1,7 +1,8 @@
 /** Bytes, keys and writes by prefix. */
+
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { routes, type WeighResponse, type Weight } from '../../messages.ts'
 import { type Address, buildAddress, type Query } from '../formats/address.ts'
-import { type Bytes, escapeBytes, parseEscaped } from '../formats/bytes.ts'
 import { formatCount, formatMoment, formatSize } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'

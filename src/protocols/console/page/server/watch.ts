@@ -1,6 +1,7 @@
 /** A watch that resumes after its last event following a pause or a lost connection. */
+
+import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { type Int64, routes } from '../../messages.ts'
-import type { Bytes } from '../formats/bytes.ts'
 import { decodeKeyValue, int64ToNumber, type KeyValue, toKeyRange, type WireKeyValue } from './etcd.ts'
 import { keepConnected, stream } from './requests.ts'
 

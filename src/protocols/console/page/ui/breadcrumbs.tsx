@@ -1,4 +1,4 @@
-import type { Bytes } from '../formats/bytes.ts'
+import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { KeyText } from './parts.tsx'
 
 /** Deeper levels share the last crumb. */

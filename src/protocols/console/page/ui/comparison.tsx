@@ -1,7 +1,7 @@
 /** Two values side by side, with the differences marked. */
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Bytes } from '../formats/bytes.ts'
+import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { changedWords, differs, type Line, type Row, sideBySide } from '../formats/differences.ts'
 import { counted } from '../formats/units.ts'
 import { renderView } from '../formats/views.ts'

@@ -17,6 +17,10 @@ export function openDialog(dialog: VNode): void {
   current.set(<Fragment key={++opened}>{dialog}</Fragment>)
 }
 
+export function showToast(text: string): void {
+  toast.set({ text })
+}
+
 function closeDialog(): void {
   current.set(undefined)
 }
@@ -85,7 +89,7 @@ export function FormDialog({ action, confirm, work, children, mayClose = () => t
     if (typeof outcome === 'object') openDialog(outcome)
     if (typeof outcome !== 'string') return
     closeDialog()
-    toast.set({ text: outcome })
+    showToast(outcome)
   })
   const destroys = confirm !== undefined
   return (

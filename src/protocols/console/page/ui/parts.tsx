@@ -1,8 +1,9 @@
 /** Small components shared by all screens. */
 import { CircleAlert, CircleCheck, Info, type LucideIcon, TriangleAlert } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
+import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import { buildAddress } from '../formats/address.ts'
-import { type Bytes, escapeBytes } from '../formats/bytes.ts'
+import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { formatSize } from '../formats/units.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'
@@ -77,10 +78,10 @@ export function Failure({ error }: { error: Error | undefined }) {
   return (
     <div role="alert">
       <Notice tone="bad">
-        {error.message}
-        {error.message.endsWith('permission denied') && (
+        {describeError(error.message)}
+        {isPermissionDenied(error) && (
           <p>
-            You lack the required permission: see <a href={buildAddress('users')}>what your roles allow</a>.
+            See <a href={buildAddress('users')}>what your roles allow</a>.
           </p>
         )}
       </Notice>
@@ -100,14 +101,17 @@ export function Empty({ icon: Icon, children }: ChildrenProps & { icon?: LucideI
 export function Facts({
   facts,
   kind = 'facts',
+  tones,
 }: {
   facts: Record<string, ComponentChildren>
   kind?: 'facts' | 'tiles'
+  /** Colours the facts that need attention, by name. */
+  tones?: Record<string, 'warn' | 'bad' | undefined>
 }) {
   return (
     <dl class={kind}>
       {Object.entries(facts).map(([name, value]) => (
-        <div key={name}>
+        <div key={name} class={tones?.[name]}>
           <dt>{name}</dt>
           <dd>{value}</dd>
         </div>
@@ -163,6 +167,10 @@ export function KeyLink({ bytes }: { bytes: Bytes }) {
 /** A path ending in `/` means a folder, unless the address has `as=key`. */
 export function keyAddress(key: Bytes): string {
   return buildAddress('keys', key, { as: key.endsWith('/') ? 'key' : undefined })
+}
+
+export function folderAddress(prefix: Bytes): string {
+  return buildAddress('keys', prefix, { as: prefix === '' || prefix.endsWith('/') ? undefined : 'prefix' })
 }
 
 /** Shows the start of a value of `size` bytes, with whitespace collapsed. */

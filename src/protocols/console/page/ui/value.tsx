@@ -2,7 +2,7 @@
 import { ChevronDown } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Bytes } from '../formats/bytes.ts'
+import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { counted } from '../formats/units.ts'
 import { renderView, type View, viewsOf } from '../formats/views.ts'
 import { Button, type ChildrenProps, Choice, Empty } from './parts.tsx'
@@ -72,7 +72,7 @@ function visibleLines(lines: readonly string[], structured: boolean, toggled: re
 }
 
 function Lines({ value, view }: { value: Bytes; view: View }) {
-  const structured = view === 'JSON' || view === 'Kubernetes'
+  const structured = view === 'JSON' || view === 'Kubernetes' || view === 'CBOR'
   const lines = useMemo(() => renderView(value, view).split('\n'), [value, view])
   const [toggled, setToggled] = useState<readonly number[]>([])
   const toggle = (at: number) =>

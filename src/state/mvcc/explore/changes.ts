@@ -1,0 +1,61 @@
+/** Lists the most recent revisions that changed a key under a prefix. It reads only the key index. */
+import { none } from '../key-index.ts'
+import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
+
+export interface ChangesQuery {
+  readonly prefix: string
+  /** Exclusive bounds on the revision. If `before` is 0, the list starts at the newest revision. */
+  readonly after: number
+  readonly before: number
+  /** The maximum number of revisions. */
+  readonly limit: number
+}
+
+export interface ChangedRevision {
+  readonly revision: number
+  /** The first changed keys, with their resulting versions. A deletion has version 0. */
+  readonly keys: { readonly key: string; readonly version: number }[]
+  /** The number of changed keys. */
+  count: number
+}
+
+const maxKeysPerRevision = 10
+
+/** Returns the revisions newest first. Memory is proportional to the limit, however long the history is. */
+export async function listChanges(
+  reader: KeyspaceReader,
+  { prefix, after, before, limit }: ChangesQuery,
+): Promise<{ revisions: ChangedRevision[]; more: boolean }> {
+  const { index } = reader
+  const newest = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision
+  const found = new Map<number, ChangedRevision>()
+  const sortFound = () => [...found.values()].sort((a, b) => b.revision - a.revision)
+  // Rises as newer revisions displace older ones.
+  let floor = after
+  for await (const slots of reader.slices(prefixSpan(prefix))) {
+    for (const slot of slots) {
+      for (let record = reader.recordAt(slot, newest); record !== none; ) {
+        const revision = index.mainOf(slot, record)
+        if (revision <= floor) break
+        const change = found.get(revision) ?? { revision, keys: [], count: 0 }
+        found.set(revision, change)
+        if (++change.count <= maxKeysPerRevision) {
+          change.keys.push({ key: index.slots.keyOf(slot), version: index.versionOf(slot, record) })
+        }
+        for (const displaced of found.size > 2 * limit ? sortFound().slice(limit) : []) {
+          found.delete(displaced.revision)
+          floor = Math.max(floor, displaced.revision)
+        }
+        record = reader.recordAt(slot, revision - 1)
+      }
+    }
+  }
+  const revisions: ChangedRevision[] = []
+  let bytes = 0
+  for (const change of sortFound()) {
+    if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
+    revisions.push(change)
+    bytes += change.keys.reduce((sum, { key }) => sum + key.length, 0)
+  }
+  return { revisions, more: floor > after }
+}

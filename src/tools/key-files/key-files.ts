@@ -1,0 +1,174 @@
+/**
+ * Reads and writes key files in JSON or YAML, for the console and keelsonctl. An export is a list of `{ key, value }`,
+ * with `keyBase64` or `valueBase64` for bytes that are not plain text. An import also accepts a mapping from keys to
+ * values, and the output of `etcdctl get -w json`.
+ */
+import { stringify } from 'yaml'
+import { type Bytes, encodeText, escapeBytes, plainText } from './bytes.ts'
+import { decodeFile, type FileFormat, parseDocuments } from './documents.ts'
+import { type MappingNode, maxDepth, PositionError, type SyntaxNode } from './syntax.ts'
+
+export interface Pair {
+  readonly key: Bytes
+  readonly value: Bytes
+}
+
+export interface ReadOptions {
+  /** Detected from the content by default. */
+  readonly format?: FileFormat | undefined
+  /** Turns each leaf of a nested mapping into a key, by joining the names and list indexes on its path with `/`. */
+  readonly flatten?: boolean
+}
+
+interface Entry extends Pair {
+  readonly at: number
+}
+type Fields = ReadonlyMap<string, SyntaxNode>
+
+/** A few lines of nested YAML aliases can expand to billions of keys. */
+const maxFlattenedKeys = 1_000_000
+const maxFlattenedBytes = 256 << 20
+
+function writeField(name: keyof Pair, bytes: Bytes): Record<string, string> {
+  const text = plainText(bytes)
+  return text === undefined ? { [`${name}Base64`]: btoa(bytes) } : { [name]: text }
+}
+
+export function writeKeyFile(pairs: readonly Pair[], format: FileFormat): string {
+  const entries = pairs.map(({ key, value }) => ({ ...writeField('key', key), ...writeField('value', value) }))
+  if (format === 'json') return `${JSON.stringify(entries, null, 2)}\n`
+  // Always quote strings, so that no parser reads `no` or `010` as another type.
+  return stringify(entries, { defaultKeyType: 'PLAIN', defaultStringType: 'QUOTE_DOUBLE', doubleQuotedAsJSON: true })
+}
+
+function quote(name: Bytes): string {
+  return `"${escapeBytes(name.slice(0, 200))}"`
+}
+
+/** @param name names the node in errors */
+function readText(node: SyntaxNode, name: Bytes): Bytes {
+  const fail = (problem: string) => new PositionError(node.at, `${quote(name)} ${problem}`)
+  if (node.kind === 'null') {
+    throw fail('has no value. Write "" for an empty value, and put text such as null or #fff in quotes.')
+  }
+  if (node.kind !== 'text')
+    throw fail(`is a nested ${node.kind}. Put it in quotes, or flatten a file that is one mapping.`)
+  if (/\p{Cs}/u.test(node.text)) throw fail('has an unpaired surrogate escape. Put bytes in "valueBase64".')
+  return encodeText(node.text)
+}
+
+function readBase64(node: SyntaxNode, name: string): Bytes {
+  const text = readText(node, name)
+  try {
+    return atob(text)
+  } catch {
+    throw new PositionError(node.at, `"${name}" is not base64. Use "key" and "value" in a list for plain text.`)
+  }
+}
+
+function readFields({ fields }: MappingNode): Fields {
+  const byName = new Map<Bytes, SyntaxNode>()
+  for (const [node, value] of fields) {
+    const name = readText(node, 'name')
+    if (byName.has(name)) throw new PositionError(node.at, `${quote(name)} is repeated. Remove one of the two.`)
+    byName.set(name, value)
+  }
+  return byName
+}
+
+function readEntry(node: SyntaxNode): Entry {
+  const fields: Fields = node.kind === 'mapping' ? readFields(node) : new Map()
+  // Entries from etcdctl or Consul use base64 under the plain field names, unless a script has decoded them.
+  const foreign = fields.has('valueBase64') ? undefined : ['mod_revision', 'flags'].find((name) => fields.has(name))
+  if (foreign !== undefined) {
+    const advice = `If so, name the fields "keyBase64" and "valueBase64"; if not, remove "${foreign}".`
+    throw new PositionError(node.at, `the entry has "${foreign}", so it may be in base64. ${advice}`)
+  }
+  const read = (name: keyof Pair): Bytes => {
+    const [text, base64] = [fields.get(name), fields.get(`${name}Base64`)]
+    if (text !== undefined && base64 === undefined) return readText(text, name)
+    if (base64 !== undefined && text === undefined) return readBase64(base64, `${name}Base64`)
+    throw new PositionError(node.at, `the entry needs either "${name}" or "${name}Base64".`)
+  }
+  return { at: node.at, key: read('key'), value: read('value') }
+}
+
+function isEtcdctlOutput(fields: Fields): boolean {
+  const header = fields.get('header')
+  if (header?.kind !== 'mapping') return false
+  return fields.has('kvs') || header.fields.some(([{ text }]) => text === 'cluster_id')
+}
+
+/** etcdctl omits empty values, and omits all values with `--keys-only`. */
+function readEtcdctlOutput(kvs: SyntaxNode | undefined, at: number): Entry[] {
+  if (kvs?.kind !== 'list') throw new PositionError(at, 'the etcdctl response has no keys in "kvs".')
+  const rows = kvs.items.map((kv) => {
+    const fields = kv.kind === 'mapping' ? readFields(kv) : undefined
+    return { at: kv.at, key: fields?.get('key'), value: fields?.get('value') }
+  })
+  if (rows.every(({ value }) => value === undefined)) {
+    const advice = 'Save it without --keys-only, or add "value": "" to a key.'
+    throw new PositionError(kvs.at, `the file has no values, and would empty every key. ${advice}`)
+  }
+  return rows.map(({ at, key, value }) => ({
+    at,
+    key: key === undefined ? '' : readBase64(key, 'key'),
+    value: value === undefined ? '' : readBase64(value, 'value'),
+  }))
+}
+
+/** An empty list or mapping is stored as `[]` or `{}`, so that its key is not lost. */
+function flattenFields(fields: Fields): Entry[] {
+  const entries: Entry[] = []
+  let bytes = 0
+  const visit = (key: Bytes, node: SyntaxNode, depth: number): void => {
+    if (depth > maxDepth || entries.length >= maxFlattenedKeys || bytes > maxFlattenedBytes) {
+      throw new PositionError(node.at, 'the file is too large or too deep to flatten. Split it, or remove its aliases.')
+    }
+    const children =
+      node.kind === 'mapping' ? [...readFields(node)] : node.kind === 'list' ? [...node.items.entries()] : undefined
+    for (const [name, child] of children ?? []) visit(`${key}${key.endsWith('/') ? '' : '/'}${name}`, child, depth + 1)
+    if (children !== undefined && children.length > 0) return
+    const value = children === undefined ? readText(node, key) : node.kind === 'list' ? '[]' : '{}'
+    entries.push({ at: node.at, key, value })
+    bytes += key.length + value.length
+  }
+  for (const [name, node] of fields) visit(name, node, 0)
+  return entries
+}
+
+function readDocument(document: SyntaxNode, flatten: boolean): Entry[] {
+  const { at } = document
+  if (document.kind === 'list') return document.items.map(readEntry)
+  if (document.kind !== 'mapping') {
+    throw new PositionError(at, 'the file must hold a list of { key, value }, or a mapping of keys to values.')
+  }
+  const fields = readFields(document)
+  if (isEtcdctlOutput(fields)) return readEtcdctlOutput(fields.get('kvs'), at)
+  if (flatten) return flattenFields(fields)
+  const isOneEntry = /^key(Base64)?,value(Base64)?$/.test([...fields.keys()].sort().join())
+  if (isOneEntry || (fields.has('key') && fields.has('mod_revision'))) return [readEntry(document)]
+  return [...fields].map(([key, node]) => ({ at: node.at, key, value: readText(node, key) }))
+}
+
+function checkKeys(entries: readonly Entry[]): Pair[] {
+  const seen = new Set<Bytes>()
+  return entries.map(({ at, key, value }) => {
+    if (key === '') throw new PositionError(at, 'the entry has an empty key. Name it or remove it.')
+    if (seen.has(key)) throw new PositionError(at, `${quote(key)} is repeated. Remove one of the two.`)
+    seen.add(key)
+    return { key, value }
+  })
+}
+
+/** @throws Error with the line and column of the first problem */
+export function readKeyFile(file: Uint8Array, { format, flatten = false }: ReadOptions = {}): Pair[] {
+  const text = decodeFile(file)
+  try {
+    const documents = parseDocuments(text, format)
+    if (documents.length === 0) throw new Error('The file is empty.')
+    return checkKeys(documents.flatMap((document) => readDocument(document, flatten)))
+  } catch (error) {
+    throw error instanceof PositionError ? new Error(error.describe(text)) : error
+  }
+}

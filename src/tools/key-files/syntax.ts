@@ -1,0 +1,39 @@
+/** The syntax tree that JSON and YAML files are parsed into. Scalars stay strings, so `1.10` does not become `1.1`. */
+
+export interface TextNode {
+  readonly kind: 'text'
+  /** The node's offset in the file's text. */
+  readonly at: number
+  readonly text: string
+}
+export interface MappingNode {
+  readonly kind: 'mapping'
+  readonly at: number
+  /** In file order, including duplicates. */
+  readonly fields: readonly (readonly [name: TextNode, value: SyntaxNode])[]
+}
+export type SyntaxNode =
+  | TextNode
+  | MappingNode
+  | { readonly kind: 'list'; readonly at: number; readonly items: readonly SyntaxNode[] }
+  | { readonly kind: 'null'; readonly at: number }
+
+/** Bounds recursion. */
+export const maxDepth = 200
+
+/** An error at an offset in a file's text. */
+export class PositionError extends Error {
+  override readonly name = 'PositionError'
+  readonly at: number
+
+  constructor(at: number, message: string) {
+    super(message)
+    this.at = at
+  }
+
+  /** Returns the message, prefixed with the line and column of the error in `text`. */
+  describe(text: string): string {
+    const lines = text.slice(0, this.at).split(/\r\n?|\n/)
+    return `Line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}: ${this.message}`
+  }
+}
