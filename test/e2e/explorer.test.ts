@@ -1,6 +1,8 @@
 /** The Explorer service on a real member with values on disk, and the `keelsonctl` commands that use it. */
 
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { Code } from '../../src/base/errors.ts'
 import { Client } from '../../src/client/index.ts'
@@ -72,6 +74,8 @@ test('the explorer', async (t) => {
     assert.deepEqual(await search(inside, { pattern: '^/p/', regex: true }), ['/p/a:', '/p/b:'])
     assert.deepEqual(await search(inside, { pattern: 'ns' }), [])
     assert.match((await runKeelsonctl([`--endpoints=${proxy.endpoint}`, 'search', 'one'])).stdout, /^\/p\/a\b/)
+    const { revisions } = await inside.call(methods.changes, { prefix: '/p/' })
+    assert.deepEqual(keysOf(revisions.flatMap(({ keys }) => keys)), ['/p/b', '/p/a'])
     const { next } = await inside.call(methods.tree, { prefix: '/p/', limit: 1 })
     assert.deepEqual(keysOf((await inside.call(methods.tree, { prefix: '/p/', from: next })).entries), ['/p/b'])
     const { weights, total } = await inside.call(methods.weigh, {})
@@ -193,6 +197,45 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('c/'), {})
     await ctl('revert', 'c/', `--to-revision=${first}`, ...dry.stdout.trim().split(' ').slice(-2))
     assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\u202e\n' })
+  })
+
+  await t.test('keelsonctl: an export is imported byte for byte, and a malformed file changes nothing', async () => {
+    await using files = await temporaryDirectory()
+    const importFile = async (name: string, content: string, ...flags: string[]) => {
+      await writeFile(join(files.path, name), content)
+      return ctl('import', join(files.path, name), ...flags)
+    }
+    const pairs = Object.fromEntries(Array.from({ length: 600 }, (_, i) => [`out/${i}`, `\0é${i}`]))
+    const revision = await write(pairs)
+    await write({ 'out/599': 'later' })
+    const { stdout } = await ctl('export', 'out/', '--format=yaml', `--rev=${revision}`)
+    assert.match(
+      (await importFile('a.yaml', stdout, '--dry-run')).stdout,
+      /^UPDATE\tout\/599\nDry run: 1 to change, 599 /,
+    )
+    assert.equal((await read('out/599'))['out/599'], 'later')
+    await importFile('a.yaml', stdout)
+    assert.deepEqual(await read('out/'), pairs)
+    const rejected = await importFile('b.json', '{"a": "1",\n"b": }', '--prefix=in/')
+    assert.equal(rejected.status, 3)
+    assert.match(rejected.stderr, /b\.json: Line 2, column 6: not valid JSON/)
+    await importFile('c.yaml', 'db:\n  host: h', '--prefix=in/', '--flatten')
+    assert.deepEqual(await read('in/'), { 'in/db/host': 'h' })
+  })
+
+  await t.test('a lock that had to wait was acquired when its predecessor was deleted', async () => {
+    const claim = async (leaseId: bigint) =>
+      (await client.kv.put(`queue/${leaseId.toString(16)}`, '', { leaseId })).header.revision
+    const acquired = async () => (await client.call(methods.locks, { prefix: 'queue/' })).locks[0]?.acquiredRevision
+    const [first, second] = [(await client.leases.grant(3600)).id, (await client.leases.grant(3600)).id]
+    const created = await claim(first)
+    await claim(second)
+    assert.equal(await acquired(), created)
+    const { header } = await client.kv.delete(`queue/${first.toString(16)}`)
+    assert.equal(await acquired(), header.revision)
+    await claim(first)
+    assert.equal(await acquired(), header.revision)
+    for (const id of [first, second]) await client.leases.revoke(id)
   })
 
   await t.test('keelsonctl: reverting a key does not implicitly revert keys that it is a prefix of', async () => {

@@ -15,9 +15,11 @@ import { elect } from './elect.ts'
 import { endpointHashKv } from './endpoint-hashkv.ts'
 import { endpointHealth } from './endpoint-health.ts'
 import { endpointStatus } from './endpoint-status.ts'
+import { exportKeys } from './export.ts'
 import { get } from './get.ts'
 import { help } from './help.ts'
 import { history } from './history.ts'
+import { importKeys } from './import.ts'
 import { k8sStatus } from './k8s-status.ts'
 import { leaseGrant } from './lease-grant.ts'
 import { leaseKeepAlive } from './lease-keep-alive.ts'
@@ -59,8 +61,10 @@ export const program: Program = {
       entries: [
         compaction,
         del,
+        exportKeys,
         get,
         history,
+        importKeys,
         {
           name: 'lease',
           summary: 'Lease related commands',

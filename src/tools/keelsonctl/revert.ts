@@ -1,14 +1,11 @@
 /** `revert`: restores the keys under a prefix to their state at a revision. */
-import { keyBytes } from '../../base/bytes.ts'
 import { ChangeAction, type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { explore, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
+import { changesJson, explore, formatChanges, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import { headerJson } from './shared/messages.ts'
 import type { Report, Session } from './shared/session.ts'
-
-const actionNames = new Map<number, string>(Object.entries(ChangeAction).map(([name, action]) => [action, name]))
 
 export const revert = command({
   name: 'revert',
@@ -75,14 +72,11 @@ function editReport(session: Session, { header, changes, unchanged, digest }: Ed
     ? `Dry run: ${written} to change, ${rest}. For exactly these changes: --digest ${digest}`
     : `${written} changed, ${rest}; now at revision ${header?.revision}`
   return {
-    simple: () => [
-      ...changes.map(({ action, key }) => `${actionNames.get(action)}\t${formatKeyOrValue(session, key)}\n`),
-      `${summary}\n`,
-    ],
+    simple: () => [formatChanges(session, changes), `${summary}\n`],
     json: () => ({
       header: headerJson(header),
       dry_run: dryRun,
-      changes: changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyBytes(key) })),
+      changes: changesJson(changes),
       unchanged,
       digest,
     }),

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { bytesKey, keyBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
+import { ChangeAction, type KeyChange } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import { escapedHex, escapeForTerminal, quote } from '../../command-line/go-text.ts'
@@ -32,6 +33,17 @@ export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buff
   const bytes = typeof keyOrValue === 'string' ? keyBytes(keyOrValue) : keyOrValue
   if (globals.hex) return escapedHex(bytes)
   return isUtf8(bytes) ? escapeForTerminal(bytes.toString()) : quote(bytes)
+}
+
+const actionNames = new Map<number, string>(Object.entries(ChangeAction).map(([name, action]) => [action, name]))
+
+/** Formats the changes of an edit, one per line. */
+export function formatChanges(session: Session, changes: readonly KeyChange[]): string {
+  return changes.map(({ action, key }) => `${actionNames.get(action)}\t${formatKeyOrValue(session, key)}\n`).join('')
+}
+
+export function changesJson(changes: readonly KeyChange[]) {
+  return changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyBytes(key) }))
 }
 
 export function checkFlagRange(flag: string, value: number, min: number, max: number): number {

@@ -1,0 +1,83 @@
+/** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
+import { readFile } from 'node:fs/promises'
+import { keyBytes } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
+import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
+import { bool, text } from '../command-line/flags.ts'
+import { splitIntoBatches } from '../key-files/batches.ts'
+import type { Pair, ReadOptions } from '../key-files/key-files.ts'
+import { command } from './shared/command.ts'
+import { changesJson, explore, formatChanges, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import type { Report, Session } from './shared/session.ts'
+
+/** The default of a member's `--max-request-bytes`, which a client cannot query. */
+const defaultRequestBytes = 1.5 * 1024 * 1024
+
+export const importKeys = command({
+  name: 'import',
+  usage: 'import [options] <file>',
+  summary: 'Writes the keys of a JSON or YAML file',
+  description: `Reads the output of export or of "get -w json", or a mapping of keys to values. The file - is stdin. The whole
+file is validated before anything is written. Existing keys are overwritten and keep their leases. A file of more than
+10,000 keys or half of --max-request-bytes (by default 768 KiB) is applied as several transactions.`,
+  takesFile: true,
+  flags: {
+    prefix: text('a prefix to put before each key', ''),
+    flatten: bool('turn nested mappings and lists into keys, joining their names with /'),
+    format: text('the file format: json or yaml; by default, taken from the file name or the content', ''),
+    'dry-run': bool('show the changes without applying them'),
+  },
+  async run({ session, flags, args }) {
+    session.rejectFormats('fields', 'protobuf', 'table')
+    const [path] = args
+    if (path === undefined || args.length > 1) throw badArguments('import needs one argument: a file, or - for stdin')
+    const format =
+      flags.format === '' ? undefined : parseFlagChoice('format', flags.format, { json: 'json', yaml: 'yaml' } as const)
+    const prefix = parseKeyArgument(flags.prefix)
+    const pairs = (await readPairs(session, path, { format, flatten: flags.flatten })).map(({ key, value }) => ({
+      key: prefix + key,
+      value,
+    }))
+    const edits = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes).map((batch) => ({
+      case: 'import' as const,
+      value: { entries: batch.map(({ key, value }) => ({ key, value: keyBytes(value) })) },
+    }))
+    const previews: EditResponse[] = []
+    for (const edit of edits) previews.push(await explore(session, ExplorerService.methods.preview, { edit }))
+    for (const [i, edit] of flags['dry-run'] ? [] : edits.entries()) {
+      await explore(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' }).catch(
+        (error: unknown) => {
+          if (i > 0)
+            session.printStderr(
+              `${i} of ${edits.length} transactions were applied. Import the file again to apply the rest.`,
+            )
+          throw error
+        },
+      )
+    }
+    await session.print(importReport(session, previews, flags['dry-run']))
+  },
+})
+
+async function readPairs(session: Session, path: string, { format, flatten }: Required<ReadOptions>): Promise<Pair[]> {
+  // Loaded here, so that other commands do not load the YAML library.
+  const { readKeyFile } = await import('../key-files/key-files.ts')
+  const { findFormat } = await import('../key-files/documents.ts')
+  try {
+    const file = path === '-' ? await session.readAll() : await readFile(path)
+    return readKeyFile(file, { format: format ?? findFormat(path), flatten })
+  } catch (error) {
+    throw new Failure(ExitCode.InvalidInput, `cannot import ${path === '-' ? 'stdin' : path}: ${errorMessage(error)}`)
+  }
+}
+
+function importReport(session: Session, previews: readonly EditResponse[], dryRun: boolean): Report {
+  const changes = previews.flatMap((preview) => preview.changes)
+  const unchanged = previews.reduce((sum, preview) => sum + preview.unchanged, 0)
+  const summary = dryRun ? `Dry run: ${changes.length} to change` : `${changes.length} changed`
+  return {
+    simple: () => [formatChanges(session, changes), `${summary}, ${unchanged} unchanged\n`],
+    json: () => ({ dry_run: dryRun, changes: changesJson(changes), unchanged }),
+  }
+}
