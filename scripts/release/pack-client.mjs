@@ -51,7 +51,6 @@ async function writeCode(staged) {
     platform: 'node',
     target: 'node20',
     packages: 'external',
-    keepNames: true,
   }
   await build({ ...options, format: 'cjs', outfile: join(staged, 'index.js') })
   // Only an ES module build lists its exports.

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
+import { promisify } from 'node:util'
 import { FakeServer, streamHandler, unaryHandler } from '../../test/support/fakes/server.ts'
 import { RequestError } from '../base/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
@@ -511,4 +513,21 @@ test('a closed client rejects every call, including a call that has not connecte
   ]
   const closed = { reason: 'Canceled', message: /this client is closed/ }
   await Promise.all(calls.map((call) => assert.rejects(call, closed)))
+})
+
+test('a client that is closed while it dials lets the process exit', async () => {
+  const program = `
+    import { createServer } from 'node:net'
+    import { Client } from ${JSON.stringify(new URL('index.ts', import.meta.url).href)}
+    const server = createServer((socket) => {
+      socket.destroy()
+      server.close()
+      client.close()
+    })
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve))
+    const client = new Client({ endpoints: '127.0.0.1:' + server.address().port, dialTimeoutMs: 3_600_000 })
+    await client.get('k').catch((error) => console.log(error.reason))`
+  const args = ['--import', 'tsx', '--input-type=module', '--eval', program]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 })
+  assert.equal(stdout, 'Canceled\n')
 })

@@ -6,6 +6,7 @@
  * if the server certainly never processed it. Every call is bounded by the request timeout, which starts once a
  * connection is established.
  */
+
 import { setImmediate as immediate, setTimeout as pause } from 'node:timers/promises'
 import * as grpc from '@grpc/grpc-js'
 import { type Reason, RequestError } from '../base/errors.ts'
@@ -16,8 +17,9 @@ import { checkArgument, checkOptions, checkPassword, describeArgument, must, typ
 import { CallLimiter } from './call-limiter.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { credentialsFor, parseEndpoint, type TlsOptions } from './endpoint.ts'
-import { callError, isUnavailable, WatchCanceled, wasNeverProcessed } from './errors.ts'
+import { isUnavailable, WatchCanceled, wasNeverProcessed } from './errors.ts'
 import { isRepeatable, retryDelayMs } from './retry.ts'
+import { sendUnary } from './unary-call.ts'
 
 export interface ClientOptions {
   /**
@@ -181,9 +183,9 @@ export class Transport {
       // The signal may have aborted while the call waited, and its listener is not attached yet.
       options.signal?.throwIfAborted()
       try {
-        return await sendUnary(link, method, request, {
+        return await sendUnary(link.grpc.getChannel(), method, request, {
           metadata: metadataOf(options, token),
-          end,
+          deadline: toDeadline(end),
           signal: options.signal,
         })
       } catch (error) {
@@ -229,7 +231,7 @@ export class Transport {
     const end = options.timeoutMs ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY
     const token = options.token ?? (await this.#tokenFor(method, link, end))
     this.closed.throwIfAborted()
-    return { link, metadata: metadataOf(options, token), deadline: deadlineOf(end) }
+    return { link, metadata: metadataOf(options, token), deadline: { deadline: toDeadline(end) } }
   }
 
   /**
@@ -267,7 +269,7 @@ export class Transport {
     const connect = async (link: Link): Promise<Link> => {
       const { target } = parseEndpoint(link.endpoint, this.#options.tls)
       await waitForLookup(target, Math.max(0, Math.min(lookupMsMax, end - performance.now())))
-      return ready(link, Date.now() + Math.max(0, Math.min(dialMs, end - performance.now())))
+      return waitUntilReady(link, Date.now() + Math.max(0, Math.min(dialMs, end - performance.now())))
     }
     try {
       return await abortable(Promise.any(links.map(connect)), signal)
@@ -333,6 +335,8 @@ export class Transport {
         'grpc.service_config_disable_resolution': 1,
         // Connect to members directly and ignore HTTP proxies configured in the environment.
         'grpc.enable_http_proxy': 0,
+        // Channelz records statistics for every call, and nothing reads them.
+        'grpc.enable_channelz': 0,
         'grpc.use_local_subchannel_pool': 1,
       }),
     }
@@ -403,39 +407,15 @@ async function authenticate(
   const method = AuthService.methods.authenticate
   try {
     const request = { name: user, password }
-    const { token } = await sendUnary(link, method, request, { metadata: metadataOf({}, undefined), end })
+    const { token } = await sendUnary(link.grpc.getChannel(), method, request, {
+      metadata: metadataOf({}, undefined),
+      deadline: toDeadline(end),
+    })
     return token
   } catch (error) {
     if (error instanceof RequestError && error.reason === 'AuthNotEnabled') return undefined
     throw error
   }
-}
-
-function sendUnary<M extends MethodDefinition>(
-  link: Link,
-  method: M,
-  request: RequestInitOf<M>,
-  { metadata, end, signal }: { metadata: grpc.Metadata; end: number; signal?: AbortSignal | undefined },
-): Promise<ResponseOf<M>> {
-  const { encode, decode } = codecsOf(method)
-  return new Promise((resolve, reject) => {
-    const call = link.grpc.makeUnaryRequest(
-      method.path,
-      encode,
-      decode,
-      request,
-      metadata,
-      deadlineOf(end),
-      (error: grpc.ServiceError | null, response?: ResponseOf<M>) => {
-        signal?.removeEventListener('abort', cancel)
-        if (error !== null) reject(callError(error))
-        else if (response === undefined) reject(new Error(`${method.path} finished without a response`))
-        else resolve(response)
-      },
-    )
-    const cancel = () => call.cancel()
-    signal?.addEventListener('abort', cancel, { once: true })
-  })
 }
 
 function codecsOf<M extends MethodDefinition>(method: M) {
@@ -453,18 +433,29 @@ function metadataOf({ requireLeader }: CallOptions, token: string | undefined): 
   return metadata
 }
 
-function deadlineOf(end: number): grpc.CallOptions {
-  return Number.isFinite(end) ? { deadline: Date.now() + (end - performance.now()) } : {}
+/** Converts a time on the `performance.now` clock to milliseconds since the epoch. */
+function toDeadline(end: number): number {
+  return Date.now() + (end - performance.now())
 }
 
 function isReady(link: Link): boolean {
   return link.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.READY
 }
 
-function ready(link: Link, deadline: number): Promise<Link> {
-  return new Promise((resolve, reject) => {
-    link.grpc.waitForReady(deadline, (error) => (error === undefined ? resolve(link) : reject(error)))
-  })
+/** grpc-js's `waitForReady` reconnects a channel that is closed during the wait, which keeps the process alive. */
+async function waitUntilReady(link: Link, deadline: number): Promise<Link> {
+  const channel = link.grpc.getChannel()
+  for (;;) {
+    const state = channel.getConnectivityState(false)
+    if (state === grpc.connectivityState.READY) return link
+    if (state === grpc.connectivityState.SHUTDOWN) throw new Error('the connection was closed')
+    // Starts connecting, which may change the state immediately.
+    channel.getConnectivityState(true)
+    if (channel.getConnectivityState(false) !== state) continue
+    await new Promise<void>((resolve, reject) => {
+      channel.watchConnectivityState(state, deadline, (error) => (error === undefined ? resolve() : reject(error)))
+    })
+  }
 }
 
 /** Waits for the promise, or rejects with the signal's reason if the signal aborts first. */

@@ -4,10 +4,13 @@
  */
 import { parseArgs } from 'node:util'
 import { Etcd3 } from 'etcd3'
-import { Client } from '../../src/client/index.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { median } from './figures.ts'
+import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { startEtcd, startKeelson } from './subjects.ts'
+
+// Measure the built client, because tsx adds work to every closure that the sources create.
+const built = new URL('../../dist/client/index.js', import.meta.url)
+const { Client }: typeof import('../../src/client/index.ts') = await import(built.href)
 
 const usage = 'usage: npm run bench -- client [--requests 20000] [--rounds 5] [--in-flight 1,100,10000] [--etcd]'
 
@@ -40,8 +43,8 @@ async function measure(request: Request, count: number, inFlight: number): Promi
 
 /** Returns the table cells for one figure: both medians and their ratio. */
 function formatCells(ours: readonly Sample[], theirs: readonly Sample[], figure: keyof Sample): string[] {
-  const [a = 0, b = 0] = [ours, theirs].map((samples) => median(samples.map((sample) => sample[figure])))
-  return [a.toFixed(0), b.toFixed(0), (a / b).toFixed(2)]
+  const [a = [], b = []] = [ours, theirs].map((samples) => samples.map((sample) => sample[figure]))
+  return [formatInteger(median(a)), formatInteger(median(b)), formatDecimal(ratio(a, b))]
 }
 
 const { values: flags } = parseArgs({
@@ -70,11 +73,14 @@ const workloads: Record<string, readonly [ours: Request, theirs: Request]> = {
   get: [(key) => client.get(key), (key) => etcd3.get(key).string()],
 }
 try {
-  console.log('| Request | In flight | Requests/s | etcd3 | Ratio | CPU µs per request | etcd3 | Ratio |')
-  console.log('|---|---|---|---|---|---|---|---|')
+  const titles = ['request', 'in flight', 'requests/s', 'etcd3', 'ratio', 'CPU µs', 'etcd3', 'ratio']
+  const table = new Table(
+    'keelson-client compared with etcd3',
+    titles.map((title) => ({ title, width: 10 })),
+  )
   for (const [name, pair] of Object.entries(workloads)) {
     // The warm-up connects both clients, compiles their code, and writes the keys.
-    for (const request of pair) await measure(request, requests, 100)
+    for (const request of pair) await measure(request, Math.max(requests, 5 * keys.length), 100)
     for (const inFlight of levels) {
       const samples: [Sample[], Sample[]] = [[], []]
       for (let round = 0; round < rounds; round++) {
@@ -82,8 +88,12 @@ try {
           samples[side].push(await measure(pair[side], Math.max(requests, inFlight), inFlight))
         }
       }
-      const cells = [name, inFlight, ...formatCells(...samples, 'perSecond'), ...formatCells(...samples, 'cpuMicros')]
-      console.log(`| ${cells.join(' | ')} |`)
+      table.row([
+        name,
+        formatInteger(inFlight),
+        ...formatCells(...samples, 'perSecond'),
+        ...formatCells(...samples, 'cpuMicros'),
+      ])
     }
   }
 } finally {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../support/client-guide.ts'
@@ -14,8 +14,12 @@ import {
   type Machine,
   machineWithoutCompiler,
   noPrebuiltRocksDb,
+  projectRoot,
 } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+
+/** Installed by the test instead of as a development dependency, because only one example uses it. */
+const vitest = 'vitest@4.1.12'
 
 test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, async (t) => {
   const machine = await machineWithoutCompiler(t)
@@ -24,9 +28,9 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
   await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
   await writeFile(join(clone, orphan), '')
   const packed = join(home, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', home)).trim())
+  const project = await emptyProject(machine)
 
   await t.test('as a dependency, with the console and the client', async () => {
-    const project = await emptyProject(machine)
     await run(project, 'npm', 'install', packed)
     assert.ok(!existsSync(join(project, 'node_modules/keelson', orphan)), 'output without a source is not packed')
     await assertProgramsWork(machine, join(project, 'node_modules/.bin'))
@@ -40,6 +44,20 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     const { code, output } = readFirstSnippet(server.endpoint)
     await writeFile(join(project, 'example.mjs'), code.replace('keelson-client', 'keelson/client'))
     assert.equal(await run(project, 'node', 'example.mjs'), output)
+  })
+
+  await t.test('the examples for node:test and Vitest pass', async () => {
+    await cp(join(projectRoot, 'examples'), project, { recursive: true })
+    await run(project, 'node', 'node-test/sessions.test.mjs')
+    await run(project, 'npm', 'install', '--ignore-scripts', vitest)
+    await run(
+      project,
+      'node_modules/.bin/vitest',
+      'run',
+      '--dir=vitest',
+      '--testTimeout=120000',
+      '--hookTimeout=120000',
+    )
   })
 
   await t.test('globally', async () => {
