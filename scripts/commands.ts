@@ -87,6 +87,7 @@ const groups: Readonly<Record<string, Group>> = {
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
+      archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],
     },
   },

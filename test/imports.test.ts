@@ -66,10 +66,13 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'protocols/console': [api, http, member, peer, 'tools/doctor', 'tools/key-files', io, telemetry],
   [commandLine]: [config, rpc, telemetry],
   'tools/backup': [commandLine, io],
-  // The offline snapshot commands read and write data directories through the member's code.
+  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
+  'tools/archive': ['client', commandLine, 'tools/backup', member, 'state/mvcc', engine, io, telemetry],
+  // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
+  // its transactions with the API's.
   'tools/keelsonctl': [
     ...['client', commandLine, 'tools/backup', 'tools/doctor', 'tools/key-files', 'kubernetes/controller'],
-    ...[config, member, 'state/mvcc', io, tls],
+    ...['tools/archive', api, config, member, 'state/mvcc', io, tls, telemetry],
   ],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io, tls],
@@ -90,7 +93,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       'state/cluster',
     ],
     ...[api, rpc, http, 'protocols/console', 'protocols/stores'],
-    ...['client', commandLine, 'tools/backup', io, telemetry, processSetup],
+    ...['client', commandLine, 'tools/archive', 'tools/backup', io, telemetry, processSetup],
   ],
   // Runs the composition root inside a test, and controls its members and their connections.
   testing: ['server/app', config, member, peer, 'client', io, telemetry],

@@ -24,12 +24,14 @@ const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 /** Chaos, Kubernetes, other-language client and install tests, which use most of the suite's CPU time. */
 const long = [
   'test/k8s/',
+  'test/chaos/archive',
   'test/chaos/chaos',
   'test/chaos/sudden-end',
   'test/clients/',
   'test/console/incident',
   'test/consumers/',
   'test/deploy/rocksdb',
+  'test/e2e/archive',
   'test/e2e/chart-scripts',
   'test/e2e/clients',
   'test/e2e/cluster-recovery',
@@ -42,6 +44,7 @@ const long = [
   'test/e2e/shortages',
   'test/e2e/snapshot-store',
   'test/e2e/stores',
+  'test/e2e/test-server',
   'test/sim/disks/',
   'test/tls/',
 ]

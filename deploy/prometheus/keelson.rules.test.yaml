@@ -242,6 +242,17 @@ tests:
           - { labels: '{alertname="KeelsonBackupStale", severity="warning", namespace="fail"}', value: 1 }
           - { labels: '{alertname="KeelsonBackupStale", severity="warning", namespace="never-run"}', value: 1 }
 
+  - name: an archiver falls behind
+    interval: 1m
+    input_series:
+      - { series: 'keelson_archive_lag_seconds{job="keelson/well/keelson-archive"}', values: 10x10 }
+      - { series: 'keelson_archive_lag_seconds{job="keelson/behind/keelson-archive"}', values: 0+60x10 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="KeelsonArchiveBehind", job="keelson/behind/keelson-archive"}', value: 1 }
+
   - name: a region is cut off, and still hears itself
     interval: 1m
     input_series:

@@ -162,6 +162,11 @@ backup:
     addressingStyle: auto # or path, virtual
     existingSecret: '' # with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
     caSecret: ''
+  archive: # records every revision on the same target, for recovery to any point in time
+    enabled: false
+    every: 10s
+    keep: 7d
+    size: 20Gi
   serviceAccountName: ''
   resources:
     requests: { cpu: 50m, memory: 128Mi }
@@ -170,6 +175,7 @@ backup:
 # Initializes a new cluster from a backup. Existing data is never overwritten.
 restore:
   from: '' # s3://BUCKET/KEY (see backup.s3), or /backup/FILE
+  toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive
   existingClaim: '' # holds that file and is readable from all nodes; defaults to the backup claim
 
 defrag:

@@ -41,9 +41,9 @@ annotations:
   "command" (list "node" (printf "/scripts/%s.mjs" .name))) -}}
 {{- end }}
 
-{{/* A pod that runs one keelsonctl command to completion. Each item of `volumes` has a `mount` and a `source`. */}}
+{{/* A pod that runs one keelsonctl command, by default to completion. Each item of `volumes` has a `mount` and a `source`. */}}
 {{- define "keelson.clientPod" -}}
-restartPolicy: Never
+restartPolicy: {{ default "Never" .restartPolicy }}
 automountServiceAccountToken: false
 enableServiceLinks: false
 serviceAccountName: {{ default (include "keelson.serviceAccount" .root) .serviceAccountName }}
@@ -87,4 +87,28 @@ volumes:
   {{- range .volumes }}
   - {{ merge (dict "name" .mount.name) .source | toJson }}
   {{- end }}
+{{- end }}
+
+{{/* A client pod with access to backup.target: the bucket's flags and credentials, or `claim` mounted at /backup. */}}
+{{- define "keelson.backupPod" -}}
+{{- $backup := .root.Values.backup }}
+{{- $pod := set (omit . "claim") "serviceAccountName" $backup.serviceAccountName }}
+{{- $command := .command }}
+{{- if eq $backup.target "s3" }}
+{{- with $backup.s3 }}
+{{- $command = append $command (printf "--s3-addressing-style=%s" .addressingStyle) }}
+{{- with .endpoint }}{{ $command = append $command (printf "--s3-endpoint=%s" .) }}{{ end }}
+{{- with .region }}{{ $command = append $command (printf "--s3-region=%s" .) }}{{ end }}
+{{- $_ := set $pod "envFrom" .existingSecret }}
+{{- with .caSecret }}
+{{- $_ := set $pod "env" (dict "NODE_EXTRA_CA_CERTS" "/tls/s3/ca.crt") }}
+{{- $mount := dict "name" "s3-tls" "mountPath" "/tls/s3" "readOnly" true }}
+{{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "secret" (dict "secretName" .)))) }}
+{{- end }}
+{{- end }}
+{{- else }}
+{{- $mount := dict "name" "backup" "mountPath" "/backup" }}
+{{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" .claim)))) }}
+{{- end }}
+{{- include "keelson.clientPod" (set $pod "command" $command) }}
 {{- end }}

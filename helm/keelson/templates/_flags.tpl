@@ -28,6 +28,7 @@
 {{- $_ := set $flags "initial-cluster-token" (printf "%s.%s" .Release.Namespace $name) -}}
 {{- end -}}
 {{- with .Values.restore.from }}{{ $_ := set $flags "restore-from" . }}{{ end -}}
+{{- with .Values.restore.toTime }}{{ $_ := set $flags "restore-to-time" . }}{{ end -}}
 {{- if ne .Values.tls.peer.mode "off" -}}
 {{- $_ := set $flags "peer-cert-file" "/tls/peer/tls.crt" -}}
 {{- $_ := set $flags "peer-key-file" "/tls/peer/tls.key" -}}

@@ -33,6 +33,11 @@ spec:
         - podSelector:
             matchLabels:
               {{- $script | nindent 14 }}
+        {{- if (.Values.backup.archive).enabled }}
+        - podSelector:
+            matchLabels:
+              {{- include "keelson.selector" (dict "root" . "component" "archive") | nindent 14 }}
+        {{- end }}
         {{- range .Values.service.loadBalancerSourceRanges }}
         - ipBlock: { cidr: {{ quote . }} }
         {{- end }}

@@ -1,5 +1,6 @@
 /** Renders `docs/reference/metrics.md` from the metric tables. A test fails if the page is out of date. */
 import { fileURLToPath } from 'node:url'
+import { archiveTable } from './archive-table.ts'
 import { controllerTable } from './controller-table.ts'
 import { extensiveTable, type MetricRow, metricTable } from './metric-table.ts'
 
@@ -30,6 +31,7 @@ export function metricsPage(): string {
     table('With `--metrics=extensive`', Object.values(extensiveTable)),
     table('Keelson metrics', rows.filter(own)),
     table('Controller metrics', Object.values(controllerTable)),
+    table('Archiver metrics', Object.values(archiveTable)),
   ].join('\n')
 }
 

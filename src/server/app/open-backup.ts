@@ -1,20 +1,24 @@
-/** Opens a snapshot as the initial state of a new cluster (`--restore-from`). */
+/** Opens a snapshot or an archive as the initial state of a new cluster (`--restore-from`). */
 
-import { localCopy, storeFlags } from '../../tools/backup/snapshot-store.ts'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseTime } from '../../base/human-time.ts'
+import { Archive } from '../../tools/archive/archive.ts'
+import { Replay } from '../../tools/archive/replay.ts'
+import { buildSnapshot } from '../../tools/archive/restore.ts'
+import { defaultStoreFlags, type LocalCopy, localCopy } from '../../tools/backup/snapshot-store.ts'
 import { SnapshotFile } from '../member/etcd-files/snapshot-file.ts'
 import type { BackupState } from '../member/start/import-backup.ts'
 
 /**
  * @param name a file path or `s3://BUCKET/KEY`
+ * @param toTime if not empty, `name` is an archive, and this is the time to restore or `latest`
  * @throws Error if the snapshot cannot be read or fails verification
  */
-export async function openBackup(name: string): Promise<BackupState> {
-  const flags = {
-    's3-endpoint': '',
-    's3-region': '',
-    's3-addressing-style': storeFlags['s3-addressing-style'].fallback,
-  }
-  const copy = await localCopy(name, flags, process.env)
+export async function openBackup(name: string, toTime = ''): Promise<BackupState> {
+  const copy =
+    toTime === '' ? await localCopy(name, defaultStoreFlags, process.env) : await restoreArchive(name, toTime)
   try {
     const file = await SnapshotFile.open(copy.path)
     await file.verify()
@@ -27,6 +31,21 @@ export async function openBackup(name: string): Promise<BackupState> {
         await copy[Symbol.asyncDispose]()
       },
     }
+  } catch (error) {
+    await copy[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+/** Writes a snapshot of the archive into a temporary file. */
+async function restoreArchive(location: string, toTime: string): Promise<LocalCopy> {
+  const archive = await Archive.open(location, defaultStoreFlags, process.env)
+  await using replay = await Replay.open(archive, toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) })
+  const directory = await mkdtemp(join(tmpdir(), 'keelson-restore-'))
+  const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
+  try {
+    await writeFile(copy.path, buildSnapshot(replay), { mode: 0o600 })
+    return copy
   } catch (error) {
     await copy[Symbol.asyncDispose]()
     throw error

@@ -112,15 +112,15 @@ function createManagedPod(
     graceMs: config.terminationGraceMs,
     leaveTimeoutMs: config.leaveTimeoutMs,
     peers: urlStrings(config.join),
-    backup: config.restoreFrom === '' ? undefined : () => loadBackup(config.restoreFrom),
+    backup: config.restoreFrom === '' ? undefined : () => loadBackup(config),
     ...rest,
   })
 }
 
 /** Imports the backup reader lazily, because few members need it. */
-async function loadBackup(name: string) {
+async function loadBackup({ restoreFrom, restoreToTime }: Config) {
   const { openBackup } = await import('./open-backup.ts')
-  return openBackup(name)
+  return openBackup(restoreFrom, restoreToTime)
 }
 
 /** Implements `--bootstrap-defrag-threshold-megabytes`. */

@@ -225,6 +225,9 @@ function checkTls(values: Values, warn: Warn): void {
 }
 
 function checkManaged(values: Values, warn: Warn): void {
+  if (values['restore-to-time'] !== '' && values['restore-from'] === '') {
+    throw invalidConfigError('--restore-to-time needs --restore-from, the archive')
+  }
   if (values.membership !== 'managed') {
     if (values['controller-url'].length > 0) throw invalidConfigError('--controller-url needs --membership=managed')
     if (values['restore-from'] !== '') {

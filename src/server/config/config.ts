@@ -107,6 +107,8 @@ export interface Config {
   /** If empty, calls are not signed. */
   readonly lifecycleSecretFile: string
   readonly restoreFrom: string
+  /** If not empty, `restoreFrom` is an archive. */
+  readonly restoreToTime: string
   readonly terminationGraceMs: number
   readonly leaveTimeoutMs: number
   /** All settings by flag name, for the log line `starting an etcd server`. */
@@ -212,6 +214,7 @@ function memberSettings(values: Values) {
     controllerUrls: values['controller-url'].map((url) => completeUrl(url, thisMachine)),
     lifecycleSecretFile: values['lifecycle-secret-file'],
     restoreFrom: values['restore-from'],
+    restoreToTime: values['restore-to-time'],
     terminationGraceMs: values['termination-grace-period'],
     leaveTimeoutMs: values['leave-timeout'],
     unsafeNoFsync: values['unsafe-no-fsync'],

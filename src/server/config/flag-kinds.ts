@@ -3,6 +3,7 @@
  *
  * `parse` throws an Error with the message that Go's flag package (or etcd's own value type) would give.
  */
+import { parseTime } from '../../base/human-time.ts'
 import { parseFeatureGates } from './feature-gates.ts'
 import { formatGoDuration, parseBool, parseDuration, parseInteger } from './go-values.ts'
 import { formatUrlList, parseUrls, type Url, type UrlUse } from './urls.ts'
@@ -90,6 +91,16 @@ export const nonNegativeDuration: FlagKind<number> = {
     const ms = duration.parse(given)
     if (ms < 0) throw new Error('want 0 or more')
     return ms
+  },
+}
+
+/** A time with a zone, or `latest`. A relative time is rejected, because its meaning would depend on when a pod starts. */
+export const restoreTime: FlagKind<string> = {
+  ...text,
+  parse: (given) => {
+    if (/ago\s*$/i.test(given)) throw new Error('want an absolute time such as 2026-12-17T14:05:00Z, or latest')
+    if (given !== '' && given !== 'latest') parseTime(given, 0)
+    return given
   },
 }
 

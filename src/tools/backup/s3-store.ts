@@ -9,6 +9,8 @@ import {
   DeleteObjectCommand,
   GetObjectCommand,
   type GetObjectCommandOutput,
+  HeadObjectCommand,
+  PutObjectCommand,
   paginateListObjectsV2,
   S3Client,
   S3ServiceException,
@@ -81,6 +83,15 @@ export class S3Store implements SnapshotStore {
     await upload.done().catch(rethrowS3Error)
   }
 
+  create(name: string, bytes: Buffer): Promise<boolean> {
+    const put = new PutObjectCommand({ ...parseObjectName(name), Body: bytes, IfNoneMatch: '*' })
+    return succeedsUnless(this.#client.send(put), 412)
+  }
+
+  exists(name: string): Promise<boolean> {
+    return succeedsUnless(this.#client.send(new HeadObjectCommand(parseObjectName(name))), 404)
+  }
+
   async open(name: string): Promise<StoredSnapshot> {
     const location = parseObjectName(name)
     // Use GET instead of HEAD, because a failed HEAD returns only a status code.
@@ -132,6 +143,16 @@ export class S3Store implements SnapshotStore {
   async remove(name: string): Promise<void> {
     await this.#client.send(new DeleteObjectCommand(parseObjectName(name))).catch(rethrowS3Error)
   }
+}
+
+/** Returns false if the request fails with the given HTTP status. */
+function succeedsUnless(request: Promise<unknown>, status: number): Promise<boolean> {
+  const hasStatus = (error: unknown): boolean =>
+    error instanceof S3ServiceException && error.$metadata.httpStatusCode === status
+  return request.then(
+    () => true,
+    (error: unknown) => (hasStatus(error) ? false : rethrowS3Error(error)),
+  )
 }
 
 /** In Node.js, the response body is a Readable stream. */

@@ -1,8 +1,9 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
-import { type FileHandle, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { type FileHandle, link, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import type { OpenFile } from '../../platform/io/files.ts'
+import { errorCode, type OpenFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../command-line/flags.ts'
@@ -18,6 +19,9 @@ export interface StoredSnapshot extends Pick<OpenFile, 'read' | 'close'> {
 export interface SnapshotStore {
   /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
   write(name: string, chunks: AsyncIterable<Buffer>): Promise<void>
+  /** Stores `bytes` atomically and durably, unless the name exists. Returns false in that case. */
+  create(name: string, bytes: Buffer): Promise<boolean>
+  exists(name: string): Promise<boolean>
   /**
    * The caller must close the result.
    * @throws Error if the snapshot does not exist
@@ -48,6 +52,8 @@ export const storeFlags = {
 } as const satisfies FlagSpecs
 
 export type StoreFlags = FlagValues<typeof storeFlags>
+
+export const defaultStoreFlags: StoreFlags = { 's3-endpoint': '', 's3-region': '', 's3-addressing-style': 'auto' }
 
 /** Help text about snapshot names, for commands that read or write snapshots. */
 export const storeHelp = `A name may be s3://BUCKET/KEY. Credentials are resolved as in the AWS tools: AWS_ACCESS_KEY_ID and
@@ -128,17 +134,21 @@ async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten
 }
 
+async function writeAndSync(path: string, chunks: AsyncIterable<Buffer> | readonly Buffer[]): Promise<void> {
+  const file = await open(path, 'w', 0o600)
+  try {
+    for await (const chunk of chunks) await writeAll(file, chunk)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+}
+
 const files: SnapshotStore = {
   async write(name, chunks) {
     const part = `${name}.part`
-    const file = await open(part, 'w', 0o600)
     try {
-      try {
-        for await (const chunk of chunks) await writeAll(file, chunk)
-        await file.sync()
-      } finally {
-        await file.close()
-      }
+      await writeAndSync(part, chunks)
       await rename(part, name)
       await syncDirectoryAt(dirname(name))
     } catch (error) {
@@ -146,6 +156,22 @@ const files: SnapshotStore = {
       throw error
     }
   },
+  async create(name, bytes) {
+    const part = `${name}.${randomBytes(6).toString('hex')}.part`
+    try {
+      await writeAndSync(part, [bytes])
+      // Unlike a rename, a link does not replace an existing file.
+      await link(part, name)
+      return true
+    } catch (error) {
+      if (errorCode(error) === 'EEXIST') return false
+      throw error
+    } finally {
+      await rm(part, { force: true })
+      await syncDirectoryAt(dirname(name))
+    }
+  },
+  exists: async (name) => (await realFiles.stat(name)) !== undefined,
   async open(name) {
     const file = await realFiles.open(name, { mode: 'read' })
     const { bytes = 0 } = (await realFiles.stat(name)) ?? {}

@@ -12,7 +12,7 @@ export interface ProgressOptions {
   /** The label at the start of the line, such as `saving backup.snap`. */
   readonly label: string
   /** The unit being counted. Bytes are shown as sizes, and seconds only as elapsed time. */
-  readonly unit?: 'bytes' | 'keys' | 'seconds'
+  readonly unit?: 'bytes' | 'keys' | 'segments' | 'seconds'
   /** The total amount. If undefined, no bar is drawn. */
   readonly total?: number | undefined
 }

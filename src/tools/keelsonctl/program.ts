@@ -2,6 +2,7 @@
 
 import { alarmDisarm } from './alarm-disarm.ts'
 import { alarmList } from './alarm-list.ts'
+import { archive } from './archive/commands.ts'
 import { auth } from './auth.ts'
 import { checkDatascale } from './check-datascale.ts'
 import { checkPerf } from './check-perf.ts'
@@ -82,6 +83,7 @@ export const program: Program = {
       title: 'Cluster maintenance commands',
       entries: [
         { name: 'alarm', summary: 'Alarm related commands', commands: [alarmDisarm, alarmList] },
+        archive,
         defrag,
         doctor,
         downgrade,

@@ -65,6 +65,7 @@ static void before_change_of(int fd) {
   type name parameters { before_change_of(fd); return REAL(name)(__VA_ARGS__); }
 
 OF_PATH(rename, to, (const char *from, const char *to), from, to)
+OF_PATH(link, to, (const char *from, const char *to), from, to)
 OF_PATH(unlink, path, (const char *path), path)
 OF_PATH(rmdir, path, (const char *path), path)
 OF_PATH(mkdir, path, (const char *path, mode_t mode), path, mode)

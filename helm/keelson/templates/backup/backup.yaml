@@ -40,24 +40,6 @@ spec:
         metadata:
           {{- include "keelson.jobPodMetadata" . | nindent 10 }}
         spec:
-          {{- $pod := dict "root" . "name" "backup" "serviceAccountName" .Values.backup.serviceAccountName }}
           {{- $command := list "keelsonctl" "snapshot" "save" (include "keelson.backupTarget" .) (printf "--keep=%d" (.Values.backup.retention | int)) }}
-          {{- if $s3 }}
-          {{- with .Values.backup.s3 }}
-          {{- $command = append $command (printf "--s3-addressing-style=%s" .addressingStyle) }}
-          {{- with .endpoint }}{{ $command = append $command (printf "--s3-endpoint=%s" .) }}{{ end }}
-          {{- with .region }}{{ $command = append $command (printf "--s3-region=%s" .) }}{{ end }}
-          {{- $_ := set $pod "envFrom" .existingSecret }}
-          {{- with .caSecret }}
-          {{- $_ := set $pod "env" (dict "NODE_EXTRA_CA_CERTS" "/tls/s3/ca.crt") }}
-          {{- $mount := dict "name" "s3-tls" "mountPath" "/tls/s3" "readOnly" true }}
-          {{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "secret" (dict "secretName" .)))) }}
-          {{- end }}
-          {{- end }}
-          {{- else }}
-          {{- $claim := default $name .Values.backup.existingClaim }}
-          {{- $mount := dict "name" "backup" "mountPath" "/backup" }}
-          {{- $_ := set $pod "volumes" (list (dict "mount" $mount "source" (dict "persistentVolumeClaim" (dict "claimName" $claim)))) }}
-          {{- end }}
-          {{- include "keelson.clientPod" (set $pod "command" $command) | nindent 10 }}
+          {{- include "keelson.backupPod" (dict "root" . "name" "backup" "command" $command "claim" (default $name .Values.backup.existingClaim)) | nindent 10 }}
 {{- end }}

@@ -6,6 +6,9 @@
 {{- if $.Values.controller.enabled }}
 {{- $targets = append $targets (dict "name" (include "keelson.controllerName" $) "component" "controller" "port" "http") }}
 {{- end }}
+{{- if ($.Values.backup.archive).enabled }}
+{{- $targets = append $targets (dict "name" (printf "%s-archive" (include "keelson.fullname" $)) "component" "archive" "port" "metrics") }}
+{{- end }}
 {{- range $target := $targets }}
 ---
 apiVersion: monitoring.coreos.com/v1

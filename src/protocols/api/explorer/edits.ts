@@ -60,10 +60,10 @@ async function planRevert(survey: KeyspaceReader, revert: Revert, plan: EditPlan
       else if (record !== none) plan.unchanged++
     }
     for await (const [key, now, old] of inGroups(survey, written, read)) {
-      if (old === undefined || old.lease === 0n || survey.state.leases.exists(old.lease)) plan.set(key, now, old)
-      else if (revert.dropEndedLeases) plan.set(key, now, { value: old.value, lease: 0n })
-      // A lock restored without its lease would be held forever.
-      else plan.skip(key, now, old)
+      plan.restore(key, now, old, {
+        leaseExists: (id) => survey.state.leases.exists(id),
+        dropEndedLeases: revert.dropEndedLeases,
+      })
     }
   }
 }

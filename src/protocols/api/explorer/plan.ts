@@ -12,6 +12,12 @@ import { failure } from '../service.ts'
 
 export type Content = Pick<KeyValue, 'value' | 'lease'>
 
+export interface LeaseRules {
+  readonly leaseExists: (id: bigint) => boolean
+  /** Restores a key whose lease has ended without a lease, instead of skipping it. */
+  readonly dropEndedLeases: boolean
+}
+
 /** Bounded because the transaction is encoded, and its preview sent, in a single event loop iteration. */
 const changesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
@@ -39,6 +45,14 @@ export class EditPlan {
   set(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     if (isSame(now, wanted)) this.unchanged++
     else this.write(key, now, wanted)
+  }
+
+  /** Like `set`, for an old value whose lease may have ended. */
+  restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
+    if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.set(key, now, old)
+    else if (rules.dropEndedLeases) this.set(key, now, { value: old.value, lease: 0n })
+    // A lock restored without its lease would be held forever.
+    else this.skip(key, now, old)
   }
 
   /** Like `set`, but writes even if nothing changes. */
@@ -73,6 +87,11 @@ export class EditPlan {
   /** Identical transactions have the same digest on every member. */
   get digest(): string {
     return this.#hash.copy().digest('hex')
+  }
+
+  /** The approximate size of the transaction. */
+  get bytes(): number {
+    return this.#bytes
   }
 
   get txn(): TxnRequest {

@@ -104,14 +104,14 @@ function row(key: string, value: string | Buffer): Row {
   return { key: Buffer.from(key), value: typeof value === 'string' ? Buffer.from(value) : value }
 }
 
-function u64(value: bigint): Buffer {
+export function u64(value: bigint): Buffer {
   const bytes = Buffer.allocUnsafe(8)
   bytes.writeBigUInt64BE(BigInt.asUintN(64, value))
   return bytes
 }
 
 /** etcd stores a compaction marker as a revision key, of which only the main revision matters. */
-function encodeCompactionMarker(revision: Buffer): Buffer {
+export function encodeCompactionMarker(revision: Buffer): Buffer {
   return Buffer.concat([revision, Buffer.from('_'), Buffer.alloc(8)])
 }
 

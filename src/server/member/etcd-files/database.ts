@@ -90,8 +90,12 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
    */
   async revision(): Promise<number> {
     const last = await this.#bolt.last('key')
-    const markers = this.#compactionMarkers().map(({ value }) => Number(value.readBigUInt64BE()))
-    return Math.max(1, last === undefined ? 0 : Number(last.key.readBigUInt64BE()), ...markers)
+    return Math.max(1, last === undefined ? 0 : Number(last.key.readBigUInt64BE()), this.compactRevision)
+  }
+
+  /** The revision of the latest compaction, finished or not. 0 if there was none. */
+  get compactRevision(): number {
+    return Math.max(0, ...this.#compactionMarkers().map(({ value }) => Number(value.readBigUInt64BE())))
   }
 
   /**
@@ -181,7 +185,8 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   }
 }
 
-async function readBucket(bolt: BoltReader, bucket: string): Promise<Row[]> {
+/** Returns all rows of a bucket, or none if it does not exist. */
+export async function readBucket(bolt: BoltReader, bucket: string): Promise<Row[]> {
   const rows: Row[] = []
   for await (const chunk of bolt.scan(bucket)) rows.push(...chunk)
   return rows

@@ -17,7 +17,7 @@ export interface EtcdSnapshot {
 }
 
 /** The size of a revision key with a tombstone marker. */
-const revisionKeyBytesMax = 18
+export const revisionKeyBytesMax = 18
 
 /**
  * Opens a snapshot of the engine's current state, read from a single consistent view.
@@ -56,7 +56,7 @@ async function revisionBytes(view: EngineView): Promise<number> {
 }
 
 /** Writes the small buckets and starts the `key` bucket. */
-function writeSmallBuckets(
+export function writeSmallBuckets(
   writer: BoltWriter,
   small: ReadonlyMap<string, readonly Row[]>,
   size: BucketSize,

@@ -1,0 +1,59 @@
+{{- if (.Values.backup.archive).enabled }}
+{{- $archive := merge (deepCopy .Values.backup.archive) (dict "every" "10s" "size" "20Gi") }}
+{{- $name := printf "%s-archive" (include "keelson.fullname" .) }}
+{{- $location := printf "file:/backup/%s" $name }}
+{{- if eq .Values.backup.target "s3" }}
+{{- $location = printf "s3://%s/%s%s/%s" .Values.backup.s3.bucket .Values.backup.s3.prefix .Release.Namespace $name }}
+{{- else }}
+# The archiver mounts its volume permanently, so it cannot share a ReadWriteOnce volume with the backup Jobs.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  {{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
+  {{- include "keelson.metadata" (dict "root" $ "component" "archive" "annotations" $keep) | nindent 2 }}
+spec:
+  accessModes: {{ toJson .Values.backup.accessModes }}
+  {{- with .Values.backup.storageClass }}
+  storageClassName: {{ . }}
+  {{- end }}
+  resources:
+    requests:
+      storage: {{ $archive.size }}
+{{- end }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  {{- include "keelson.metadata" (dict "root" $ "component" "archive") | nindent 2 }}
+spec:
+  replicas: 1
+  # A second archiver on the same archive would exit.
+  strategy: { type: Recreate }
+  selector:
+    matchLabels:
+      {{- include "keelson.selector" (dict "root" . "component" "archive") | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "keelson.labels" (dict "root" . "component" "archive") | nindent 8 }}
+    spec:
+      {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}
+      {{- $command := list "keelsonctl" "archive" "run" (printf "--to=%s" $location) (printf "--every=%s" $archive.every) (printf "--keep=%s" $keep) "--listen-metrics=:2381" }}
+      {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "claim" $name "restartPolicy" "Always") | nindent 6 }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  {{- include "keelson.metadata" (dict "root" $ "component" "archive") | nindent 2 }}
+spec:
+  selector:
+    {{- include "keelson.selector" (dict "root" . "component" "archive") | nindent 4 }}
+  ports:
+    - { name: metrics, port: 2381, appProtocol: http }
+{{- end }}

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict'
+import { cp, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import {
+  changeEverything,
+  fingerprintArchive,
+  fingerprintCluster,
+  openArchive,
+  startArchiver,
+} from '../../../test/support/archive.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { TestServer } from '../../testing/index.ts'
+import { segmentName } from './archive.ts'
+import { ArchiveInUse } from './chain-writer.ts'
+import { verifyArchive } from './verify.ts'
+
+describe('an archive', { concurrency: true }, () => {
+  test('restores each point by time and by revision, across restarts and an outage of the store', async (t) => {
+    await using server = await TestServer.start()
+    const client = server.client()
+    const archive = await openArchive(testDirectory(t))
+    const points = []
+    for (let round = 0; round < 3; round++) {
+      await using running = startArchiver(archive, server.endpoints)
+      await running.until('the archive is open', () => running.archiver.revision > 0)
+      const { create } = archive.store
+      let isDown = round === 1
+      // The write succeeds, but its response is lost.
+      const flaky = async (name: string, bytes: Buffer) => {
+        const created = await create(name, bytes)
+        if (isDown && name.startsWith(archive.location)) throw new Error('the store is down')
+        return created
+      }
+      Object.assign(archive, { store: { ...archive.store, create: flaky } })
+      await changeEverything(client, round)
+      if (isDown) await running.until('a write has failed', () => running.archiver.totals.failures > 0)
+      isDown = false
+      await running.catchUp()
+      points.push({ timeMs: running.archiver.completeUntilMs, wanted: await fingerprintCluster(client) })
+    }
+    assert.equal((await archive.list()).generations.length, 1, 'each archiver resumed')
+    for (const { timeMs, wanted } of points) {
+      assert.deepEqual(await fingerprintArchive(archive, { timeMs }), wanted)
+      const { hash, revision } = await fingerprintArchive(archive, { revision: wanted.revision })
+      assert.deepEqual([hash, revision], [wanted.hash, wanted.revision])
+    }
+    await assert.rejects(
+      fingerprintArchive(archive, { timeMs: 0 }),
+      /does not cover 1970.* It covers 20.*revisions 1 to/,
+    )
+    await assert.rejects(fingerprintArchive(archive, { revision: 9999 }), /does not cover revision 9999/)
+  })
+
+  test('gets a new base after a compaction that it missed, and after a change of history', async (t) => {
+    const archive = await openArchive(testDirectory(t))
+    const archiveUntilCurrent = async (server: TestServer) => {
+      await using running = startArchiver(archive, server.endpoints)
+      await running.catchUp()
+      assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(server.client()))
+      return running.archiver.totals.gaps
+    }
+    await using server = await TestServer.start()
+    const client = server.client()
+    for (const value of ['1', '2']) await client.kv.put('key', value)
+    assert.equal(await archiveUntilCurrent(server), 0)
+    for (const value of ['3', '4']) await client.kv.put('key', value)
+    await client.kv.compact(5)
+    assert.equal(await archiveUntilCurrent(server), 1)
+    await assert.rejects(fingerprintArchive(archive, { revision: 4 }), /does not cover revision 4/)
+
+    // A cluster with the same id and more revisions, as after a restore from a backup.
+    await using restored = await TestServer.start()
+    for (const value of ['a', 'b', 'c', 'd', 'e']) await restored.client().kv.put('key', value)
+    const { header } = await client.kv.get('key')
+    const impostor = restored.client()
+    const get = impostor.kv.get.bind(impostor.kv)
+    impostor.kv.get = async (...args) => {
+      const result = await get(...args)
+      return { ...result, header: { ...result.header, clusterId: header.clusterId } }
+    }
+    await using running = startArchiver(archive, [], { client: impostor })
+    await running.until('a new base is saved', () => running.archiver.totals.bases === 1)
+    assert.deepEqual((await verifyArchive(archive)).damage, [])
+  })
+
+  test('rotates bases without losing a revision, and deletes the oldest', async (t) => {
+    await using server = await TestServer.start()
+    const client = server.client()
+    const archive = await openArchive(testDirectory(t))
+    const running = startArchiver(archive, server.endpoints, { baseEveryMs: 1, retention: { generations: 2 } })
+    while (running.archiver.totals.bases < 4) await client.kv.put('key', 'value')
+    await running.stop()
+    const { extents, damage } = await verifyArchive(archive)
+    assert.deepEqual(damage, [])
+    assert.equal(extents.length, 2)
+    const [older, newer] = extents
+    assert.ok(older?.last !== undefined && newer !== undefined && older.last.revision >= newer.first.revision)
+    assert.equal(newer.first.history, 1)
+  })
+
+  test('stops the second of two archivers, and stays intact', async (t) => {
+    await using server = await TestServer.start()
+    const archive = await openArchive(testDirectory(t))
+    const both = [startArchiver(archive, server.endpoints), startArchiver(archive, server.endpoints)]
+    await assert.rejects(Promise.race(both.map(({ finished }) => finished)), ArchiveInUse)
+    await Promise.allSettled(both.map(({ stop }) => stop()))
+    assert.deepEqual((await verifyArchive(archive)).damage, [])
+  })
+
+  test('names each kind of damage, and restores the revisions before it', async (t) => {
+    await using server = await TestServer.start()
+    const intact = testDirectory(t)
+    const running = startArchiver(await openArchive(intact), server.endpoints)
+    await running.until('the base is saved', () => running.archiver.revision > 0)
+    for (let revision = 2; revision <= 6; revision++) {
+      await server.client().kv.put('key', 'value')
+      await running.until('the put is archived', () => running.archiver.revision === revision)
+    }
+    await running.stop()
+    const name = segmentName(1, 4)
+    const flipBit = async (path: string) => {
+      const bytes = await readFile(path)
+      await writeFile(path, bytes.fill((bytes[60] ?? 0) ^ 1, 60, 61))
+    }
+    const kinds: readonly (readonly [RegExp, (path: string) => Promise<void>])[] = [
+      [/is missing/, (path) => rm(path)],
+      [/is truncated or modified/, (path) => truncate(path, 100)],
+      [/is truncated or modified/, (path) => truncate(path, 0)],
+      [/is truncated or modified/, flipBit],
+      [/is a duplicate of 00000001-00000003.seg/, (path) => cp(join(intact, segmentName(1, 3)), path)],
+    ]
+    for (const [problem, apply] of kinds) {
+      const copy = testDirectory(t)
+      await cp(intact, copy, { recursive: true })
+      await apply(join(copy, name))
+      const archive = await openArchive(copy)
+      const message = new RegExp(`${name} ${problem.source}.* can be restored up to 20\\S+Z \\(revision [34]\\)`)
+      assert.match((await verifyArchive(archive)).damage.join(), message)
+      await assert.rejects(fingerprintArchive(archive, {}), message)
+      await assert.rejects(fingerprintArchive(archive, { revision: 6 }), message)
+      assert.equal((await fingerprintArchive(archive, { revision: 3 })).revision, 3)
+    }
+    const archive = await openArchive(intact)
+    await cp(join(intact, name), join(intact, `${name} (copy)`))
+    await flipBit(join(intact, (await archive.list()).names.find((each) => each.endsWith('.snap')) ?? ''))
+    assert.match((await verifyArchive(archive)).damage.join(), /\(copy\) is a duplicate.*snap is truncated or modified/)
+  })
+})

@@ -1,0 +1,211 @@
+/**
+ * Keeps an archive up to date until it is stopped.
+ *
+ * It resumes the newest generation if that is possible, and otherwise saves a base. Failures of the cluster and of the
+ * store are retried without limit once the first requests have succeeded.
+ */
+import { backOffMs } from '../../base/back-off.ts'
+import type { Client } from '../../client/index.ts'
+import { realClock, sleep } from '../../platform/io/clock.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { type Archive, ArchiveDamaged } from './archive.ts'
+import { saveBase } from './base.ts'
+import { ArchiveInUse, ChainWriter, storeSegment } from './chain-writer.ts'
+import { Follower, HistoryBroken } from './follower.ts'
+import { applyRetention, type Retention } from './retention.ts'
+import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'
+import { readStatus } from './source.ts'
+
+export interface ArchiverOptions {
+  readonly archive: Archive
+  readonly client: Client
+  readonly everyMs: number
+  /** The age of a base at which the next one is saved. */
+  readonly baseEveryMs: number
+  readonly retention: Retention
+  readonly logger: Logger
+  /** Stops the archiver, which first stores what it has received. */
+  readonly signal: AbortSignal
+}
+
+/** An idle archiver writes an empty segment this often, so that recent times stay restorable. */
+const heartbeatMs = 60_000
+const pollMs = 50
+
+/** The generation that is being written. */
+interface OpenGeneration {
+  readonly writer: ChainWriter
+  readonly baseTimeMs: number
+}
+
+export class Archiver {
+  readonly totals = { bases: 0, gaps: 0, failures: 0 }
+  readonly #options: ArchiverOptions
+  readonly #startMs = Date.now()
+  #writer: ChainWriter | undefined
+
+  constructor(options: ArchiverOptions) {
+    this.#options = options
+  }
+
+  /** The newest stored revision. */
+  get revision(): number {
+    return this.#writer?.stored.revision ?? 0
+  }
+
+  /** The last time at which the archive is known to have held every change. */
+  get completeUntilMs(): number {
+    const writer = this.#writer
+    const isBehind = writer?.hasRecords || writer?.hasQueuedSegments
+    return (isBehind ? writer?.stored : writer?.position)?.timeMs ?? this.#startMs
+  }
+
+  /** @throws ArchiveInUse; Error if the cluster or the store fails at the start, or the store at the final write */
+  async run(): Promise<void> {
+    const { archive, client, signal } = this.#options
+    try {
+      await readStatus(client, signal)
+      await archive.createDirectory()
+      const { nextId, resumed } = await this.#findNewest()
+      let current = resumed ?? (await this.#commit(await saveBase(archive, client, nextId, signal)))
+      for (;;) {
+        await this.#deleteExpired()
+        const nextBase = await this.#follow(current)
+        const { writer } = current
+        writer.cut({ sealed: true })
+        await this.#retry('store a segment', signal, () => writer.flush())
+        const id = writer.stored.generation + 1
+        const base = nextBase ?? (await this.#retry('save a base', signal, () => saveBase(archive, client, id, signal)))
+        current = await this.#commit(base)
+      }
+    } catch (error) {
+      if (!signal.aborted || error instanceof ArchiveInUse) throw error
+    }
+    await this.#storeRest()
+  }
+
+  async #findNewest(): Promise<{ readonly nextId: number; readonly resumed?: OpenGeneration }> {
+    const { archive, logger } = this.#options
+    const generation = (await archive.list()).generations.at(-1)
+    if (generation === undefined) return { nextId: 1 }
+    const nextId = generation.id + 1
+    try {
+      const first = await archive.readSegment(generation, 0)
+      const last = await archive.readSegment(generation, generation.segments.length - 1)
+      if (!(await archive.exists(first.header.base))) throw archive.damaged(first.header.base, 'is missing')
+      if (last.header.number !== generation.segments.at(-1))
+        throw new ArchiveDamaged(`generation ${generation.id} lacks a segment`)
+      if (last.header.sealed) return { nextId }
+      logger.info('resuming the archive', { generation: generation.id, revision: last.header.revision })
+      return { nextId, resumed: this.#open(last, first.header) }
+    } catch (error) {
+      if (!(error instanceof ArchiveDamaged) || error.cause instanceof UnknownFormat) throw error
+      logger.error('the newest generation is damaged; saving a new base', { error: error.message })
+      return { nextId }
+    }
+  }
+
+  async #commit(header: SegmentHeader): Promise<OpenGeneration> {
+    const { archive, logger, signal } = this.#options
+    const body = await compressRecords([])
+    const digest = await this.#retry('store a segment', signal, () => storeSegment(archive, header, body))
+    this.totals.bases++
+    logger.info('saved a base', { generation: header.generation, revision: header.revision, file: header.base })
+    return this.#open({ header, digest }, header)
+  }
+
+  #open(last: { readonly header: SegmentHeader; readonly digest: string }, first: SegmentHeader): OpenGeneration {
+    this.#writer = new ChainWriter(this.#options.archive, last)
+    return { writer: this.#writer, baseTimeMs: first.timeMs }
+  }
+
+  /** Writes a generation until it has to be sealed. Returns the next base, or undefined if the history broke. */
+  async #follow(generation: OpenGeneration): Promise<SegmentHeader | undefined> {
+    const { client, logger, signal } = this.#options
+    const { writer } = generation
+    const follower = new Follower(client, writer.position, writer)
+    const stop = new AbortController()
+    const abort = (): void => stop.abort()
+    signal.addEventListener('abort', abort)
+    if (signal.aborted) abort()
+    const tasks = [
+      this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
+      this.#storeSegments(writer, stop.signal),
+      this.#saveNextBase(generation, stop.signal),
+    ] as const
+    try {
+      return await Promise.race(tasks)
+    } catch (error) {
+      if (!(error instanceof HistoryBroken)) throw error
+      this.totals.gaps++
+      logger.warn('the archive has a gap; saving a new base', { reason: error.message })
+      return undefined
+    } finally {
+      abort()
+      signal.removeEventListener('abort', abort)
+      await Promise.allSettled(tasks)
+    }
+  }
+
+  async #storeSegments(writer: ChainWriter, signal: AbortSignal): Promise<never> {
+    const { everyMs } = this.#options
+    for (let dueMs = realClock.monotonicMs() + everyMs; ; ) {
+      await sleep(realClock, Math.min(pollMs, everyMs), signal)
+      signal.throwIfAborted()
+      if (realClock.monotonicMs() >= dueMs) {
+        dueMs = realClock.monotonicMs() + everyMs
+        if (writer.hasRecords || writer.position.timeMs - writer.stored.timeMs >= heartbeatMs) writer.cut()
+      }
+      await this.#retry('store a segment', signal, () => writer.flush())
+    }
+  }
+
+  /** The current generation continues while the base is saved and until it includes the base, so no revision is left out. */
+  async #saveNextBase({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<SegmentHeader> {
+    const { archive, client, baseEveryMs } = this.#options
+    await sleep(realClock, Math.max(0, baseTimeMs + baseEveryMs - Date.now()), signal)
+    const { generation, history } = writer.stored
+    const base = await this.#retry('save a base', signal, () => saveBase(archive, client, generation + 1, signal))
+    while (writer.position.revision < base.revision || writer.position.timeMs < base.timeMs) {
+      await sleep(realClock, pollMs, signal)
+      signal.throwIfAborted()
+    }
+    return { ...base, history }
+  }
+
+  /** A failure only delays the deletion until the next base, so it must not stop the archiver. */
+  async #deleteExpired(): Promise<void> {
+    const { archive, retention, logger } = this.#options
+    try {
+      for (const generation of await applyRetention(archive, retention, Date.now()))
+        logger.info('deleted an old base', { generation })
+    } catch (error) {
+      this.totals.failures++
+      logger.warn('cannot delete old files', { error })
+    }
+  }
+
+  async #storeRest(): Promise<void> {
+    const writer = this.#writer
+    if (writer === undefined || writer.stored.sealed) return
+    if (writer.hasRecords || (!writer.hasQueuedSegments && writer.position.timeMs > writer.stored.timeMs)) writer.cut()
+    await writer.flush()
+    this.#options.logger.info('stopped', { revision: writer.stored.revision })
+  }
+
+  async #retry<T>(action: string, signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
+    for (let failures = 0; ; failures++) {
+      signal.throwIfAborted()
+      const startMs = realClock.monotonicMs()
+      try {
+        return await attempt()
+      } catch (error) {
+        if (error instanceof ArchiveInUse || error instanceof HistoryBroken || signal.aborted) throw error
+        this.totals.failures++
+        this.#options.logger.warn(`cannot ${action}; retrying`, { error })
+      }
+      if (realClock.monotonicMs() - startMs > heartbeatMs) failures = 0
+      await sleep(realClock, backOffMs(failures, 100, 5000, Math.random()), signal)
+    }
+  }
+}

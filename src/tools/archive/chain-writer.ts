@@ -1,0 +1,138 @@
+/**
+ * Appends segments to one generation.
+ *
+ * Records collect in memory until `cut`. The finished segments wait in a queue, so that the archiver keeps following, with
+ * accurate arrival times, while the store is down. When the queue is full, the follower waits.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Archive, segmentName } from './archive.ts'
+import type { ChangeSink } from './follower.ts'
+import {
+  type Change,
+  compressRecords,
+  encodeRecord,
+  encodeSegment,
+  type Position,
+  type SegmentHeader,
+} from './segment.ts'
+
+/** Another archiver has taken over the archive. */
+export class ArchiveInUse extends Error {
+  override readonly name = 'ArchiveInUse'
+
+  constructor(archive: Archive, name: string) {
+    super(`another archiver has written or removed ${archive.location}${name}: run only one archiver for each archive`)
+  }
+}
+
+/** The uncompressed size at which a segment is cut early. */
+const segmentBytes = 8 << 20
+const queueBytesMax = 48 << 20
+const pollMs = 20
+
+interface QueuedSegment {
+  readonly position: Position
+  readonly sealed: boolean
+  readonly body: Promise<Buffer>
+  /** The uncompressed size until `body` resolves. */
+  bytes: number
+}
+
+export class ChainWriter implements ChangeSink {
+  readonly #archive: Archive
+  /** The last segment in the store. */
+  #stored: { readonly header: SegmentHeader; readonly digest: string }
+  #position: Position
+  #records: Buffer[] = []
+  #recordBytes = 0
+  readonly #queue: QueuedSegment[] = []
+
+  constructor(archive: Archive, last: { readonly header: SegmentHeader; readonly digest: string }) {
+    this.#archive = archive
+    this.#stored = { header: last.header, digest: last.digest }
+    this.#position = last.header
+  }
+
+  get stored(): SegmentHeader {
+    return this.#stored.header
+  }
+
+  /** Includes the changes that are not stored yet. */
+  get position(): Position {
+    return this.#position
+  }
+
+  get hasRecords(): boolean {
+    return this.#records.length > 0
+  }
+
+  get hasQueuedSegments(): boolean {
+    return this.#queue.length > 0
+  }
+
+  add(change: Change | undefined, position: Position): void {
+    this.#position = position
+    if (change === undefined) return
+    const record = encodeRecord(change, position.timeMs)
+    this.#records.push(record)
+    this.#recordBytes += record.length
+    if (this.#recordBytes >= segmentBytes) this.cut()
+  }
+
+  async ready(signal: AbortSignal): Promise<void> {
+    while (this.#queue.reduce((sum, { bytes }) => sum + bytes, 0) > queueBytesMax)
+      await delay(pollMs, undefined, { signal })
+  }
+
+  /** Finishes the current segment, even if it has no records, and queues it for `flush`. */
+  cut({ sealed = false } = {}): void {
+    const body = compressRecords(this.#records).then((compressed) => {
+      queued.bytes = compressed.length
+      return compressed
+    })
+    const queued: QueuedSegment = { position: this.#position, sealed, body, bytes: this.#recordBytes }
+    this.#queue.push(queued)
+    this.#records = []
+    this.#recordBytes = 0
+  }
+
+  /**
+   * Stores the queued segments. After a failure of the store, call it again.
+   * @throws ArchiveInUse
+   */
+  async flush(): Promise<void> {
+    for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
+      const { header: last, digest: previous } = this.#stored
+      // If another archiver has since deleted this generation, the next name is free again and would not conflict.
+      const lastName = segmentName(last.generation, last.number)
+      if (!(await this.#archive.exists(lastName))) throw new ArchiveInUse(this.#archive, lastName)
+      const header = { ...last, ...pickPosition(next.position), number: last.number + 1, previous, sealed: next.sealed }
+      this.#stored = { header, digest: await storeSegment(this.#archive, header, await next.body) }
+      this.#queue.shift()
+    }
+  }
+}
+
+/** A position that came from a header still has the header's other fields. */
+function pickPosition({
+  clusterId,
+  revision,
+  lastRowDigest,
+  compactRevision,
+  authVersion,
+  timeMs,
+}: Position): Position {
+  return { clusterId, revision, lastRowDigest, compactRevision, authVersion, timeMs }
+}
+
+/**
+ * Creates a segment and returns its digest. Safe to repeat after a failure whose outcome is unknown.
+ * @throws ArchiveInUse if another segment has that name
+ */
+export async function storeSegment(archive: Archive, header: SegmentHeader, body: Buffer): Promise<string> {
+  const name = segmentName(header.generation, header.number)
+  const { bytes, digest } = encodeSegment(header, body)
+  const isCreated = await archive.store.create(archive.location + name, bytes)
+  if (!isCreated && !bytes.equals(await archive.read(name))) throw new ArchiveInUse(archive, name)
+  return digest
+}

@@ -1,0 +1,92 @@
+/** Reads the segments of one generation in order, and checks that they form an unbroken chain. */
+
+import { formatTime } from '../../base/human-time.ts'
+import { type Archive, ArchiveDamaged, type Generation, segmentName } from './archive.ts'
+import { continueRevisions } from './rows.ts'
+import type { ArchiveRecord, SegmentHeader } from './segment.ts'
+
+export interface ChainLink {
+  readonly header: SegmentHeader
+  readonly records: readonly ArchiveRecord[]
+}
+
+/** @throws ArchiveDamaged that names the first bad segment and the last point that can be restored */
+export async function* readChain(
+  archive: Archive,
+  generation: Generation,
+  read?: (name: string) => Promise<Buffer>,
+): AsyncGenerator<ChainLink> {
+  let previous: { readonly header: SegmentHeader; readonly digest: string } | undefined
+  for (let number = 0; number <= (generation.segments.at(-1) ?? 0); number++) {
+    const name = segmentName(generation.id, number)
+    let records: ArchiveRecord[]
+    try {
+      const segment = await archive.readSegment(generation, number, read)
+      if (previous !== undefined && segment.header.previous !== previous.digest) {
+        throw archive.damaged(name, 'does not continue the segment before it: one of the two was replaced')
+      }
+      records = [...segment.records()]
+      if (previous !== undefined && lastRevision(previous.header.revision, records) !== segment.header.revision) {
+        throw archive.damaged(name, 'skips or repeats a revision')
+      }
+      previous = segment
+    } catch (error) {
+      throw error instanceof ArchiveDamaged ? withLastRestorablePoint(error, previous?.header) : error
+    }
+    yield { header: previous.header, records }
+  }
+}
+
+export function withLastRestorablePoint(damage: ArchiveDamaged, last: SegmentHeader | undefined): ArchiveDamaged {
+  const extent =
+    last === undefined
+      ? 'Its generation cannot be restored'
+      : `Its generation can be restored up to ${formatTime(last.timeMs)} (revision ${last.revision})`
+  return new ArchiveDamaged(`${damage.message}. ${extent}`, { cause: damage })
+}
+
+function lastRevision(after: number, records: readonly ArchiveRecord[]): number | undefined {
+  let last: number | undefined = after
+  for (const record of records)
+    if ('events' in record && last !== undefined) last = continueRevisions(last, record.events)
+  return last
+}
+
+/** The span of a generation, from its first and last segment alone. */
+export interface Extent {
+  readonly generation: Generation
+  readonly first: SegmentHeader
+  /** Undefined if a segment is missing or the last one is damaged. `readChain` then finds the usable part. */
+  readonly last: SegmentHeader | undefined
+}
+
+/** Returns the extents of all generations whose first segment is intact, and the damage that it noticed. */
+export async function listExtents(
+  archive: Archive,
+): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[] }> {
+  const { generations } = await archive.list()
+  if (generations.length === 0)
+    throw new Error(`${archive.location} holds no archive: 'keelsonctl archive run' creates one`)
+  const extents: Extent[] = []
+  const damage: ArchiveDamaged[] = []
+  for (const generation of generations) {
+    const readHeader = (number: number): Promise<SegmentHeader | undefined> =>
+      archive.readSegment(generation, number).then(
+        ({ header }) => header,
+        (error: unknown) => {
+          if (!(error instanceof ArchiveDamaged)) throw error
+          damage.push(error)
+          return undefined
+        },
+      )
+    const first = await readHeader(0)
+    if (first === undefined) continue
+    const firstMissing = generation.segments.findIndex((number, index) => number !== index)
+    extents.push({
+      generation,
+      first,
+      last: await readHeader(firstMissing < 0 ? generation.segments.length - 1 : firstMissing),
+    })
+  }
+  return { extents, damage }
+}

@@ -1,0 +1,204 @@
+/**
+ * Follows a cluster through its public API, and reports every change after a position.
+ *
+ * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a survey reads them
+ * once a second.
+ *
+ * Invariants:
+ *  1. Revisions are reported in order, complete and without gaps.
+ *  2. Each connection resumes at the last revision held, and compares it. A cluster restored from a backup can have the
+ *     same id and revision numbers, but another history.
+ *  3. A lease is reported before the first event that names it, and its end only after the events that deleted its keys.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Client, WatchCanceled } from '../../client/index.ts'
+import type { Event } from '../../generated/mvccpb/kv.ts'
+import { continueRevisions, digestRow, encodeEventRow, keyValueOf } from './rows.ts'
+import type { Change, Position, StateChange } from './segment.ts'
+import { readAuthBuckets, readAuthVersion, readCompactRevision, readGrantedTtl, readStatus } from './source.ts'
+
+/** The source no longer has the changes that follow the position. Only a new base can continue the archive. */
+export class HistoryBroken extends Error {
+  override readonly name = 'HistoryBroken'
+}
+
+export interface ChangeSink {
+  /** `position` includes the change. Without a change, it only confirms that nothing else has happened. */
+  add(change: Change | undefined, position: Position): void
+  /** Resolves when the sink can take more. */
+  ready(signal: AbortSignal): Promise<void>
+}
+
+const surveyMs = 1000
+const pollMs = 10
+/** For a lease that ended before its TTL could be read. Its keys expire this long after a restore. */
+const unknownTtlSeconds = 60
+const ttlRequestsInFlight = 256
+
+export class Follower {
+  #position: Position
+  readonly #client: Client
+  readonly #sink: ChangeSink
+  /** The leases reported so far. Until the first survey, the archive may hold others. */
+  readonly #leases = new Set<bigint>()
+  #hasListedLeases = false
+  /** The leases that events have named since the current survey began. Its list may be too old to contain them. */
+  readonly #recentLeases = new Set<bigint>()
+  /** True once the current connection has shown that the source has the same history. */
+  #isVerified = false
+
+  constructor(client: Client, position: Position, sink: ChangeSink) {
+    this.#client = client
+    this.#position = position
+    this.#sink = sink
+  }
+
+  /**
+   * Follows until the signal aborts or a request fails. Call it again to resume.
+   * @throws HistoryBroken, or the error of the failed request
+   */
+  async run(signal: AbortSignal): Promise<never> {
+    await this.#readSourceStatus(signal)
+    this.#isVerified = this.#position.lastRowDigest === ''
+    const stop = new AbortController()
+    const abort = (): void => stop.abort(signal.reason)
+    signal.addEventListener('abort', abort)
+    const tasks = [this.#watch(stop.signal), this.#surveyForever(stop.signal)] as const
+    if (signal.aborted) abort()
+    try {
+      return await Promise.race(tasks)
+    } finally {
+      stop.abort()
+      signal.removeEventListener('abort', abort)
+      await Promise.allSettled(tasks)
+    }
+  }
+
+  async #readSourceStatus(signal: AbortSignal): ReturnType<typeof readStatus> {
+    const { clusterId, revision } = this.#position
+    const status = await readStatus(this.#client, signal)
+    if (status.clusterId !== clusterId)
+      throw new HistoryBroken(`the cluster id changed from ${clusterId} to ${status.clusterId}`)
+    if (status.revision < revision) throw new HistoryBroken(`the revision fell from ${revision} to ${status.revision}`)
+    return status
+  }
+
+  async #watch(signal: AbortSignal): Promise<never> {
+    const startRevision = this.#position.revision + (this.#isVerified ? 1 : 0)
+    const watch = this.#client.watch('', { prefix: true, startRevision, requireLeader: true, signal })
+    let connections = 0
+    try {
+      for await (const { created, events } of watch.wire()) {
+        // The client has reconnected by itself, without the comparison of invariant 2.
+        if (created && ++connections > 1) break
+        if (events.length > 0) await this.#onEvents(this.#isVerified ? events : this.#verify(events), signal)
+        await this.#sink.ready(signal)
+      }
+    } catch (error) {
+      if (!(error instanceof WatchCanceled && error.compactRevision > 0)) throw error
+      throw new HistoryBroken(
+        `revision ${startRevision} is needed, but the cluster is compacted to ${error.compactRevision}`,
+      )
+    }
+    throw new Error('the watch lost its connection')
+  }
+
+  /** Compares the revision that is already held, and returns the events after it. */
+  #verify(events: readonly Event[]): readonly Event[] {
+    const { revision, lastRowDigest } = this.#position
+    const heldCount = events.findLastIndex((event) => keyValueOf(event).modRevision === revision) + 1
+    const last = events[heldCount - 1]
+    if (last === undefined || digestRow(encodeEventRow(last)) !== lastRowDigest) {
+      throw new HistoryBroken(`revision ${revision} of the cluster differs from the archived one`)
+    }
+    this.#isVerified = true
+    return events.slice(heldCount)
+  }
+
+  async #onEvents(events: readonly Event[], signal: AbortSignal): Promise<void> {
+    const last = events.at(-1)
+    if (last === undefined) return
+    const revision = continueRevisions(this.#position.revision, events)
+    if (revision === undefined) throw new HistoryBroken(`the watch skipped a revision after ${this.#position.revision}`)
+    const named = new Set(events.map((event) => keyValueOf(event).lease))
+    named.delete(0n)
+    // Repeated because a survey can report the end of a lease with the same id during the wait.
+    for (let unknown = this.#unknown(named); unknown.length > 0; unknown = this.#unknown(named)) {
+      const granted = await this.#readTtls(unknown, signal)
+      for (const id of unknown) this.#leases.add(id)
+      this.#report({ state: { granted: unknown.map((id) => [String(id), granted.get(id) ?? unknownTtlSeconds]) } })
+    }
+    for (const id of named) this.#recentLeases.add(id)
+    this.#report({ events }, { revision, lastRowDigest: digestRow(encodeEventRow(last)) })
+  }
+
+  async #surveyForever(signal: AbortSignal): Promise<never> {
+    for (;;) {
+      await this.#survey(signal)
+      await delay(surveyMs, undefined, { signal })
+    }
+  }
+
+  async #survey(signal: AbortSignal): Promise<void> {
+    const client = this.#client
+    const known = this.#position
+    const startMs = Date.now()
+    this.#recentLeases.clear()
+    // A member lists the leases that it has applied, so the list is current only after a linearizable read there.
+    const { memberId } = await this.#readSourceStatus(signal)
+    const { header, ids } = await client.leases.list({ signal })
+    if (header.memberId !== memberId) return
+    const granted = await this.#readTtls(this.#unknown(ids), signal)
+    const compactRevision = await readCompactRevision(client, known.compactRevision, signal)
+    const authVersion = await readAuthVersion(client, signal)
+    const auth = authVersion === known.authVersion ? undefined : await readAuthBuckets(client, signal)
+    const { revision } = await this.#readSourceStatus(signal)
+    while (!this.#isVerified || this.#position.revision < revision) await delay(pollMs, undefined, { signal })
+
+    const state: StateChange = {
+      ...this.#updateLeases(ids, granted),
+      ...(compactRevision === known.compactRevision ? {} : { compactRevision }),
+      ...(auth === undefined ? {} : { auth }),
+    }
+    if (Object.keys(state).length > 0) this.#report({ state }, { compactRevision, authVersion })
+    else this.#report(undefined, {}, startMs)
+  }
+
+  #updateLeases(listed: readonly bigint[], granted: ReadonlyMap<bigint, number>): StateChange {
+    const existing = new Set([...listed, ...this.#recentLeases])
+    const revoked = [...this.#leases].filter((id) => !existing.has(id))
+    for (const id of revoked) this.#leases.delete(id)
+    for (const id of granted.keys()) this.#leases.add(id)
+    const isFirstList = !this.#hasListedLeases
+    this.#hasListedLeases = true
+    return {
+      ...(granted.size === 0 ? {} : { granted: [...granted].map(([id, ttl]) => [String(id), ttl] as const) }),
+      ...(revoked.length === 0 ? {} : { revoked: revoked.map(String) }),
+      ...(isFirstList ? { leases: [...existing].map(String) } : {}),
+    }
+  }
+
+  #unknown(leases: Iterable<bigint>): bigint[] {
+    return [...leases].filter((id) => !this.#leases.has(id))
+  }
+
+  /** Omits the leases that no longer exist. */
+  async #readTtls(ids: readonly bigint[], signal: AbortSignal): Promise<Map<bigint, number>> {
+    const ttls = new Map<bigint, number>()
+    for (let start = 0; start < ids.length; start += ttlRequestsInFlight) {
+      signal.throwIfAborted()
+      const read = async (id: bigint): Promise<void> => {
+        const ttl = await readGrantedTtl(this.#client, id)
+        if (ttl !== undefined) ttls.set(id, ttl)
+      }
+      await Promise.all(ids.slice(start, start + ttlRequestsInFlight).map(read))
+    }
+    return ttls
+  }
+
+  /** Times never decrease, even if the system clock is set back. */
+  #report(change: Change | undefined, progress: Partial<Position> = {}, timeMs = Date.now()): void {
+    this.#position = { ...this.#position, ...progress, timeMs: Math.max(timeMs, this.#position.timeMs) }
+    this.#sink.add(change, this.#position)
+  }
+}

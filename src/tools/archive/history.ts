@@ -1,0 +1,52 @@
+/** Reads the key history of a replay as rows of etcd's `key` bucket. */
+import { inRange, type KeyRange } from '../../base/bytes.ts'
+import type { KeyValue } from '../../state/mvcc/key-value.ts'
+import { decodeRow, RowReader } from '../../state/mvcc/row.ts'
+import { parseRevisionKey, type RevisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
+import type { Replay } from './replay.ts'
+import { encodeEventRow, isDelete, keyValueOf } from './rows.ts'
+
+export interface HistoryRow extends RevisionKey {
+  /** The user's key. */
+  readonly key: string
+  readonly row: Buffer
+}
+
+/** Yields all rows up to the replay's point, in revision order. */
+export async function* readHistory(replay: Replay, label: string): AsyncGenerator<readonly HistoryRow[]> {
+  const reader = new RowReader()
+  for await (const rows of replay.base.bolt.scan('key')) {
+    yield rows.map(({ key, value }) => {
+      reader.read(value)
+      const { main, sub, tombstone } = parseRevisionKey(spaceKey('revisions', key))
+      return { main, sub, tombstone, key: reader.key, row: value }
+    })
+  }
+  let main = 0
+  let sub = 0
+  for await (const records of replay.changes(label)) {
+    for (const record of records) {
+      if (!('events' in record)) continue
+      yield record.events.map((event) => {
+        const { key, modRevision } = keyValueOf(event)
+        sub = modRevision === main ? sub + 1 : 0
+        main = modRevision
+        return { main, sub, tombstone: isDelete(event), key, row: encodeEventRow(event) }
+      })
+    }
+  }
+}
+
+/** Returns the keys in `range` at the replay's point, each converted by `keep`, which owns the pair that it is given. */
+export async function readKeys<T>(replay: Replay, range: KeyRange, keep: (kv: KeyValue) => T): Promise<Map<string, T>> {
+  const keys = new Map<string, T>()
+  for await (const rows of readHistory(replay, 'reading the archive')) {
+    for (const { key, tombstone, row } of rows) {
+      // The row that `--bump-revision` leaves has no key.
+      if (key === '' || !inRange(range, key)) continue
+      if (tombstone) keys.delete(key)
+      else keys.set(key, keep(decodeRow(Buffer.from(row))))
+    }
+  }
+  return keys
+}

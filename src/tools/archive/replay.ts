@@ -1,0 +1,152 @@
+/** Finds a point in an archive, and reads the base and the changes that lead to it. */
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { formatTime } from '../../base/human-time.ts'
+import type { EtcdDatabase } from '../../server/member/etcd-files/database.ts'
+import { SnapshotFile } from '../../server/member/etcd-files/snapshot-file.ts'
+import type { LocalCopy } from '../backup/snapshot-store.ts'
+import { showProgress } from '../command-line/progress.ts'
+import { type Archive, ArchiveDamaged } from './archive.ts'
+import { type Extent, listExtents, readChain } from './chain.ts'
+import { keyValueOf } from './rows.ts'
+import type { ArchiveRecord } from './segment.ts'
+import { verifyBase } from './verify.ts'
+
+/** A time, a revision, or with neither the newest archived state. */
+export interface Point {
+  readonly timeMs?: number
+  readonly revision?: number
+}
+
+export class Replay implements AsyncDisposable {
+  readonly base: EtcdDatabase
+  /** The last revision replayed, and when it arrived. Final once `changes` has been read to the end. */
+  reached: { readonly revision: number; readonly timeMs: number }
+  readonly #archive: Archive
+  readonly #extent: Extent
+  readonly #point: Point
+  readonly #baseCopy: LocalCopy
+  /** Holds downloaded segments, because a restore reads them three times. */
+  #cacheDirectory: string | undefined
+  readonly #cached = new Set<string>()
+
+  private constructor(archive: Archive, extent: Extent, point: Point, baseCopy: LocalCopy, base: EtcdDatabase) {
+    this.#archive = archive
+    this.#extent = extent
+    this.#point = point
+    this.#baseCopy = baseCopy
+    this.base = base
+    this.reached = extent.first
+  }
+
+  /** @throws Error that lists the restorable spans if the archive does not cover the point; ArchiveDamaged */
+  static async open(archive: Archive, point: Point): Promise<Replay> {
+    const { extents, damage } = await listExtents(archive)
+    const extent = chooseExtent(extents, point)
+    // A generation without a readable start may be the one that holds the point.
+    const isUncertain = (await archive.list()).generations.at(-1)?.id !== extents.at(-1)?.generation.id
+    if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
+      const spans = extents.map(describeExtent).join('; ') || 'nothing'
+      const problems = damage.map(({ message }) => `. ${message}`).join('')
+      throw new Error(`the archive does not cover ${describePoint(point)}. It covers ${spans}${problems}`)
+    }
+    await verifyBase(archive, extent.first, (await archive.list()).names)
+    const copy = await archive.fetchBase(extent.first.base)
+    try {
+      return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())
+    } catch (error) {
+      await copy[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  /**
+   * Yields the changes after the base, up to the point. Can be called more than once.
+   * @param label describes this pass in the progress line
+   * @throws ArchiveDamaged if a segment before the point is damaged
+   */
+  async *changes(label: string): AsyncGenerator<readonly ArchiveRecord[]> {
+    const { timeMs = Number.POSITIVE_INFINITY, revision = Number.POSITIVE_INFINITY } = this.#point
+    const { generation, first } = this.#extent
+    using progress = showProgress({ label, unit: 'segments', total: generation.segments.length })
+    this.reached = first
+    try {
+      for await (const { header, records } of readChain(this.#archive, generation, (name) => this.#read(name))) {
+        const { included, isComplete } = this.#selectRecords(records, timeMs, revision)
+        yield included
+        progress.add(1)
+        if (isComplete || header.timeMs >= timeMs) return
+      }
+    } catch (error) {
+      // The segments after the requested revision could only add changes to leases and users.
+      if (!(error instanceof ArchiveDamaged && this.reached.revision === revision)) throw error
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.base[Symbol.asyncDispose]()
+    await this.#baseCopy[Symbol.asyncDispose]()
+    if (this.#cacheDirectory !== undefined) await rm(this.#cacheDirectory, { recursive: true })
+  }
+
+  #selectRecords(
+    records: readonly ArchiveRecord[],
+    timeMs: number,
+    revision: number,
+  ): { readonly included: readonly ArchiveRecord[]; readonly isComplete: boolean } {
+    const included: ArchiveRecord[] = []
+    for (const record of records) {
+      if (record.timeMs > timeMs) return { included, isComplete: true }
+      if ('state' in record) {
+        included.push(record)
+        continue
+      }
+      const events = record.events.filter((event) => keyValueOf(event).modRevision <= revision)
+      const last = events.at(-1)
+      if (last !== undefined) this.reached = { revision: keyValueOf(last).modRevision, timeMs: record.timeMs }
+      included.push({ ...record, events })
+      if (events.length < record.events.length) return { included, isComplete: true }
+    }
+    return { included, isComplete: false }
+  }
+
+  async #read(name: string): Promise<Buffer> {
+    if (!this.#archive.isRemote) return this.#archive.read(name)
+    this.#cacheDirectory ??= await mkdtemp(join(tmpdir(), 'keelson-archive-'))
+    const path = join(this.#cacheDirectory, name)
+    if (!this.#cached.has(name)) await writeFile(path, await this.#archive.read(name))
+    this.#cached.add(name)
+    return readFile(path)
+  }
+}
+
+/**
+ * Consecutive generations overlap while the newer base is saved. The older one has the accurate arrival times there, so
+ * an intact generation that covers the point is chosen from the oldest on.
+ */
+function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefined {
+  const field = point.revision === undefined ? 'timeMs' : 'revision'
+  const wanted = point[field]
+  if (wanted === undefined) return extents.at(-1)
+  const started = extents.filter(({ first }) => first[field] <= wanted)
+  const covering = started.filter(({ last }) => last !== undefined && wanted <= last[field])
+  if (field === 'revision' && new Set(covering.map(({ first }) => first.history)).size > 1) {
+    const spans = covering.map(describeExtent).join('; ')
+    throw new Error(
+      `revision ${wanted} is ambiguous, because the cluster was replaced or restored (${spans}): give a time instead`,
+    )
+  }
+  const newest = started.at(-1)
+  return covering[0] ?? (newest?.last === undefined ? newest : undefined)
+}
+
+function describePoint({ timeMs, revision }: Point): string {
+  if (revision !== undefined) return `revision ${revision}`
+  return timeMs === undefined ? 'its newest state' : formatTime(timeMs)
+}
+
+function describeExtent({ first, last }: Extent): string {
+  if (last === undefined) return `${formatTime(first.timeMs)} (revision ${first.revision}) up to a damaged segment`
+  return `${formatTime(first.timeMs)} to ${formatTime(last.timeMs)} (revisions ${first.revision} to ${last.revision})`
+}

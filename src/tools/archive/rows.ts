@@ -1,0 +1,34 @@
+/** Converts watch events to the rows of etcd's `key` bucket. */
+import { createHash } from 'node:crypto'
+import { defined } from '../../base/assert.ts'
+import { type Event, EventType, type KeyValue } from '../../generated/mvccpb/kv.ts'
+import { encodeRow, encodeTombstone } from '../../state/mvcc/row.ts'
+
+export function keyValueOf(event: Event): KeyValue {
+  return defined(event.kv, 'an event has a key')
+}
+
+export function isDelete(event: Event): boolean {
+  return event.type === EventType.DELETE
+}
+
+/** Returns the same bytes that the source stored for this event. */
+export function encodeEventRow(event: Event): Buffer {
+  const { key, createRevision, modRevision, version, value, lease } = keyValueOf(event)
+  return isDelete(event) ? encodeTombstone(key) : encodeRow(key, createRevision, modRevision, version, value, lease)
+}
+
+export function digestRow(row: Buffer): string {
+  return createHash('sha256').update(row).digest('hex')
+}
+
+/** Returns the last revision of `events`, or undefined unless they continue after revision `after` without a gap. */
+export function continueRevisions(after: number, events: readonly Event[]): number | undefined {
+  let last = after
+  for (const event of events) {
+    const { modRevision } = keyValueOf(event)
+    if (modRevision !== last + 1 && (modRevision !== last || last === after)) return undefined
+    last = modRevision
+  }
+  return last
+}

@@ -1,0 +1,125 @@
+/**
+ * Encodes the segments of an archive. `docs/reference/archive-format.md` defines the format.
+ *
+ *   segment   "keelson archive 1\n" | header as one line of JSON | gzip(records) | SHA-256 of the preceding bytes
+ *   record    kind u8 | arrival time in ms u48be | length u32be | payload
+ */
+import { createHash } from 'node:crypto'
+import { promisify } from 'node:util'
+import { gunzipSync, gzip } from 'node:zlib'
+import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
+import type { Event } from '../../generated/mvccpb/kv.ts'
+
+export const formatVersion = 1
+
+/** What the archiver knew about the source at some point, and needs in order to resume there. */
+export interface Position {
+  /** In hex. */
+  readonly clusterId: string
+  readonly revision: number
+  /** The SHA-256 of the last row of that revision, or empty if the revision has no row. Detects another history. */
+  readonly lastRowDigest: string
+  readonly compactRevision: number
+  /** Changes whenever users, roles or the enabled flag change. */
+  readonly authVersion: string
+  /** Every change that had arrived by this time is included. */
+  readonly timeMs: number
+}
+
+export interface SegmentHeader extends Position {
+  readonly generation: number
+  readonly number: number
+  /** The SHA-256 of the preceding segment, or for segment 0 of the base. */
+  readonly previous: string
+  /** The file name of the generation's base. */
+  readonly base: string
+  /** The first generation of this unbroken history. Revision numbers are comparable only within one history. */
+  readonly history: number
+  /** True for the final segment of a generation. */
+  readonly sealed: boolean
+}
+
+/** Changes that create no revision. Lease ids are decimal strings. */
+export interface StateChange {
+  readonly granted?: readonly (readonly [id: string, ttlSeconds: number])[]
+  readonly revoked?: readonly string[]
+  /** All leases that exist. Any other is revoked. */
+  readonly leases?: readonly string[]
+  readonly compactRevision?: number
+  /** The complete contents of etcd's auth buckets, in base64. */
+  readonly auth?: Readonly<Record<string, readonly (readonly [key: string, value: string])[]>>
+}
+
+/** `events` holds one or more complete revisions. */
+export type Change = { readonly events: readonly Event[] } | { readonly state: StateChange }
+export type ArchiveRecord = Change & { readonly timeMs: number }
+
+export interface Segment {
+  readonly header: SegmentHeader
+  /** In hex. */
+  readonly digest: string
+  records(): Iterable<ArchiveRecord>
+}
+
+const magic = 'keelson archive '
+const digestBytes = 32
+const recordHeadBytes = 11
+const recordKinds = { events: 1, state: 2 } as const
+
+export function encodeRecord(change: Change, timeMs: number): Buffer {
+  const isEvents = 'events' in change
+  const payload = isEvents ? WatchResponse.encode(change) : Buffer.from(JSON.stringify(change.state))
+  const head = Buffer.allocUnsafe(recordHeadBytes)
+  head.writeUInt8(isEvents ? recordKinds.events : recordKinds.state)
+  head.writeUIntBE(timeMs, 1, 6)
+  head.writeUInt32BE(payload.length, 7)
+  return Buffer.concat([head, payload])
+}
+
+/** Compresses on another thread. Level 1 is several times faster than the default, and nearly as small. */
+export function compressRecords(records: readonly Buffer[]): Promise<Buffer> {
+  return promisify(gzip)(Buffer.concat(records), { level: 1 })
+}
+
+export function encodeSegment(
+  header: SegmentHeader,
+  body: Buffer,
+): { readonly bytes: Buffer; readonly digest: string } {
+  const head = Buffer.from(`${magic}${formatVersion}\n${JSON.stringify(header)}\n`)
+  const digest = createHash('sha256').update(head).update(body).digest()
+  return { bytes: Buffer.concat([head, body, digest]), digest: digest.toString('hex') }
+}
+
+/** A segment was written by a newer release. */
+export class UnknownFormat extends Error {}
+
+/** @throws Error whose message says what is wrong with the bytes */
+export function decodeSegment(bytes: Buffer): Segment {
+  const content = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
+  const digest = createHash('sha256').update(content).digest()
+  if (!digest.equals(bytes.subarray(content.length)))
+    throw new Error('is truncated or modified: its checksum does not match')
+  const headerAt = content.indexOf('\n') + 1
+  const firstLine = content.toString('latin1', 0, Math.min(40, headerAt)).trim()
+  if (firstLine !== magic + formatVersion) {
+    throw new UnknownFormat(`has the format ${JSON.stringify(firstLine)}: use a release that supports it`)
+  }
+  const bodyAt = content.indexOf('\n', headerAt) + 1
+  return {
+    header: JSON.parse(content.toString('utf8', headerAt, bodyAt)),
+    digest: digest.toString('hex'),
+    records: () => decodeRecords(gunzipSync(content.subarray(bodyAt))),
+  }
+}
+
+function* decodeRecords(bytes: Buffer): Generator<ArchiveRecord> {
+  for (let at = 0; at < bytes.length; ) {
+    const kind = bytes.readUInt8(at)
+    const timeMs = bytes.readUIntBE(at + 1, 6)
+    const start = at + recordHeadBytes
+    at = start + bytes.readUInt32BE(at + 7)
+    if (kind === recordKinds.events) yield { timeMs, events: WatchResponse.decode(bytes, start, at).events }
+    else if (kind === recordKinds.state) yield { timeMs, state: JSON.parse(bytes.toString('utf8', start, at)) }
+    else throw new UnknownFormat(`a record has the unknown kind ${kind}`)
+  }
+}

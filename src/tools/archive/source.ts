@@ -1,0 +1,84 @@
+/** The requests that the archiver sends to the source cluster. None of them changes its data. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { hexId } from '../../base/bytes.ts'
+import { type Client, RequestError, type Snapshot, WatchCanceled } from '../../client/index.ts'
+import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import { readBucket } from '../../server/member/etcd-files/database.ts'
+import { SnapshotFile } from '../../server/member/etcd-files/snapshot-file.ts'
+import type { StateChange } from './segment.ts'
+
+const authBuckets = ['auth', 'authUsers', 'authRoles']
+/** Any key will do for reading the revision. */
+const probeKey = '\0'
+
+export interface SourceStatus {
+  readonly clusterId: string
+  readonly memberId: bigint
+  readonly revision: number
+}
+
+/** A linearizable read. If the member has no leader, the client moves to another endpoint. */
+export async function readStatus(client: Client, signal: AbortSignal): Promise<SourceStatus> {
+  const { header } = await client.kv.get(probeKey, { countOnly: true, requireLeader: true, signal })
+  return { clusterId: hexId(header.clusterId), memberId: header.memberId, revision: header.revision }
+}
+
+export async function readAuthVersion(client: Client, signal: AbortSignal): Promise<string> {
+  const { enabled, authRevision } = await client.auth.status({ signal })
+  return `${enabled ? 'enabled' : 'disabled'} ${authRevision}`
+}
+
+/** Returns undefined if the lease no longer exists. */
+export async function readGrantedTtl(client: Client, id: bigint): Promise<number | undefined> {
+  const { grantedTtl } = await client.call(LeaseService.methods.leaseTimeToLive, { id })
+  return grantedTtl > 0 ? grantedTtl : undefined
+}
+
+/** No request returns the compact revision, but a watch from a compacted revision is canceled with it. */
+export async function readCompactRevision(client: Client, known: number, signal: AbortSignal): Promise<number> {
+  const revision = Math.max(1, known)
+  try {
+    await client.kv.get(probeKey, { revision, countOnly: true, signal })
+    return known
+  } catch (error) {
+    if (!(error instanceof RequestError && error.reason === 'Compacted')) throw error
+  }
+  await using watch = client.watch(probeKey, { startRevision: revision, requireLeader: true, signal })
+  // If the watch reaches a member that has not compacted yet, it stays open and the next survey tries again.
+  const timer = setTimeout(() => watch.close(), 1000)
+  try {
+    for await (const _ of watch) break
+    return known
+  } catch (error) {
+    if (error instanceof WatchCanceled && error.compactRevision > 0) return error.compactRevision
+    throw error
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+/** Yields a snapshot as the bytes of its file. */
+export async function* snapshotFileChunks(snapshot: Snapshot): AsyncGenerator<Buffer> {
+  yield* snapshot
+  if (snapshot.digest !== undefined) yield snapshot.digest
+}
+
+/** Only a snapshot contains the password hashes, so one is downloaded into a temporary file. */
+export async function readAuthBuckets(client: Client, signal: AbortSignal): Promise<NonNullable<StateChange['auth']>> {
+  const directory = await mkdtemp(join(tmpdir(), 'keelson-archive-'))
+  try {
+    const path = join(directory, 'snapshot')
+    await writeFile(path, snapshotFileChunks(client.maintenance.snapshot({ signal })), { mode: 0o600 })
+    await using database = await (await SnapshotFile.open(path)).database()
+    const buckets: Record<string, [string, string][]> = {}
+    for (const name of authBuckets) {
+      const rows = await readBucket(database.bolt, name)
+      buckets[name] = rows.map(({ key, value }) => [key.toString('base64'), value.toString('base64')])
+    }
+    return buckets
+  } finally {
+    await rm(directory, { recursive: true })
+  }
+}

@@ -1,0 +1,76 @@
+import { createHash } from 'node:crypto'
+import { keyBytes, keyRange, prefixEnd } from '../../../base/bytes.ts'
+import type { KeyValue } from '../../../state/mvcc/key-value.ts'
+import type { Archive } from '../../archive/archive.ts'
+import type { Point } from '../../archive/replay.ts'
+import { storeFlags } from '../../backup/snapshot-store.ts'
+import { badArguments } from '../../command-line/failure.ts'
+import { text } from '../../command-line/flags.ts'
+import { command } from '../shared/command.ts'
+import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
+import { archiveHelp, openArchive, parseTimeFlag, timeHelp } from './flags.ts'
+
+export const archiveDiff = command({
+  name: 'diff',
+  usage: 'archive diff <archive> --from <time|revision> [--to <time|revision>] [--prefix <prefix>]',
+  summary: 'Lists the keys that differ between two archived times or revisions',
+  description: `Prints CREATE, UPDATE or DELETE for each key whose value or lease differs. Does not need a server.
+
+${timeHelp}
+
+${archiveHelp}`,
+  flags: {
+    ...storeFlags,
+    from: text('the earlier time or revision'),
+    to: text('the later time or revision (default: the newest archived state)'),
+    prefix: text('compare only the keys with this prefix'),
+  },
+  async run({ session, flags, args, given }) {
+    session.rejectFormats('fields', 'protobuf', 'table')
+    const [location] = args
+    if (location === undefined || args.length > 1 || !given.has('from'))
+      throw badArguments('archive diff expects one argument, the archive, and --from')
+    const points = [parsePoint('from', flags.from), given.has('to') ? parsePoint('to', flags.to) : {}] as const
+    const archive = await openArchive(location, flags, session)
+    const prefix = parseKeyArgument(flags.prefix)
+    const before = await readPrefix(archive, points[0], prefix, digestContent)
+    const after = await readPrefix(archive, points[1], prefix, digestContent)
+    const changes = [...new Set([...before.keys.keys(), ...after.keys.keys()])]
+      .filter((key) => before.keys.get(key) !== after.keys.get(key))
+      .sort()
+      .map((key) => ({ key, action: !before.keys.has(key) ? 'CREATE' : after.keys.has(key) ? 'UPDATE' : 'DELETE' }))
+    await session.print({
+      simple: () => [
+        changes.map(({ action, key }) => `${action}\t${formatKeyOrValue(session, key)}\n`).join(''),
+        `${changes.length} changed from revision ${before.revision} to ${after.revision}\n`,
+      ],
+      json: () => ({
+        from_revision: before.revision,
+        to_revision: after.revision,
+        changes: changes.map(({ action, key }) => ({ action, key: keyBytes(key) })),
+      }),
+    })
+  },
+})
+
+function parsePoint(flag: string, value: string): Point {
+  return /^[1-9]\d*$/.test(value) ? { revision: Number(value) } : { timeMs: parseTimeFlag(flag, value) }
+}
+
+function digestContent({ lease, value }: KeyValue): string {
+  return createHash('sha256').update(`${lease} `).update(value).digest('base64')
+}
+
+/** Reads the keys with a prefix at a point. With `exact`, reads only the key that equals the prefix. */
+export async function readPrefix<T>(
+  archive: Archive,
+  point: Point,
+  prefix: string,
+  keep: (kv: KeyValue) => T,
+  exact = false,
+): Promise<{ readonly keys: Map<string, T>; readonly revision: number }> {
+  const { readKeys } = await import('../../archive/history.ts')
+  await using replay = await (await import('../../archive/replay.ts')).Replay.open(archive, point)
+  const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
+  return { keys, revision: replay.reached.revision }
+}

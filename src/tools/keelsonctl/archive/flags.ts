@@ -1,0 +1,45 @@
+/** Flags and arguments that the `archive` commands share. */
+import { errorMessage } from '../../../base/error-message.ts'
+import { parseTime } from '../../../base/human-time.ts'
+import type { Archive } from '../../archive/archive.ts'
+import type { Point } from '../../archive/replay.ts'
+import type { StoreFlags } from '../../backup/snapshot-store.ts'
+import { badArguments } from '../../command-line/failure.ts'
+import { integer, text } from '../../command-line/flags.ts'
+import type { Session } from '../shared/session.ts'
+
+export const archiveHelp = `An archive is s3://BUCKET/PREFIX or file:DIRECTORY. S3 credentials are resolved as in the AWS tools.`
+
+export const timeHelp = `A time is 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:00' or '10m ago'. It selects the last revision that had reached
+the archiver by then.`
+
+export const pointFlags = {
+  'to-time': text('the time to go back to'),
+  'to-revision': integer('the revision to go back to'),
+}
+
+/** Returns an empty point if neither flag is given. An empty value, as from an unset variable, is rejected. */
+export function readPointFlags(
+  flags: { readonly 'to-time': string; readonly 'to-revision': number },
+  given: ReadonlySet<string>,
+): Point {
+  const { 'to-time': time, 'to-revision': revision } = flags
+  if (given.has('to-time') && given.has('to-revision'))
+    throw badArguments('give either --to-time or --to-revision, not both')
+  if (given.has('to-time')) return { timeMs: parseTimeFlag('to-time', time) }
+  if (given.has('to-revision') && revision < 1) throw badArguments(`--to-revision is ${revision}: revisions start at 1`)
+  return given.has('to-revision') ? { revision } : {}
+}
+
+export function parseTimeFlag(flag: string, value: string): number {
+  try {
+    return parseTime(value, Date.now())
+  } catch (error) {
+    throw badArguments(`--${flag} ${JSON.stringify(value)} is ${errorMessage(error)}`)
+  }
+}
+
+/** The archive's modules are imported lazily, because no other command needs them. */
+export async function openArchive(location: string, flags: StoreFlags, session: Session): Promise<Archive> {
+  return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment)
+}

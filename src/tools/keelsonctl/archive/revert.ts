@@ -1,0 +1,126 @@
+/** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
+import { createHash } from 'node:crypto'
+import { prefixEnd } from '../../../base/bytes.ts'
+import type { Client } from '../../../client/index.ts'
+import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
+import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
+import { EditResponse } from '../../../generated/keelson/explorer.ts'
+import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
+import type { KeyValue } from '../../../state/mvcc/key-value.ts'
+import { storeFlags } from '../../backup/snapshot-store.ts'
+import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
+import { command } from '../shared/command.ts'
+import { parseKeyArgument } from '../shared/explorer.ts'
+import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
+import { readPrefix } from './diff.ts'
+import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp } from './flags.ts'
+
+/** Below the defaults of --max-txn-ops and --max-request-bytes. */
+const txnKeysMax = 128
+const txnBytesMax = 1 << 20
+const pageKeys = 500
+
+export const archiveRevert = command({
+  name: 'revert',
+  usage: 'archive revert <archive> <prefix> --to-time <time> | --to-revision <revision> [options]',
+  summary: 'Restores the keys under a prefix of a running cluster from an archive',
+  description: `Like 'revert', but works after compaction, and with etcd. Up to ${txnKeysMax} keys or 1 MiB are written in one transaction, and more in
+several. If a key changes concurrently, its transaction and the later ones are not written. Run the command again to continue.
+
+${timeHelp}
+
+${archiveHelp}`,
+  flags: { ...storeFlags, ...revertFlags, ...pointFlags },
+  async run({ session, flags, args: [location, ...args], given }) {
+    if (location === undefined) throw badArguments('archive revert expects two arguments, the archive and a prefix')
+    const prefix = parseKeyArgument(checkRevertArguments(session, args, flags, given))
+    const point = readPointFlags(flags, given)
+    if (Object.keys(point).length === 0)
+      throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
+    const archive = await openArchive(location, flags, session)
+    const { keys: old } = await readPrefix(archive, point, prefix, (kv) => kv, flags.exact)
+    const client = await session.client()
+    const { header, keys: current } = await readCurrent(client, prefix, flags.exact)
+    const plans = await planRevert(client, current, old, flags['drop-ended-leases'])
+    const preview = summarize(plans, header)
+    if (flags['dry-run']) return session.print(editReport(session, preview, true))
+    if (flags.digest === '') rejectAmbiguousPrefix(session, prefix, preview)
+    else if (flags.digest !== preview.digest)
+      throw new Failure(ExitCode.Error, 'the changes differ from the dry run: repeat it, and check them again')
+    await session.print(editReport(session, { ...preview, header: (await apply(client, plans)) ?? header }, false))
+  },
+})
+
+async function readCurrent(
+  client: Client,
+  prefix: string,
+  exact: boolean,
+): Promise<{ readonly header: ResponseHeader | undefined; readonly keys: Map<string, KeyValue> }> {
+  const keys = new Map<string, KeyValue>()
+  let header: ResponseHeader | undefined
+  for (let key: string | undefined = prefix || '\0'; key !== undefined; ) {
+    const request = { key, rangeEnd: exact ? '' : prefixEnd(prefix), limit: pageKeys, revision: header?.revision }
+    const page: RangeResponse = await client.call(KvService.methods.range, request)
+    header ??= page.header
+    for (const kv of page.kvs) keys.set(kv.key, kv)
+    key = page.more ? `${page.kvs.at(-1)?.key}\0` : undefined
+  }
+  return { header, keys }
+}
+
+/** Returns one plan for each transaction. */
+async function planRevert(
+  client: Client,
+  current: ReadonlyMap<string, KeyValue>,
+  old: ReadonlyMap<string, KeyValue>,
+  dropEndedLeases: boolean,
+): Promise<EditPlan[]> {
+  const { EditPlan } = await import('../../../protocols/api/explorer/plan.ts')
+  const { readGrantedTtl } = await import('../../archive/source.ts')
+  const leaseExists = new Map<bigint, boolean>()
+  for (const { lease } of old.values()) {
+    if (lease !== 0n && !leaseExists.has(lease))
+      leaseExists.set(lease, (await readGrantedTtl(client, lease)) !== undefined)
+  }
+  let plan = new EditPlan(Number.POSITIVE_INFINITY)
+  const plans = [plan]
+  for (const key of [...new Set([...current.keys(), ...old.keys()])].sort()) {
+    const wanted = old.get(key)
+    const bytes = 2 * key.length + (wanted?.value.length ?? 0)
+    if (plan.changes.length >= txnKeysMax || (plan.changes.length > 0 && plan.bytes + bytes > txnBytesMax)) {
+      plan = new EditPlan(Number.POSITIVE_INFINITY)
+      plans.push(plan)
+    }
+    plan.restore(key, current.get(key), wanted, { leaseExists: (id) => leaseExists.get(id) === true, dropEndedLeases })
+  }
+  return plans
+}
+
+function summarize(plans: readonly EditPlan[], header: ResponseHeader | undefined): EditResponse {
+  const digest = createHash('sha256')
+    .update(plans.map((plan) => plan.digest).join())
+    .digest('hex')
+  const unchanged = plans.reduce((sum, plan) => sum + plan.unchanged, 0)
+  return EditResponse.create({ header, changes: plans.flatMap((plan) => plan.changes), unchanged, digest })
+}
+
+/** Returns the header of the last transaction, if there was one. */
+async function apply(client: Client, plans: readonly EditPlan[]): Promise<ResponseHeader | undefined> {
+  const txns = plans.map(({ txn }) => txn).filter(({ success }) => success.length > 0)
+  const total = txns.reduce((sum, { success }) => sum + success.length, 0)
+  let header: ResponseHeader | undefined
+  let written = 0
+  for (const txn of txns) {
+    const stopped = (reason: string, cause?: unknown): Failure =>
+      new Failure(ExitCode.Error, `${reason}. ${written} of ${total} keys are reverted: run the command again`, {
+        cause,
+      })
+    const response = await client.call(KvService.methods.txn, txn).catch((cause: Error) => {
+      throw stopped(cause.message, cause)
+    })
+    if (!response.succeeded) throw stopped('a key has changed in the meantime')
+    header = response.header
+    written += txn.success.length
+  }
+  return header
+}

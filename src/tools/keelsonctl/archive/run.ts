@@ -1,0 +1,57 @@
+import { type HostPort, parseTcpAddress } from '../../../base/address.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { storeFlags } from '../../backup/snapshot-store.ts'
+import { badArguments } from '../../command-line/failure.ts'
+import { duration, text } from '../../command-line/flags.ts'
+import { command } from '../shared/command.ts'
+import { Interrupt } from '../shared/interrupt.ts'
+import { archiveHelp, openArchive } from './flags.ts'
+
+export const archiveRun = command({
+  name: 'run',
+  usage: 'archive run --to <archive> [options]',
+  summary: 'Archives every revision of a cluster until it is stopped',
+  description: `Saves a base snapshot, and then every later change in compressed segments. It resumes where it stopped, and saves a new
+base once a day and after a gap. It works with Keelson and with etcd. With authentication, the user needs the root role.
+
+${archiveHelp}`,
+  flags: {
+    ...storeFlags,
+    to: text('the archive to write'),
+    every: duration('how often the changes are stored; a disaster loses at most about this much', 10_000),
+    'base-every': duration('how often a new base is saved, which bounds the time that a restore takes', 86_400_000),
+    keep: text('how many bases to keep with their segments, or how long, such as 7d; 0 keeps all', '0'),
+    'listen-metrics': text('address on which to serve /metrics, such as :2381'),
+  },
+  async run({ session, flags, args }) {
+    if (flags.to === '' || args.length > 0)
+      throw badArguments('archive run takes no arguments, and needs --to s3://BUCKET/PREFIX or --to file:DIRECTORY')
+    for (const name of ['every', 'base-every'] as const) {
+      if (flags[name] <= 0) throw badArguments(`--${name} is ${flags[name]}ms: it must be positive, such as 10s`)
+    }
+    const { parseRetention } = await import('../../archive/retention.ts')
+    const retention = parseFlag('keep', flags.keep, parseRetention)
+    const metricsAddress: HostPort | undefined =
+      flags['listen-metrics'] === '' ? undefined : parseFlag('listen-metrics', flags['listen-metrics'], parseTcpAddress)
+    const { Archiver } = await import('../../archive/archiver.ts')
+    const { createLoggerTo } = await import('../../../platform/telemetry/log.ts')
+    const sink = { write: (line: string) => session.printStderr(line.trimEnd()), close: () => undefined }
+    const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'tools/archive/archiver.ts' })
+    const [archive, client] = [await openArchive(flags.to, flags, session), await session.client()]
+    using interrupt = new Interrupt()
+    const timing = { everyMs: flags.every, baseEveryMs: flags['base-every'] }
+    const archiver = new Archiver({ archive, client, ...timing, retention, logger, signal: interrupt.signal })
+    using _metrics =
+      metricsAddress &&
+      (await (await import('../../archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))
+    await archiver.run()
+  },
+})
+
+function parseFlag<T>(name: string, value: string, parse: (value: string) => T): T {
+  try {
+    return parse(value)
+  } catch (error) {
+    throw badArguments(`--${name} is ${JSON.stringify(value)}: ${errorMessage(error)}`)
+  }
+}

@@ -1,0 +1,98 @@
+/** Runs an archiver in this process, and checks restored points against a cluster. */
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { Client, op } from '../../src/client/index.ts'
+import { LeaseRow } from '../../src/generated/keelson/etcd_files.ts'
+import { silentLogger } from '../../src/platform/telemetry/log.ts'
+import { readBucket } from '../../src/server/member/etcd-files/database.ts'
+import { SnapshotFile } from '../../src/server/member/etcd-files/snapshot-file.ts'
+import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
+import { Archive } from '../../src/tools/archive/archive.ts'
+import { Archiver, type ArchiverOptions } from '../../src/tools/archive/archiver.ts'
+import { type Point, Replay } from '../../src/tools/archive/replay.ts'
+import { buildSnapshot } from '../../src/tools/archive/restore.ts'
+import { defaultStoreFlags } from '../../src/tools/backup/snapshot-store.ts'
+import { eventually } from './eventually.ts'
+import { temporaryDirectory } from './temporary-directory.ts'
+
+export const openArchive = (location: string): Promise<Archive> => Archive.open(location, defaultStoreFlags, {})
+
+export function startArchiver(archive: Archive, endpoints: readonly string[], options: Partial<ArchiverOptions> = {}) {
+  const client = options.client ?? new Client({ endpoints })
+  const controller = new AbortController()
+  const defaults = { everyMs: 20, baseEveryMs: 86_400_000, retention: {}, logger: silentLogger }
+  const archiver = new Archiver({ archive, client, ...defaults, signal: controller.signal, ...options })
+  const finished = archiver.run().finally(() => client.close())
+  const until = (what: string, check: () => boolean) =>
+    Promise.race([finished, eventually(what, () => check() || undefined, 120_000)])
+  const stop = (): Promise<void> => {
+    controller.abort()
+    return finished
+  }
+  return {
+    archiver,
+    finished,
+    until,
+    stop,
+    [Symbol.asyncDispose]: stop,
+    /** Waits until a survey that began after this call has been archived. */
+    async catchUp(): Promise<void> {
+      const calledMs = Date.now()
+      await until(
+        'the archiver has caught up',
+        () => archiver.revision > 0 && archiver.completeUntilMs > calledMs + 1200,
+      )
+    },
+  }
+}
+
+/** What a point in a cluster's history must be restored to. */
+export interface Fingerprint {
+  readonly revision: number
+  readonly hash: number
+  readonly compactRevision: number
+  readonly leases: readonly string[]
+  readonly users: readonly string[]
+}
+
+export async function fingerprintCluster(client: Client): Promise<Fingerprint> {
+  const { revision } = (await client.kv.get('any')).header
+  const { hash, compactRevision } = await client.maintenance.hashKv(revision)
+  const { ids } = await client.leases.list()
+  const leases = await Promise.all(
+    ids.map(async (id) => `${id} ${(await client.leases.timeToLive(id)).grantedTtlSeconds}`),
+  )
+  return { revision, hash, compactRevision, leases: leases.sort(), users: await client.auth.users() }
+}
+
+export async function fingerprintArchive(archive: Archive, point: Point): Promise<Fingerprint> {
+  await using directory = await temporaryDirectory()
+  await using replay = await Replay.open(archive, point)
+  const path = `${directory.path}/restored.snap`
+  await writeFile(path, buildSnapshot(replay))
+  const file = await SnapshotFile.open(path)
+  await file.verify()
+  await using database = await file.database()
+  const { revision, hash, compactRevision } = await hashStoredRows(database, 0, async () => undefined)
+  assert.equal(revision, replay.reached.revision)
+  const leases = (await readBucket(database.bolt, 'lease')).map(({ value }) => LeaseRow.decode(value))
+  const users = (await readBucket(database.bolt, 'authUsers')).map(({ key }) => key.toString())
+  return { revision, hash, compactRevision, leases: leases.map(({ id, ttl }) => `${id} ${ttl}`).sort(), users }
+}
+
+/** Makes every kind of change: puts, transactions, range deletes, leases, and on some rounds users and compactions. */
+export async function changeEverything(client: Client, round: number): Promise<void> {
+  const { id } = await client.leases.grant(3000 + round)
+  await client.leases.grant(5000 + round)
+  await Promise.all(
+    Array.from({ length: 20 }, (_, i) => client.kv.put(`k${(i * 7 + round) % 30}`, `v${round}`.repeat(i))),
+  )
+  await client.kv.put(`leased${round}`, Buffer.of(0, 255), { leaseId: id })
+  await client.kv.txn({
+    success: [op.put('a', String(round)), op.put(Buffer.of(255, round), ''), op.delete('k2', { prefix: true })],
+  })
+  if (round % 2 === 1) await client.leases.revoke(id)
+  if (round % 3 === 1) await client.auth.addUser(`user${round}`, undefined)
+  const { header } = await client.kv.delete('k1', { prefix: true })
+  if (round % 3 === 2) await client.kv.compact(header.revision - 60, { physical: true })
+}
