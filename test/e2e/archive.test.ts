@@ -96,7 +96,7 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   const { kvs } = await client.kv.get('/app/', { prefix: true })
   assert.deepEqual([kvs.length, kvs[0]?.value.toString()], [300, 'value 0'])
 
-  await run(etcdutlProgram(), ['snapshot', 'restore', 'before.snap', '--data-dir=restored'], { cwd })
+  await run(etcdutlProgram(), ['snapshot', 'restore', 'before.snap', '--data-dir=restored/etcd'], { cwd })
   await using restored = await EtcdProcess.start(join(cwd, 'restored'), await etcdUrls())
   await using restoredClient = new Client({ endpoints: restored.endpoint, ...options })
   assert.deepEqual(await fingerprintCluster(restoredClient), wanted)

@@ -64,14 +64,14 @@ describe('an archive', { concurrency: true }, () => {
     const client = server.client()
     for (const value of ['1', '2']) await client.kv.put('key', value)
     assert.equal(await archiveUntilCurrent(server), 0)
-    for (const value of ['3', '4']) await client.kv.put('key', value)
+    for (const value of ['3', '4', '5']) await client.kv.put('key', value)
     await client.kv.compact(5)
     assert.equal(await archiveUntilCurrent(server), 1)
     await assert.rejects(fingerprintArchive(archive, { revision: 4 }), /does not cover revision 4/)
 
     // A cluster with the same id and more revisions, as after a restore from a backup.
     await using restored = await TestServer.start()
-    for (const value of ['a', 'b', 'c', 'd', 'e']) await restored.client().kv.put('key', value)
+    for (const value of ['a', 'b', 'c', 'd', 'e', 'f']) await restored.client().kv.put('key', value)
     const { header } = await client.kv.get('key')
     const impostor = restored.client()
     const get = impostor.kv.get.bind(impostor.kv)

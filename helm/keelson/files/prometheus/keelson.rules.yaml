@@ -276,6 +276,14 @@ groups:
           summary: The latest backup is too old.
           description: '{{ $labels.namespace }}/{{ $labels.cronjob }}: the last successful backup is {{ $value | humanizeDuration }} old.'
           runbook_url: docs/runbooks.md#stale-backup
+      - alert: KeelsonArchiveBehind
+        expr: keelson_archive_lag_seconds{job=~".*keelson.*"} > 120 or up{job=~".*keelson.*-archive"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: The archive is missing recent changes.
+          description: '{{ $labels.job }}: the archiver is down or more than two minutes behind.'
+          runbook_url: docs/runbooks.md#archive-behind
 
   - name: keelson-controller
     rules:
