@@ -321,6 +321,22 @@ test('a lease whose renewals get no response is lost after its TTL', async () =>
   assert.ok(isReason('LeaseNotFound')(alive.lost.reason))
 })
 
+test('a delayed response to a renewal does not extend the lease', async () => {
+  await using server = await FakeServer.start(
+    streamHandler(LeaseService.methods.leaseKeepAlive, ({ send }) => {
+      let renewals = 0
+      return ({ id }) => {
+        if (renewals++ === 0) setTimeout(() => send({ header, id, ttl: 1 }), 1100)
+        else send({ header, id, ttl: 0 })
+      }
+    }),
+  )
+  await using client = new Client({ endpoints: [server.endpoint] })
+  const alive = client.leases.keepAlive(5n, { ttlSeconds: 600 })
+  await alive.done
+  assert.match(String(alive.lost.reason.cause), /no response to lease renewals for 1000 ms/)
+})
+
 test('closing a keep-alive does not abort the lost signal', async () => {
   await using server = await FakeServer.start(
     streamHandler(

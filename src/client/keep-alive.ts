@@ -82,14 +82,18 @@ export class KeepAlive implements AsyncDisposable {
     let renewed = false
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
-        for await (const renewal of renewals(this.#transport, this.#id, signal, this.#options.requireLeader)) {
+        const responses = renewals(this.#transport, this.#id, signal, this.#options.requireLeader)
+        for await (const { renewal, roundTripMs } of responses) {
           if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
           attempt = 0
           renewed = false
           const lastsMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
-          this.#resetWatchdog(lastsMs)
+          // The server may have restarted the TTL as soon as the request was sent. Counting from the response would let
+          // a lock's holder continue after the next holder has started. A first renewal of unknown TTL has no deadline.
+          const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
+          this.#resetWatchdog(lastsMs, elapsedMs)
           this.#options.onRenewed?.(renewal)
-          await pause(lastsMs / 3, undefined, { signal })
+          await pause(Math.max(0, lastsMs / 3 - elapsedMs), undefined, { signal })
         }
         await this.#pauseBefore(attempt, signal)
       } catch (error) {
@@ -107,12 +111,15 @@ export class KeepAlive implements AsyncDisposable {
     await sleep(realClock, retryDelayMs(Math.max(1, attempt)), signal)
   }
 
-  #resetWatchdog(ttlMs: number): void {
+  #resetWatchdog(ttlMs: number, elapsedMs = 0): void {
     clearTimeout(this.#watchdog)
-    this.#watchdog = setTimeout(() => {
-      const cause = new Error(`no response to lease renewals for ${ttlMs} ms`)
-      this.#lost.abort(new RequestError('LeaseNotFound', { cause }))
-    }, ttlMs)
+    this.#watchdog = setTimeout(
+      () => {
+        const cause = new Error(`no response to lease renewals for ${ttlMs} ms`)
+        this.#lost.abort(new RequestError('LeaseNotFound', { cause }))
+      },
+      Math.max(0, ttlMs - elapsedMs),
+    )
   }
 }
 
@@ -145,15 +152,17 @@ async function* renewals(
   id: bigint,
   signal: AbortSignal,
   requireLeader: boolean | undefined,
-): AsyncGenerator<Renewal> {
+): AsyncGenerator<{ readonly renewal: Renewal; readonly roundTripMs: number }> {
   const { link, stream } = await transport.duplexStream(LeaseService.methods.leaseKeepAlive, { signal, requireLeader })
   const cancel = () => stream.cancel()
   signal.addEventListener('abort', cancel, { once: true })
   try {
+    let sentMs = realClock.monotonicMs()
     stream.write({ id })
     if (signal.aborted) cancel()
     for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) {
-      yield renewalOf(response)
+      yield { renewal: renewalOf(response), roundTripMs: realClock.monotonicMs() - sentMs }
+      sentMs = realClock.monotonicMs()
       stream.write({ id })
     }
   } catch (error) {
