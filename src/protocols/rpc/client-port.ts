@@ -306,6 +306,9 @@ export class ClientPort {
       const name = request.rawHeaders[i] ?? ''
       if (!/^(connection|upgrade|http2-settings)$/i.test(name)) lines.push(`${name}: ${request.rawHeaders[i + 1]}`)
     }
+    if (/\bclose\b/i.test(request.headers.connection ?? '')) lines.push('Connection: close')
+    // Node leaves these listeners behind when it detaches a connection, and adds them again for each replay.
+    socket.removeAllListeners('pause').removeAllListeners('resume')
     socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
     this.#http.emit('connection', socket)
   }

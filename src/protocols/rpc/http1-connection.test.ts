@@ -112,3 +112,15 @@ test('an incomplete head times out on a connection that has served a request', a
   socket.write(`${head('GET /a')}GET /b HT`)
   assert.match(await readAll(socket), /^HTTP\/1.1 200 .*HTTP\/1.1 408 /s)
 })
+
+test('ignored upgrade requests add no listeners to their connection, and can close it', async (t) => {
+  const listenerCounts = new Set<number>()
+  const socket = await dial(t, ({ socket: connection }, response) => {
+    listenerCounts.add(connection.listenerCount('pause') + connection.listenerCount('resume'))
+    response.end('<>')
+  })
+  const upgrade = (tokens: string): string => head('GET /a', `Connection: ${tokens}\r\nUpgrade: h2c\r\n`)
+  socket.write(`${upgrade('Upgrade').repeat(3)}${upgrade('Upgrade, close')}${head('GET /b', close)}`)
+  assert.equal((await readAll(socket)).match(/<>/g)?.length, 4)
+  assert.equal(listenerCounts.size, 1)
+})
