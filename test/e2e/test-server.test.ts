@@ -1,7 +1,7 @@
 /** Checks in a process of its own that the built `keelson/testing` leaves nothing behind. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
@@ -51,4 +51,13 @@ test('200 starts and stops leave no memory, handle, listener, file or heavy modu
   // Optimized code accounts for some growth. A leaked member would add more than 200 KiB per start.
   assert.ok(growthBytes < 200 * 30 * 1024, `the heap grew by ${growthBytes} bytes`)
   assert.deepEqual(await readdir(directory.path), [])
+})
+
+test('the examples of the guide run', async () => {
+  const guide = await readFile(new URL('../../docs/guides/test-server.md', import.meta.url), 'utf8')
+  const examples = [...guide.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) =>
+    code.replace('keelson/testing', entry),
+  )
+  assert.equal(examples.length, 2)
+  for (const code of examples) await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code])
 })
