@@ -4,7 +4,7 @@ import { realClock, sleep } from '../platform/io/clock.ts'
 import { isTransient } from './errors.ts'
 import { retryDelayMs } from './retry.ts'
 
-/** The scopes that follow each parent. One listener serves them all, because Node.js warns about more than ten. */
+/** The child scopes of each parent signal. They share one abort listener, because Node.js warns about more than ten. */
 const followers = new WeakMap<AbortSignal, Set<Scope>>()
 
 function getFollowers(parent: AbortSignal): Set<Scope> {

@@ -34,8 +34,8 @@ export class CallLimiter {
   }
 
   /**
-   * Waits until all calls started in this event loop iteration are queued. Nothing is sent before then anyway, and with
-   * 50,000 calls on a busy machine the first ones would already have timed out.
+   * Waits until all calls started in this event loop iteration are queued. Nothing is sent before then anyway, and
+   * queuing 50,000 calls on a busy machine could use up the timeout of the first calls.
    */
   #pause(): Promise<void> {
     this.#paused ??= new Promise((resolve) => {

@@ -1,7 +1,7 @@
 /**
  * Runs a function while holding a lock or a leadership.
  *
- * Each call has its own session. A lock belongs to a session, so two calls that shared one would not exclude each
+ * Each call has its own session. A lock belongs to a session, so two calls in the same session would not exclude each
  * other.
  */
 import { RequestError } from '../base/errors.ts'

@@ -29,7 +29,7 @@ export const rangeRules: OptionRules<RangeOptions> = {
 }
 
 /**
- * A key and its value at some revision. The buffers are views of the response, so copy them to retain them for long.
+ * A key and its value at some revision. The buffers are views of the response, so copy any that you keep for long.
  */
 export interface KeyValue {
   readonly key: Buffer

@@ -1,7 +1,7 @@
 /**
  * Login sessions. The cookie is a random ID. The corresponding etcd token stays in this member's memory, and no
- * password is stored. The page token is a MAC of the session ID, so it needs no state and also works when
- * authentication is off.
+ * password is stored. The page token (the CSRF token) is a MAC of the session ID, so it needs no state and also works
+ * when authentication is off.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'

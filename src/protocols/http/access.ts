@@ -1,6 +1,6 @@
 /**
  * Access control for the HTTP API: allowed origins (CORS) and allowed host names. The host check stops a web page from
- * reaching the member through its own name that resolves here (DNS rebinding).
+ * reaching the member by pointing the page's own domain name at the member's address (DNS rebinding).
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { TLSSocket } from 'node:tls'
@@ -16,24 +16,24 @@ export interface AccessRules {
   /** Host names without a port. If empty or containing `*`, all hosts are allowed. */
   readonly hostWhitelist: ReadonlySet<string>
   /** Whether the name in a client certificate identifies the user. */
-  readonly certificatesName: () => boolean
+  readonly usesCertificateAuth: () => boolean
 }
 
-/** Sets the CORS headers. Returns true if it has already responded, to a rejected request or a preflight. */
+/** Sets the CORS headers. Returns true if it has sent the response: a rejection or a preflight response. */
 export function applyAccessRules(rules: AccessRules, request: IncomingMessage, response: ServerResponse): boolean {
   if (rejectUnknownHost(rules, request, response)) return true
-  if (rules.certificatesName() && request.url?.startsWith('/v3/') === true && hasCommonName(request)) {
+  if (rules.usesCertificateAuth() && request.url?.startsWith('/v3/') === true && hasCommonName(request)) {
     sendText(response, 400, `${nameIgnored}\n`)
     return true
   }
-  const isNamed = rules.cors.has('*') || rules.cors.has(request.headers.origin ?? '')
-  if (!isNamed && sensitivePaths.test(request.url ?? '') && isUntrustedOrigin(rules.pages, request)) {
+  const isListedOrigin = rules.cors.has('*') || rules.cors.has(request.headers.origin ?? '')
+  if (!isListedOrigin && sensitivePaths.test(request.url ?? '') && isUntrustedOrigin(rules.pages, request)) {
     sendText(response, 403, crossOriginText(request.headers.origin, ', and authentication is off'))
     return true
   }
   const allowsAnyOrigin = rules.cors.size === 0 || rules.cors.has('*')
   const origin = allowsAnyOrigin ? '*' : request.headers.origin
-  if (origin !== undefined && (allowsAnyOrigin || isNamed)) {
+  if (origin !== undefined && (allowsAnyOrigin || isListedOrigin)) {
     response.setHeader('access-control-allow-methods', 'POST, GET, OPTIONS, PUT, DELETE')
     response.setHeader('access-control-allow-origin', origin)
     response.setHeader('access-control-allow-headers', 'accept, content-type, authorization')

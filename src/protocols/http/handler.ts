@@ -46,14 +46,14 @@ export interface HttpHandlerOptions {
   /** The contents of `/debug/vars`. */
   readonly debugVars: () => Readonly<Record<string, unknown>>
   readonly log: Log
-  /** Origins that may read responses. By default all may, except for keys while authentication is off. */
+  /** Origins that may read responses. By default any origin may, but cannot access keys while authentication is off. */
   readonly cors?: readonly string[]
   /** By default, authentication is assumed to be on. */
   readonly pages?: OriginRules
   /** Host names that unencrypted requests may use. By default all are allowed. */
   readonly hostWhitelist?: readonly string[]
   /** Whether the name in a client certificate identifies the user. Defaults to false. */
-  readonly certificatesName?: () => boolean
+  readonly usesCertificateAuth?: () => boolean
   /** The profiling endpoints. Disabled if absent. */
   readonly profiles?: Profiles
   /** The JSON gateway. Disabled if absent. */
@@ -169,7 +169,7 @@ function accessRules(options: HttpHandlerOptions): AccessRules {
     cors: new Set(options.cors ?? []),
     pages: options.pages ?? { open: () => false, ownHosts: new Set() },
     hostWhitelist: new Set(options.hostWhitelist ?? []),
-    certificatesName: options.certificatesName ?? (() => false),
+    usesCertificateAuth: options.usesCertificateAuth ?? (() => false),
   }
 }
 

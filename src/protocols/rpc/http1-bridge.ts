@@ -17,7 +17,7 @@ import { setUnderlyingConnection } from '../../platform/io/underlying-connection
 import type { Log } from '../api/service.ts'
 import { BridgedBody } from './bridged-body.ts'
 import type { GrpcSession } from './grpc/session.ts'
-import { asHttp1, type Http1Head } from './http1-head.ts'
+import { type Http1Head, toHttp1Head } from './http1-head.ts'
 import type { Connection } from './http2/connection.ts'
 import { ErrorCode } from './http2/frames.ts'
 import type { SentField } from './http2/hpack-encoder.ts'
@@ -40,7 +40,7 @@ export class Http1Bridge {
 
   /** @param socket the connection's underlying socket */
   open(connection: Connection, id: number, head: RequestHead, socket: Duplex, session: GrpcSession): Stream {
-    const http1 = asHttp1(head)
+    const http1 = toHttp1Head(head)
     if ('wrong' in http1) return new BadRequest(connection, id, head, http1.wrong)
     const stream: BridgedStream = new BridgedStream(connection, id, head, http1, {
       session,

@@ -18,7 +18,7 @@ const control = /[\0-\x08\x0a-\x1f\x7f]/
 /** Headers that are specific to the connection or announce data that is not forwarded. */
 const unforwardedHeaders: ReadonlySet<string> = new Set(['te', 'trailer', 'host'])
 
-export function asHttp1(head: RequestHead): Http1Head | { readonly wrong: string } {
+export function toHttp1Head(head: RequestHead): Http1Head | { readonly wrong: string } {
   const { method } = head
   // CONNECT requests a tunnel, which has no path.
   if (!token.test(method) || method === 'CONNECT') return { wrong: `unsupported method: ${JSON.stringify(method)}` }
@@ -34,10 +34,10 @@ export function asHttp1(head: RequestHead): Http1Head | { readonly wrong: string
   for (const [name, values] of fields) {
     if (values.some((value) => control.test(value))) return { wrong: `a control character in the field ${name}` }
   }
-  return { method, path: head.path.replace(/[^!-~]/g, percentEncoded), fields }
+  return { method, path: head.path.replace(/[^!-~]/g, percentEncode), fields }
 }
 
 /** Each character represents one byte. */
-function percentEncoded(character: string): string {
+function percentEncode(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`
 }

@@ -7,8 +7,8 @@ import type { Transport } from './http2/ports.ts'
 import { unsentBytesMax as bodyBytesMax } from './http2/sender.ts'
 
 /**
- * Reading stops with this much unsent, because the client is sending requests without reading the responses. Bodies
- * alone never reach this limit, so a client that reads them over a slow link can still renew its leases.
+ * Reading pauses at this many unsent bytes, which means that the client sends requests without reading the responses.
+ * Response bodies alone stay below this limit, so a client on a slow link can still renew its leases.
  */
 const unsentBytesMax = bodyBytesMax + 1024 * 1024
 /** Time for the client to read our GOAWAY. If we closed while it was still sending, TCP would reset the connection. */

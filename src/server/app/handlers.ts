@@ -27,7 +27,7 @@ import type { Host } from '../member/host.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
 import { grpcObserver, refreshLabels } from './metrics/connect-metrics.ts'
-import { countedProbe } from './metrics/member-metrics.ts'
+import { withProbeMetrics } from './metrics/member-metrics.ts'
 import { refreshQueues } from './metrics/queue-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
 
@@ -110,7 +110,7 @@ function monitoringRoutes(
   services: Services,
 ): Omit<HttpHandlerOptions, 'mount'> {
   return {
-    health: countedProbe(createProbe(host, timers), metrics),
+    health: withProbeMetrics(createProbe(host, timers), metrics),
     metricsText: (format: 'text' | 'openMetrics') => {
       refreshLabels(metrics, host)
       refreshQueues(metrics, { config, host, services, passwords: access.passwords })
@@ -139,7 +139,7 @@ function clientRoutes(
       ownHosts: new Set(config.advertiseClientUrls.map((url) => url.host)),
     },
     hostWhitelist: config.hostWhitelist,
-    certificatesName: () => access.clientCertAuth && config.enableGrpcGateway && host.running?.auth.enabled === true,
+    usesCertificateAuth: () => access.clientCertAuth && config.enableGrpcGateway && host.running?.auth.enabled === true,
     ...(config.enableGrpcGateway ? { gateway: createGateway(gateway) } : {}),
     ...(config.enablePprof ? { profiles: new Profiles(timers, (token) => isAdmin(host, token)) } : {}),
   }

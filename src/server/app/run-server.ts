@@ -59,7 +59,7 @@ async function runOnce(
     return { code: exitCodeForError(error) }
   }
   let reason = await shutdownSignals.take()
-  // A removed pod that received no termination signal is still wanted, so it starts over as if its volume were empty.
+  // If the member was removed but its pod is not terminating, the process starts over as if its volume were empty.
   const restartsInProcess = (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered'
   if (reason.kind === 'signal') {
     logger.info('received signal; shutting down', { signal: reason.signal })

@@ -263,8 +263,8 @@ export interface MemberPort {
   /** Calls `done` once local state includes everything committed at the time of the call (Raft thesis 6.4). */
   linearize(call: Call, done: Done<void>): void
   /**
-   * Like `linearize`, for reads that etcd sends through its log. Without a quorum, they fail with the same errors as
-   * writes.
+   * Like `linearize`, for reads that etcd implements as Raft proposals. Without a quorum, they fail with the same
+   * errors as writes.
    */
   linearizeAsWrite(call: Call, done: Done<void>): void
 

@@ -53,7 +53,7 @@ function rejectFlagMismatch(flag: string, given: string, stored: string): void {
   )
 }
 
-/** Writes the placements, which each initial member computes identically, including on top of a restored snapshot. */
+/** Stores each member's region, also after a restore. All initial members compute the same assignment. */
 async function placeInitialMembers({ machine, core, options }: RegionsParts, config: CRaftConfig): Promise<void> {
   const { membership, engine } = machine
   if (core.storage.lastIndex() !== bootstrapIndex) {

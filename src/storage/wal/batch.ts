@@ -7,7 +7,7 @@
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMark } from './entry.ts'
 import { flushAlignment, flushMarkBytes, putFlushMark } from './flush-mark.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
-import { afterEntry, afterReceivedSnapshot, type LogState } from './replay.ts'
+import { type LogState, stateAfterEntry, stateAfterReceivedSnapshot } from './replay.ts'
 
 /** Larger buffers are not reused after their flush. */
 const maxReusedBufferBytes = 4 * 1024 * 1024
@@ -109,7 +109,7 @@ export class Batch {
     this.#chain = putSnapshot(this.#bytes, this.#length, this.#chain, record)
     this.#length += size
     const kept = { ...mark, data: Buffer.from(mark.data) }
-    this.#state = kind === 'restart' ? afterReceivedSnapshot(this.#state, kept) : { ...this.#state, snapshot: kept }
+    this.#state = kind === 'restart' ? stateAfterReceivedSnapshot(this.#state, kept) : { ...this.#state, snapshot: kept }
   }
 
   #addEntries(entries: readonly LogEntry[]): void {
@@ -128,7 +128,7 @@ export class Batch {
     this.#chain = chain
     this.#entries += entries.length
     this.#highestIndex = Math.max(this.#highestIndex, last.index)
-    this.#state = afterEntry(this.#state, last.index)
+    this.#state = stateAfterEntry(this.#state, last.index)
   }
 
   #addSlot(slot: LogSlot): void {

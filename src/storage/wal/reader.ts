@@ -26,7 +26,7 @@ import {
   isTorn,
   tryReadMark,
 } from './flush-mark.ts'
-import { isZero, type RawRecord, tryParse, tryRead } from './record.ts'
+import { isZero, type RawRecord, tryParseRecord, tryReadRecord } from './record.ts'
 import { type LogState, Replay } from './replay.ts'
 import {
   fastPathVersion,
@@ -233,7 +233,7 @@ function readRecords(bytes: Buffer, mark: FlushMark, chain: number): { records: 
   let last = chain
   // Padding is shorter than any record, so zeros long enough to hold a record mean that one was lost.
   while (end - at >= flushAlignment) {
-    const record = tryRead(bytes, at, end, last)
+    const record = tryReadRecord(bytes, at, end, last)
     if (record === undefined) return { records, bad: at }
     records.push(record)
     at = record.next
@@ -243,7 +243,7 @@ function readRecords(bytes: Buffer, mark: FlushMark, chain: number): { records: 
 }
 
 function replayRecord(segment: Segment, raw: RawRecord, replay: Replay): void {
-  const record = tryParse(segment.bytes, raw)
+  const record = tryParseRecord(segment.bytes, raw)
   if (record === undefined) {
     const advice = 'Start the version of Keelson that wrote it, or a newer one'
     const what = `a record of kind ${raw.kind} that this version does not understand`

@@ -127,7 +127,7 @@ export interface RawRecord {
 }
 
 /** Reads the record at `at`, which must end by `limit`. Returns undefined if there is none or it is invalid. */
-export function tryRead(bytes: Buffer, at: number, limit: number, chain: number): RawRecord | undefined {
+export function tryReadRecord(bytes: Buffer, at: number, limit: number, chain: number): RawRecord | undefined {
   if (at + recordHeadBytes >= limit) return undefined
   const length = bytes.readUInt32LE(at)
   const end = at + recordHeadBytes + length
@@ -142,7 +142,7 @@ export function tryRead(bytes: Buffer, at: number, limit: number, chain: number)
  * Parses a record. Its data is copied, so that one entry does not retain a whole segment.
  * @returns undefined for a record with a valid CRC that this version does not understand
  */
-export function tryParse(bytes: Buffer, { at, kind, end }: RawRecord): LogRecord | undefined {
+export function tryParseRecord(bytes: Buffer, { at, kind, end }: RawRecord): LogRecord | undefined {
   if (end - at < minRecordBytes) return undefined
   const term = getSafeInteger(bytes, at + 16)
   const index = getSafeInteger(bytes, at + 24)

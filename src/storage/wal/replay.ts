@@ -22,7 +22,7 @@ export interface LogState {
   readonly lastIndex: number
 }
 
-export function afterEntry({ hardState, snapshot }: LogState, lastIndex: number): LogState {
+export function stateAfterEntry({ hardState, snapshot }: LogState, lastIndex: number): LogState {
   return { hardState, snapshot, lastIndex }
 }
 
@@ -64,7 +64,7 @@ export function validateReceivedSnapshot(state: LogState, { index }: SnapshotMar
   return undefined
 }
 
-export function afterReceivedSnapshot(state: LogState, snapshot: SnapshotMark): LogState {
+export function stateAfterReceivedSnapshot(state: LogState, snapshot: SnapshotMark): LogState {
   return { hardState: state.hardState, snapshot, lastIndex: snapshot.index }
 }
 
@@ -114,7 +114,7 @@ export class Replay {
       case 'restart': {
         const fault = validateReceivedSnapshot(state, record.mark)
         if (fault === undefined) {
-          Object.assign(state, afterReceivedSnapshot(state, record.mark))
+          Object.assign(state, stateAfterReceivedSnapshot(state, record.mark))
           this.#entries = []
         }
         return fault

@@ -8,7 +8,15 @@
 import { crc32c } from '../../base/crc32c.ts'
 import type { HardState, SnapshotMark } from './entry.ts'
 import { flushAlignment } from './flush-mark.ts'
-import { alignUp, getSafeInteger, isZero, putSafeInteger, recordHeadBytes, recordKinds, tryRead } from './record.ts'
+import {
+  alignUp,
+  getSafeInteger,
+  isZero,
+  putSafeInteger,
+  recordHeadBytes,
+  recordKinds,
+  tryReadRecord,
+} from './record.ts'
 
 /** The format version, stored in the byte after the magic. Raise it whenever the meaning of any byte changes. */
 export const formatVersion = 1
@@ -92,7 +100,7 @@ export function parseHeader(bytes: Buffer): ParsedHeader {
     return { fault: 'magic' }
   const version = bytes.readUInt8(magicBytes - 1)
   if (version !== formatVersion && version !== fastPathVersion) return { fault: 'version', version }
-  const raw = tryRead(bytes, magicBytes, bytes.length, 0)
+  const raw = tryReadRecord(bytes, magicBytes, bytes.length, 0)
   if (raw === undefined || raw.kind !== recordKinds.segment || raw.end - raw.at < fixedBytes) return { fault: 'header' }
   const end = alignUp(raw.end, flushAlignment)
   if (end > bytes.length || !isZero(bytes, raw.end, end)) return { fault: 'header' }

@@ -25,8 +25,8 @@ import {
 import { WalClosedError, WalWriteError } from './errors.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
 import {
-  afterEntry,
-  afterReceivedSnapshot,
+  stateAfterEntry,
+  stateAfterReceivedSnapshot,
   committedIndex,
   type LogState,
   validateEntry,
@@ -431,7 +431,7 @@ function checkWrite(state: LogState, { snapshot, entries, hardState }: LogWrite)
   if (snapshot !== undefined) {
     const fault = validateReceivedSnapshot(after, snapshot)
     assert(fault === undefined, `a received snapshot is not older than the current one: ${fault}`)
-    after = afterReceivedSnapshot(after, snapshot)
+    after = stateAfterReceivedSnapshot(after, snapshot)
   }
   const [first] = entries
   if (first !== undefined) {
@@ -445,7 +445,7 @@ function checkWrite(state: LogState, { snapshot, entries, hardState }: LogWrite)
         entries[i]?.index,
       )
     }
-    after = afterEntry(after, first.index + entries.length - 1)
+    after = stateAfterEntry(after, first.index + entries.length - 1)
   }
   if (hardState !== undefined) {
     const fault = validateHardState(after, hardState)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compare } from '../../client/index.ts'
 import { Failure } from '../command-line/failure.ts'
-import { readWords } from './shared/words.ts'
+import { splitWords } from './shared/words.ts'
 import { parseCompare } from './txn.ts'
 
 const rows = [
@@ -36,7 +36,7 @@ for (const { line, want } of refusals) {
 }
 
 test('splitting a line: quotes preserve spaces, and double quotes support escapes', () => {
-  assert.deepEqual(readWords(`put "a b" 'c "d"' --prev-kv x"y`), ['put', 'a b', 'c "d"', '--prev-kv', 'x"y'])
-  assert.deepEqual(readWords('put k "1\\n2"'), ['put', 'k', '1\n2'])
-  assert.throws(() => readWords('put "open'), /cannot read/)
+  assert.deepEqual(splitWords(`put "a b" 'c "d"' --prev-kv x"y`), ['put', 'a b', 'c "d"', '--prev-kv', 'x"y'])
+  assert.deepEqual(splitWords('put k "1\\n2"'), ['put', 'k', '1\n2'])
+  assert.throws(() => splitWords('put "open'), /cannot read/)
 })

@@ -11,7 +11,7 @@ import { getFlags, readGet } from './get.ts'
 import { putFlags, readPut } from './put.ts'
 import { command, type Invocation } from './shared/command.ts'
 import { txnReport } from './shared/kv-report.ts'
-import { readWords } from './shared/words.ts'
+import { splitWords } from './shared/words.ts'
 
 export const txn = command({
   name: 'txn',
@@ -129,7 +129,7 @@ async function parseOp(line: string): Promise<RequestOpInit> {
 
 function readOpWords(line: string): string[] {
   try {
-    return readWords(line)
+    return splitWords(line)
   } catch (cause) {
     throw badInput(`invalid txn request: ${line}`, { cause })
   }

@@ -8,7 +8,7 @@ import { startProgram } from './shared/child.ts'
 import { command, type Invocation } from './shared/command.ts'
 import type { Session } from './shared/session.ts'
 import { watchReport } from './shared/watch-report.ts'
-import { readWords } from './shared/words.ts'
+import { splitWords } from './shared/words.ts'
 
 const watchFlags = {
   interactive: bool('read watches from stdin, one per line', false, 'i'),
@@ -143,7 +143,7 @@ async function runInteractive(session: Session): Promise<void> {
 /** Parses a watch line. For an invalid line, prints an error to stderr and returns undefined. */
 function tryReadLine(session: Session, line: string): WatchSpec | undefined {
   try {
-    const { values, args, dashAt } = parseFlags(readWords(line).slice(1), watchFlags)
+    const { values, args, dashAt } = parseFlags(splitWords(line).slice(1), watchFlags)
     return readWatch(session, { flags: values as FlagValues<typeof watchFlags>, args, dashAt })
   } catch (error) {
     if (!(error instanceof Error)) throw error

@@ -4,8 +4,8 @@
  *   proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit index--> proposer
  *
  * `Proposer`, `FastVoter` and `FastCommitter` exist only if the fast path is enabled. `Slots`, `LeaderStarts` and
- * `FastRecovery` protect the entries that it has committed, so every member runs them. They do nothing if there are no
- * slots and no marked entries.
+ * `FastRecovery` protect the entries committed on the fast path, so every member runs them. They do nothing if there
+ * are no slots and no marked entries.
  */
 import type { Core, LeaderState } from '../core.ts'
 import type { Entry, EntryId, Slot } from '../entry.ts'
@@ -66,7 +66,7 @@ export class FastPath {
       this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
   }
 
-  /** Sets `Message.fast`. */
+  /** Sets `Message.fast`: a follower reports that it has the fast path enabled, and a leader that it is open. */
   setFastFlag(message: MessageDraft): void {
     if (this.#options === undefined) return
     const { type } = message

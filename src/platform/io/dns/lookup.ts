@@ -10,7 +10,9 @@ import { readSystemConfig } from './system-config.ts'
 
 export const systemConfig = readSystemConfig()
 
-/** Other systems keep parts of their DNS configuration, such as a VPN's domains, outside resolv.conf. */
+/**
+ * Only Linux uses the stub resolver: other systems keep some DNS settings, such as VPN domains, outside resolv.conf.
+ */
 const nameService = process.platform === 'linux' ? new StubResolver(systemConfig, libcNameService) : libcNameService
 
 export const resolver = new CachingResolver(nameService, realClock)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { CallSlots } from './call-slots.ts'
+import { ExplorerCallLimiter } from './call-slots.ts'
 
 test('restricted users leave search slots for each other and for an administrator', () => {
   const running = { surveys: 0, searches: 0 }
-  const slots = new CallSlots(running)
+  const slots = new ExplorerCallLimiter(running)
   const release = slots.acquire('searches', 'ann')
   slots.acquire('searches', 'ann')
   assert.throws(() => slots.acquire('searches', 'ann'), { message: /2 key searches .* for this user/ })

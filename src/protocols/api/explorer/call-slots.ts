@@ -12,7 +12,7 @@ export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
 const oneUserShare = 1 / 2
 const restrictedUsersShare = 3 / 4
 
-export class CallSlots {
+export class ExplorerCallLimiter {
   readonly #running: ExplorerCallCounts
   /** The user of each call in progress, except for administrators. */
   readonly #restricted: Record<keyof ExplorerCallCounts, string[]> = { surveys: [], searches: [] }

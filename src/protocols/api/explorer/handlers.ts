@@ -3,11 +3,11 @@ import { throwToProcess } from '../../../base/assert.ts'
 import type { ExplorerService } from '../../../generated/keelson/explorer.ts'
 import type { Call } from '../../../server/member/member-port.ts'
 import type { Handlers, UnaryHandler } from '../service.ts'
-import { CallSlots, type ExplorerCallCounts } from './call-slots.ts'
+import { type ExplorerCallCounts, ExplorerCallLimiter } from './call-slots.ts'
 import type { Explorer, ExplorerPorts } from './explorer.ts'
 
 export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCounts): Handlers<typeof ExplorerService> {
-  const slots = new CallSlots(running)
+  const slots = new ExplorerCallLimiter(running)
   const run = async <T>(
     kind: keyof ExplorerCallCounts,
     call: Call,

@@ -17,7 +17,7 @@ import type { DeadlineEntry } from './deadlines.ts'
 import { PartialMessage, prefixBytes } from './message-reader.ts'
 import type { Route, RoutingResult } from './routes.ts'
 import type { GrpcSession } from './session.ts'
-import { metadataField, onlyTrailers, responseHeaderFields, statusTrailers } from './status.ts'
+import { metadataField, responseHeaderFields, statusTrailers, trailersOnlyFields } from './status.ts'
 import type { Upload } from './uploads.ts'
 
 interface ResponseMetadataFields {
@@ -168,7 +168,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     const { sender } = this.connection
     if (this.answer !== undefined && this.answer.initial.length > 0) this.sendHead()
     if (this.headSent) sender.end(this, this.withTrailing(statusTrailers(code, text)))
-    else sender.headers(this, this.withTrailing(onlyTrailers(code, text)), true)
+    else sender.headers(this, this.withTrailing(trailersOnlyFields(code, text)), true)
     this.onOver()
   }
 

@@ -6,7 +6,7 @@ import { Code } from '../../../base/errors.ts'
 import { parseTimeout } from '../../../base/grpc-timeout.ts'
 import { type DeadlineEntry, Deadlines } from './deadlines.ts'
 import { PartialMessage } from './message-reader.ts'
-import { percentEncoded, statusTrailers } from './status.ts'
+import { percentEncode, statusTrailers } from './status.ts'
 
 const timeouts = [
   { text: '1n', ms: 1e-6 },
@@ -25,7 +25,7 @@ for (const text of ['', 'S', '5', '5x', '123456789S', '-1S', '1.5S', ' 1S']) {
 test('any status message round-trips through percent-encoding', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
-      const encoded = percentEncoded(text)
+      const encoded = percentEncode(text)
       assert.match(encoded, /^[ -~]*$/)
       assert.equal(decodeURIComponent(encoded), text)
     }),

@@ -10,7 +10,7 @@ import type { SentField } from '../http2/hpack-encoder.ts'
 import type { RequestHead } from '../http2/request-head.ts'
 import { Stream } from '../http2/stream.ts'
 import type { RoutingResult } from './routes.ts'
-import { onlyTrailers } from './status.ts'
+import { trailersOnlyFields } from './status.ts'
 
 export class RejectedStream extends Stream {
   readonly #responseFields: readonly SentField[]
@@ -24,7 +24,7 @@ export class RejectedStream extends Stream {
     { code, text, httpStatus }: RoutingResult & { readonly kind: 'refused' },
   ) {
     super(connection, id, head)
-    this.#responseFields = onlyTrailers(code, text, httpStatus)
+    this.#responseFields = trailersOnlyFields(code, text, httpStatus)
     this.#body = httpStatus === 415 ? `${text}\n` : undefined
   }
 

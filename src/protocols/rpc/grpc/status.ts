@@ -18,12 +18,12 @@ export function statusTrailers(code: Code, message: string): readonly SentField[
   if (code === Code.OK && message === '') return okTrailers
   return [
     { name: 'grpc-status', value: String(code) },
-    { name: 'grpc-message', value: percentEncoded(message) },
+    { name: 'grpc-message', value: percentEncode(message) },
   ]
 }
 
 /** A trailers-only response. `httpStatus` differs from 200 for requests that are not valid gRPC. */
-export function onlyTrailers(code: Code, message: string, httpStatus = 200): readonly SentField[] {
+export function trailersOnlyFields(code: Code, message: string, httpStatus = 200): readonly SentField[] {
   return [{ name: ':status', value: String(httpStatus) }, contentType, ...statusTrailers(code, message)]
 }
 
@@ -36,7 +36,7 @@ export function metadataField(name: string, value: string | Buffer): SentField {
 }
 
 /** Encodes `grpc-message`: UTF-8, with the percent sign and any byte outside printable ASCII written as `%XX`. */
-export function percentEncoded(text: string): string {
+export function percentEncode(text: string): string {
   if (/^[ -$&-~]*$/.test(text)) return text
   let encoded = ''
   for (const byte of Buffer.from(text, 'utf8')) {

@@ -9,7 +9,7 @@ const chunkBytes = 16_384
 
 const noChunk = Buffer.alloc(0)
 
-export class Output {
+export class OutputBuffer {
   /** Write up to the reserved amount at {@link at}, then advance `at`. */
   buffer: Buffer = noChunk
   at = 0

@@ -18,7 +18,7 @@ import {
   writeUint32,
 } from './frames.ts'
 import { HpackEncoder, type SentField } from './hpack-encoder.ts'
-import { Output } from './output.ts'
+import { OutputBuffer } from './output.ts'
 import type { SharedByteCount } from './ports.ts'
 import type { Stream } from './stream.ts'
 
@@ -43,7 +43,7 @@ export interface SenderListener {
 }
 
 export class Sender {
-  readonly output = new Output()
+  readonly output = new OutputBuffer()
   readonly encoder = new HpackEncoder()
   /** The client's initial stream window, and its connection window. */
   initialWindow = initialWindowDefault

@@ -10,7 +10,7 @@ export function memberObserver(metrics: Metrics, clock: Pick<Clock, 'wallMs'>): 
   /** etcd reports compaction in milliseconds. */
   const milliseconds = (cell: Histogram) => ({ cells: [cell], factor: 1000 })
   const seconds = (...cells: Histogram[]) => ({ cells, factor: 1 })
-  const shown: Readonly<Record<TimedWork, { readonly cells: readonly Histogram[]; readonly factor: number }>> = {
+  const histograms: Readonly<Record<TimedWork, { readonly cells: readonly Histogram[]; readonly factor: number }>> = {
     queue: seconds(metrics.raftQueueWait),
     append: seconds(metrics.raftAppend),
     commit: seconds(metrics.raftCommit),
@@ -36,7 +36,7 @@ export function memberObserver(metrics: Metrics, clock: Pick<Clock, 'wallMs'>): 
   }
   return {
     onWork: (work, took) => {
-      const { cells, factor } = shown[work]
+      const { cells, factor } = histograms[work]
       for (const cell of cells) cell.observe(took * factor)
       if (work === 'compaction') metrics.dbCompactionLast.value = Math.floor(clock.wallMs() / 1000)
     },
@@ -47,7 +47,7 @@ export function memberObserver(metrics: Metrics, clock: Pick<Clock, 'wallMs'>): 
 }
 
 /** Wraps a health probe to count its results. */
-export function countedProbe(probe: HealthPort, metrics: Metrics): HealthPort {
+export function withProbeMetrics(probe: HealthPort, metrics: Metrics): HealthPort {
   return {
     ...probe,
     onHealth: (healthy) => {

@@ -103,8 +103,8 @@ export class Consensus {
   }
 
   /**
-   * True if the cluster makes progress under another leader while this member's disk blocks committed entries. Clients
-   * would wait in vain here but be served by other members.
+   * True if the cluster makes progress under another leader while this member's disk blocks committed entries. Requests
+   * would hang on this member, although other members can serve them.
    */
   get isLeftBehind(): boolean {
     return this.disk.isHeldBack && this.leader !== 0n && this.leader !== this.#options.memberId
@@ -151,7 +151,10 @@ export class Consensus {
     this.#schedule()
   }
 
-  /** For reads that etcd sends through its log. Without a quorum, they fail with the same errors as writes. */
+  /**
+   * Like `linearize`, for reads that etcd implements as Raft proposals. Without a quorum, they fail with the same
+   * errors as writes.
+   */
   linearizeAsWrite(finish: Finish, { deadlineMs = Number.POSITIVE_INFINITY, span }: ReadOptions = {}): void {
     const { nowMs, requestTimeoutMs } = this.#options
     const sinceMs = nowMs()

@@ -1,6 +1,6 @@
 /**
- * The region leader ("speaker" in flags, metrics and output): the region's member of the global group, run by the local
- * leader for one local term.
+ * The region leader ("speaker" in flags, metrics and output) represents its region in the global group. The leader of
+ * the local group has this role for the duration of its local term.
  *
  * Where a plain member writes to its disk, the region leader proposes the write to the local group, and sends the
  * dependent messages once it is committed there. To other regions, a new region leader looks like the same member after
@@ -46,7 +46,7 @@ export class RegionLeader {
   #earlyCommitLeader: EarlyCommitLeader | undefined
   readonly #toApply: Message[] = []
   #writtenLead: Lead
-  /** The member that last sent a global leader's message. */
+  /** The sender of the latest append, heartbeat or snapshot in the global group. */
   #lastGlobalLeader: MemberId = noMember
   #restoredIndex = 0
   /** A predecessor may already have acted on a member list up to this index, so older lists are not reconciled. */
@@ -107,7 +107,7 @@ export class RegionLeader {
     return { leadingRegion, leader: leadingRegion === noMember ? noMember : this.#lastGlobalLeader }
   }
 
-  /** Other regions may have applied up to this index before this one. */
+  /** The highest index that other regions may already have applied through early commit. */
   get offeredIndex(): Index {
     return this.#earlyCommitLeader?.lastIndex ?? 0
   }
@@ -192,9 +192,9 @@ export class RegionLeader {
   }
 
   /**
-   * A local round costs every member of the region messages and a sync. Only one write is therefore in flight at a
-   * time, and the next one batches everything that accumulated. Ticks do not wait, so that a slow disk cannot delay
-   * heartbeats.
+   * Each write to the local group costs a round of messages and an fsync on every member of the region. Only one write
+   * is therefore in flight at a time, and the next one batches everything that accumulated. Ticks do not wait, so that
+   * a slow disk cannot delay heartbeats.
    */
   work(): void {
     for (;;) {

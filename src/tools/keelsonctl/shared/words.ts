@@ -2,7 +2,7 @@
 import { unquote } from '../../command-line/go-text.ts'
 
 /** @throws Error for an unterminated quote or an escape that Go does not support */
-export function readWords(line: string): string[] {
+export function splitWords(line: string): string[] {
   const words: string[] = []
   let rest = line.trim()
   while (rest !== '') {

@@ -3,7 +3,7 @@ import { useMemo, useState } from 'preact/hooks'
 import { type Bytes, encodeText, escapeBytes, parseEscaped, plainText } from '../../../../tools/key-files/bytes.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
-import { compareAndSet, type KeyValue, parseLeaseName } from '../server/etcd.ts'
+import { compareAndSet, type KeyValue, parseLeaseId } from '../server/etcd.ts'
 import { Comparison } from '../ui/comparison.tsx'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Check, Field, type Fields } from '../ui/form.tsx'
@@ -70,7 +70,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
       throw new Error('Not saved, because the value was not valid JSON.')
     const key = kv?.key ?? parseEscaped(fields('key'))
     const seen = conflict?.key === key ? conflict.found : kv
-    const lease = fields('lease') ? parseLeaseName(fields('lease').trim()) : (seen ?? kv)?.lease
+    const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : (seen ?? kv)?.lease
     const { succeeded, found } = await compareAndSet({ key, value, lease }, seen?.modRevision ?? 0)
     if (!succeeded) return void setConflict({ key, found })
     location.assign(keyAddress(key))

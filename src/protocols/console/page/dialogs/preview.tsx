@@ -18,7 +18,7 @@ interface Plan {
   readonly name: Bytes
   /** Each edit is one transaction. */
   readonly edits: readonly Edit[]
-  /** The address to navigate to afterwards. */
+  /** The URL to navigate to afterwards. */
   readonly next?: string
 }
 

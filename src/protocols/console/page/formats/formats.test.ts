@@ -12,10 +12,10 @@ import { diagnose } from './diagnosis.ts'
 import { changedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
 import { compactJson, prettyJson } from './json.ts'
-import { describeRevision, stepsBack } from './moments.ts'
+import { describeRevision, listTimeShortcuts } from './moments.ts'
 import { fillGaps, splitAtGaps, valueAt } from './series.ts'
 import { formatMoment } from './units.ts'
-import { describeKubernetesValue, renderView, viewsOf } from './views.ts'
+import { describeKubernetesValue, listViews, renderView } from './views.ts'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })
 
@@ -78,7 +78,7 @@ test('JSON is formatted like JSON.stringify, but numbers are preserved as writte
 test('a value opens in the best matching view', () => {
   const values = [service('pb'), encodeText('\ufeff{\r\n}'), '{"a":', 'a\r\nb\r\n', '\0\x01\xff']
   assert.deepEqual(
-    values.map((value) => viewsOf(value)[0]),
+    values.map((value) => listViews(value)[0]),
     ['Kubernetes', 'JSON', 'Text', 'Text', 'Hex'],
   )
 })
@@ -99,7 +99,7 @@ test('a corrupt Kubernetes object is still shown', () => {
   fc.assert(
     fc.property(fc.nat(whole.length), anyBytes, (at, damage) => {
       const value = whole.slice(0, at) + damage + whole.slice(at + damage.length)
-      return renderView(value, viewsOf(value)[0]) !== ''
+      return renderView(value, listViews(value)[0]) !== ''
     }),
   )
 })
@@ -133,7 +133,7 @@ test('a step back in time picks a revision that existed then, and is not offered
     atMs: minute * 60_000,
   }))
   const timeline = { atMs: 100 * 60_000, revision: 41, oldestRevision: 6, marks }
-  assert.deepEqual(stepsBack(timeline), [
+  assert.deepEqual(listTimeShortcuts(timeline), [
     { name: '1 min ago', revision: 30 },
     { name: '10 min ago', revision: 20 },
   ])

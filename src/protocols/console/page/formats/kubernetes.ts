@@ -43,8 +43,7 @@ function timeOf(parts: Parts): string {
 }
 
 /**
- * @param type empty if unknown; a single line of text is then treated as a string, and anything else that parses as a
- * message
+ * @param type empty if unknown. A single line of text is then a string, and other bytes are tried as a message.
  */
 function decodeValue(value: WireValue, type: string, depth: number): unknown {
   if (typeof value === 'bigint') return type === 'bool' ? value !== 0n : value

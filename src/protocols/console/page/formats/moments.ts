@@ -4,8 +4,8 @@ import { formatMoment, formatSeconds } from './units.ts'
 
 const minutesBack = { '1 min ago': 1, '10 min ago': 10, '1 hour ago': 60, '1 day ago': 24 * 60 }
 
-/** Returns only the steps for which the member has a sample that is not compacted. */
-export function stepsBack({ marks, atMs, oldestRevision }: Timeline): { name: string; revision: number }[] {
+/** Returns shortcuts such as "1 hour ago" with their revisions. Omits times that are unsampled or compacted. */
+export function listTimeShortcuts({ marks, atMs, oldestRevision }: Timeline): { name: string; revision: number }[] {
   return Object.entries(minutesBack).flatMap(([name, minutes]) => {
     const revision = marks.findLast((mark) => mark.atMs <= atMs - minutes * 60_000)?.revision ?? 0
     return revision < oldestRevision ? [] : { name, revision }

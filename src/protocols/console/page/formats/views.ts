@@ -23,7 +23,7 @@ function looksBinary(value: Bytes): boolean {
 }
 
 /** Returns the views that suit all the values, best first. An empty value suits any view. */
-export function viewsOf(...values: Bytes[]): readonly [View, ...View[]] {
+export function listViews(...values: Bytes[]): readonly [View, ...View[]] {
   const filled = values.filter((value) => value !== '')
   if (filled.length === 0) return ['Text']
   if (filled.every((value) => tryDecodeKubernetes(value) !== undefined)) return ['Kubernetes', 'Text', 'Hex']
@@ -62,7 +62,7 @@ export function describeKubernetesValue(key: Bytes, value: Bytes): string | unde
   return isStored && fields.apiVersion && fields.kind ? 'a Kubernetes object in JSON' : undefined
 }
 
-/** @param view one of `viewsOf(value)` */
+/** @param view one of `listViews(value)` */
 export function renderView(value: Bytes, view: View): string {
   if (value === '') return ''
   if (view === 'Kubernetes') return stringify(tryDecodeKubernetes(value), { lineWidth: 0 }).trimEnd()

@@ -1,4 +1,4 @@
-/** The menu and the screen selected by the address. */
+/** The menu and the screen selected by the URL. */
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
@@ -47,7 +47,7 @@ function Sidebar({ current }: { current: string }) {
   )
 }
 
-/** Loads the user's home, and opens it unless the address names a screen. Returns the error if loading fails. */
+/** Loads the user's starting prefix, and opens it unless the URL names a screen. Returns the error if loading fails. */
 function useHome(): Error | undefined {
   const { value: home, error } = useLoad(loadHome, session().admin)
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** Each screen's name in the address, its menu entry, and its shortcut letter after `g`. */
+/** Each screen's name in the URL, its menu entry, and its shortcut letter after `g`. */
 import {
   Activity,
   FileClock,
@@ -45,7 +45,7 @@ export const screens = [
 /** Where a user without the root role starts. Undefined for users who may read all keys. */
 export const homeStore = new Store<Selection | undefined>(undefined)
 
-/** The address that the menu opens for a screen, which for a restricted user is at their own keys. */
+/** The URL that the menu opens for a screen. A restricted user starts at the keys that they may read. */
 export function startAddress(screen: string): string {
   const home = homeStore.value
   if (screen === 'keys' && home) return home.prefix ? folderAddress(home.key) : keyAddress(home.key)

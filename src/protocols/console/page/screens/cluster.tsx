@@ -151,7 +151,7 @@ function Overview(cluster: ClusterUpdate) {
   )
 }
 
-/** The address may select one member by its ID or name. */
+/** The URL may select one member by its ID or name. */
 export function ClusterScreen({ path }: Address) {
   const { cluster, error } = useCluster()
   const member = path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === path)

@@ -1,10 +1,10 @@
-/** Lists leases with their remaining TTL and attached keys. The address may select a single lease. */
+/** Lists leases with their remaining TTL and attached keys. The URL may select a single lease. */
 import { Plus } from 'lucide-preact'
 import type { Int64 } from '../../messages.ts'
 import { type Address, buildAddress } from '../formats/address.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { counted, formatSeconds } from '../formats/units.ts'
-import { decodeBase64, etcd, int64ToNumber, type Lease, leaseName, parseLeaseName } from '../server/etcd.ts'
+import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeaseId } from '../server/etcd.ts'
 import { Action } from '../ui/action.tsx'
 import { FormDialog } from '../ui/dialog.tsx'
 import { Field, type Fields } from '../ui/form.tsx'
@@ -35,8 +35,8 @@ export const hiddenKeysText = 'Hidden, because your roles do not cover all of th
 
 export function LeaseLink({ id }: { id: Int64 }) {
   return (
-    <a href={buildAddress('leases', leaseName(id))}>
-      <code>{leaseName(id)}</code>
+    <a href={buildAddress('leases', formatLeaseId(id))}>
+      <code>{formatLeaseId(id)}</code>
     </a>
   )
 }
@@ -53,8 +53,8 @@ export function LeaseWithTime({ id }: { id: Int64 }) {
 function Grant() {
   const work = async (fields: Fields) => {
     const { ID } = await etcd<Lease>('lease/grant', { TTL: fields('ttl') })
-    location.assign(buildAddress('leases', leaseName(ID)))
-    return `Granted lease ${leaseName(ID)}.`
+    location.assign(buildAddress('leases', formatLeaseId(ID)))
+    return `Granted lease ${formatLeaseId(ID)}.`
   }
   return (
     <FormDialog title="New lease" action="Grant" work={work}>
@@ -64,9 +64,9 @@ function Grant() {
 }
 
 export function Revoke({ id }: { id: Int64 }) {
-  const work = () => etcd('lease/revoke', { ID: id }).then(() => `Revoked lease ${leaseName(id)}.`)
+  const work = () => etcd('lease/revoke', { ID: id }).then(() => `Revoked lease ${formatLeaseId(id)}.`)
   return (
-    <FormDialog title="Revoke the lease" action="Revoke" confirm={leaseName(id)} work={work}>
+    <FormDialog title="Revoke the lease" action="Revoke" confirm={formatLeaseId(id)} work={work}>
       <p>Its keys are deleted, and its owner loses the locks and elections that it holds.</p>
       <Loaded load={useLoad((signal) => leaseWithKeys(id, signal), id)}>
         {({ keys = [] }) => (
@@ -108,10 +108,10 @@ const columns = {
 async function loadPage(from: string, signal: AbortSignal) {
   const { leases = [] } = await etcd<{ leases?: Lease[] }>('lease/leases', {}, signal)
   const names = leases
-    .map(({ ID }) => leaseName(ID))
+    .map(({ ID }) => formatLeaseId(ID))
     .filter((name) => name >= from)
     .sort()
-  const rows = await Promise.all(names.slice(0, pageSize).map((name) => leaseWithKeys(parseLeaseName(name), signal)))
+  const rows = await Promise.all(names.slice(0, pageSize).map((name) => leaseWithKeys(parseLeaseId(name), signal)))
   return { rows, count: leases.length, next: names[pageSize] }
 }
 
@@ -138,7 +138,7 @@ function AllLeases({ from }: { from: string }) {
 
 function OneLease({ name }: { name: string }) {
   return (
-    <Loaded load={useLoad(async (signal) => loadLease(parseLeaseName(name), signal), name, pollMs)}>
+    <Loaded load={useLoad(async (signal) => loadLease(parseLeaseId(name), signal), name, pollMs)}>
       {(lease) => (
         <Card title={<code>{name}</code>} actions={columns.Actions(lease)}>
           <Facts facts={{ Time: columns.Time(lease), Granted: columns.Granted(lease) }} />

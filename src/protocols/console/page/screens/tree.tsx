@@ -18,7 +18,7 @@ export interface Place {
   readonly deleted: boolean
 }
 
-/** The address of another path at the same revision. */
+/** The URL of another path at the same revision. */
 export function addressFrom({ revision, deleted }: Place, path: Bytes, query: Query = {}): string {
   return buildAddress('keys', path, { rev: revision, deleted: deleted ? 'on' : '', ...query })
 }

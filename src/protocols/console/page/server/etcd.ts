@@ -55,11 +55,11 @@ export function int64ToNumber(field: Int64 | undefined): number {
 }
 
 /** Formats a lease ID as etcdctl does. */
-export function leaseName(id: Int64): string {
+export function formatLeaseId(id: Int64): string {
   return hexId(BigInt(id)).padStart(16, '0')
 }
 
-export function parseLeaseName(name: string): Int64 {
+export function parseLeaseId(name: string): Int64 {
   if (!/^[0-9a-f]{1,16}$/i.test(name))
     throw new Error(`"${name}" is not a lease ID. Enter up to 16 hexadecimal digits.`)
   return BigInt.asIntN(64, BigInt(`0x${name}`)).toString()

@@ -16,7 +16,7 @@ interface FieldProps {
   readonly required?: boolean
 }
 
-/** Holds a field's value, and resets it when `initial` changes with the address. */
+/** Holds a field's value, and resets it when `initial` changes with the URL. */
 export function useInput<T>(initial: T) {
   const state = useState(initial)
   useLayoutEffect(() => state[1](initial), [initial])
@@ -89,7 +89,7 @@ export function useSubmit(work: (fields: Fields) => unknown) {
   return { ...state, onSubmit }
 }
 
-/** A row of fields whose values form the address. Checkboxes and selects submit immediately. */
+/** A row of fields whose values are stored in the URL. Checkboxes and selects submit immediately. */
 export function AddressForm({
   action,
   to,

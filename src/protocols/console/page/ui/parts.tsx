@@ -164,7 +164,7 @@ export function KeyLink({ bytes }: { bytes: Bytes }) {
   )
 }
 
-/** A path ending in `/` means a folder, unless the address has `as=key`. */
+/** A path ending in `/` means a folder, unless the URL has `as=key`. */
 export function keyAddress(key: Bytes): string {
   return buildAddress('keys', key, { as: key.endsWith('/') ? 'key' : undefined })
 }

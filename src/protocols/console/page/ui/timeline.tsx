@@ -5,7 +5,7 @@
 import { Clock } from 'lucide-preact'
 import { useRef, useState } from 'preact/hooks'
 import { type Timeline as Known, routes } from '../../messages.ts'
-import { describeRevision, stepsBack } from '../formats/moments.ts'
+import { describeRevision, listTimeShortcuts } from '../formats/moments.ts'
 import { call } from '../server/requests.ts'
 import { useInput } from './form.tsx'
 import { refresh, useLoad } from './load.tsx'
@@ -46,14 +46,14 @@ function StepsBack({ known, onChange }: TimelineProps & { known: Known }) {
   // Fetch again, because the page may have been open for hours.
   const go = async (name: string) => {
     setError(undefined)
-    const step = stepsBack(await call<Known>(routes.timeline)).find((each) => each.name === name)
+    const step = listTimeShortcuts(await call<Known>(routes.timeline)).find((each) => each.name === name)
     refresh()
     if (step === undefined) throw new Error(`The revision from ${name} has been compacted.`)
     onChange(step.revision)
   }
   return (
     <>
-      {stepsBack(known).map(({ name }) => (
+      {listTimeShortcuts(known).map(({ name }) => (
         <Button key={name} kind="quiet" onClick={() => go(name).catch(setError)}>
           {name}
         </Button>

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { counted } from '../formats/units.ts'
-import { renderView, type View, viewsOf } from '../formats/views.ts'
+import { listViews, renderView, type View } from '../formats/views.ts'
 import { Button, type ChildrenProps, Choice, Empty } from './parts.tsx'
 import { Scroll, useFirst } from './table.tsx'
 
@@ -15,7 +15,7 @@ const unfoldedLinesMax = 200
 
 /** Returns the selected view and the buttons for switching it. */
 export function useView(...values: Bytes[]): [View, ComponentChildren] {
-  const views = useMemo(() => viewsOf(...values), values)
+  const views = useMemo(() => listViews(...values), values)
   const [chosen, choose] = useState<View>()
   const view = views.find((one) => one === chosen) ?? views[0]
   return [view, <Choice key="view" label="Show as" options={views} value={view} onChange={choose} />]
