@@ -78,7 +78,7 @@ export function toConfChangeV2(change: ConfChange): ConfChangeV2 {
 }
 
 /** Returns how `change` enters a joint configuration, or undefined if it is simple or leaves one. */
-export function jointEntry(change: ConfChangeV2): { readonly autoLeave: boolean } | undefined {
+export function getJointOptions(change: ConfChangeV2): { readonly autoLeave: boolean } | undefined {
   if (change.transition === 'auto' && change.changes.length <= 1) return undefined
   return { autoLeave: change.transition !== 'jointExplicit' }
 }

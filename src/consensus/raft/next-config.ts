@@ -3,7 +3,7 @@
  * is applied.
  */
 import { Changer, type ConfChangeResult } from './conf-change.ts'
-import { type ConfChange, isJointExit, jointEntry, toConfChangeV2 } from './conf-state.ts'
+import { type ConfChange, getJointOptions, isJointExit, toConfChangeV2 } from './conf-state.ts'
 import type { Index } from './entry.ts'
 import type { TrackedConfig } from './tracker.ts'
 
@@ -12,6 +12,6 @@ export function nextConfig(from: TrackedConfig, lastIndex: Index, change: ConfCh
   const v2 = toConfChangeV2(change)
   const changer = new Changer(from, lastIndex)
   if (isJointExit(v2)) return changer.leaveJoint()
-  const joint = jointEntry(v2)
+  const joint = getJointOptions(v2)
   return joint === undefined ? changer.simple(v2.changes) : changer.enterJoint(joint.autoLeave, v2.changes)
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { canonicalUrl } from '../../base/canonical-url.ts'
-import { resolvedUrls } from './resolved-urls.ts'
+import { resolveUrlHosts } from './resolved-urls.ts'
 
 const rows: readonly { a: string; b: string }[] = [
   { a: 'http://M1.Example.org:2380', b: 'http://m1.example.org:2380' },
@@ -29,7 +29,7 @@ async function addressOf(host: string): Promise<string> {
 
 test('a host name is equivalent to its IPv4 or IPv6 address', async () => {
   const urls = ['http://m1:1', 'http://10.0.0.1:1', 'http://m6:1', 'http://[fd00::1]:1', 'http://m1:2']
-  const spelling = await resolvedUrls(urls, { addressOf })
+  const spelling = await resolveUrlHosts(urls, { addressOf })
   assert.deepEqual(urls.map(spelling), [
     'http://10.0.0.1:1',
     'http://10.0.0.1:1',
@@ -43,6 +43,6 @@ test('a failed lookup is retried, and the final error names the host', async () 
   let asked = 0
   const late = async (host: string) => (++asked < 3 ? addressOf('nobody') : addressOf(host))
   const wait = async () => undefined
-  assert.equal((await resolvedUrls(['http://m1:1'], { addressOf: late, wait }))('http://M1:1'), 'http://10.0.0.1:1')
-  await assert.rejects(resolvedUrls(['http://gone:1'], { addressOf, wait }), /cannot look up gone: ENOTFOUND/)
+  assert.equal((await resolveUrlHosts(['http://m1:1'], { addressOf: late, wait }))('http://M1:1'), 'http://10.0.0.1:1')
+  await assert.rejects(resolveUrlHosts(['http://gone:1'], { addressOf, wait }), /cannot look up gone: ENOTFOUND/)
 })

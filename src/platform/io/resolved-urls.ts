@@ -31,7 +31,7 @@ async function lookupAddress(host: string): Promise<string> {
  * @returns a function that maps a URL to its canonical form, with an address in place of the host name
  * @throws Error naming the host that could not be resolved
  */
-export async function resolvedUrls(
+export async function resolveUrlHosts(
   urls: Iterable<string>,
   { addressOf = lookupAddress, wait = pause }: UrlResolveOptions = {},
 ): Promise<(url: string) => string> {

@@ -18,7 +18,7 @@ import { createGateway, type Gateway, type GatewayOptions } from '../http/gatewa
 import { PlainContext } from '../http/plain-context.ts'
 import { sendJson, sendMethodNotAllowed } from '../http/reply.ts'
 import { ClusterFeed } from './cluster-feed.ts'
-import { readStrings } from './json-body.ts'
+import { readStringFields } from './json-body.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
 import { pageTokenHeader, routes, type Session, type Timeline } from './messages.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
@@ -112,7 +112,7 @@ export class ConsoleApi {
   }
 
   async #logIn(response: ServerResponse): Promise<UserSession> {
-    const { name, password } = await readStrings(response.req, 'name', 'password')
+    const { name, password } = await readStringFields(response.req, 'name', 'password')
     const call = new PlainContext(response.req, response, undefined)
     const { host } = this.#options
     const token = await host.auth.authenticate(name, password, call)
@@ -191,7 +191,7 @@ export class ConsoleApi {
 
   async #runMemberAction(response: ServerResponse, act: (id: bigint) => Promise<void>): Promise<void> {
     if (this.#options.readOnly) throw readOnlyError
-    const { memberId } = await readStrings(response.req, 'memberId')
+    const { memberId } = await readStringFields(response.req, 'memberId')
     await this.#require(response, 'admin')
     const member = this.#options.host.cluster.members().find(({ id }) => hexId(id) === memberId)
     if (member === undefined) throw new RequestError('MemberNotFound')

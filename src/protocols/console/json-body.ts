@@ -9,7 +9,7 @@ const bodyBytesMax = 64 * 1024
  * Reads the body of a console route as a JSON object with these string fields.
  * @throws Failure that never quotes the body, which may contain a password
  */
-export async function readStrings<Name extends string>(
+export async function readStringFields<Name extends string>(
   request: IncomingMessage,
   ...names: readonly Name[]
 ): Promise<Record<Name, string>> {

@@ -44,7 +44,9 @@ export function isPossibleRebinding({ open, ownHosts }: OriginRules, request: In
   return !URL.canParse(`http://${host}`) || !isTrustedHost(new URL(`http://${host}`).hostname, ownHosts)
 }
 
-/** True for a browser's navigation that does not say where it comes from, as on unencrypted addresses other than loopback. */
+/**
+ * True for a browser navigation of unknown origin. Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses.
+ */
 export function mayBeEmbedded({ headers }: IncomingMessage): boolean {
   return headers['upgrade-insecure-requests'] !== undefined && headers['sec-fetch-site'] === undefined
 }

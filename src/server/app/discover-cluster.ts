@@ -14,7 +14,7 @@ import { backOffMs } from '../../base/back-off.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { Client } from '../../client/client.ts'
 import { readTlsFiles } from '../../client/endpoint.ts'
-import { resolvedUrls, type UrlResolveOptions } from '../../platform/io/resolved-urls.ts'
+import { resolveUrlHosts, type UrlResolveOptions } from '../../platform/io/resolved-urls.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { discoverMembers, endpointOf } from '../../tools/command-line/discovery.ts'
@@ -56,7 +56,7 @@ export async function discoverViaDns(
   const ownBy = (spelling: (url: string) => string): string | undefined =>
     urls.find((url) => advertisePeerUrls.some(({ text }) => spelling(text) === spelling(url)))
   const advertisedUrls = advertisePeerUrls.map(({ text }) => text)
-  const own = ownBy(canonicalUrl) ?? ownBy(await resolvedUrls([...urls, ...advertisedUrls], resolving))
+  const own = ownBy(canonicalUrl) ?? ownBy(await resolveUrlHosts([...urls, ...advertisedUrls], resolving))
   if (own === undefined) {
     throw new Error(
       `cannot find local etcd member ${JSON.stringify(name)} in SRV records: ${domain} has ${urls.join()}, ` +

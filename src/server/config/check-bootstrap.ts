@@ -1,7 +1,7 @@
 /** Validates the bootstrap settings, treating URLs that resolve to the same address as equal. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { resolvedUrls, type UrlResolveOptions } from '../../platform/io/resolved-urls.ts'
+import { resolveUrlHosts, type UrlResolveOptions } from '../../platform/io/resolved-urls.ts'
 import { type Bootstrap, checkInitialCluster } from './initial-cluster.ts'
 
 /**
@@ -18,7 +18,7 @@ export async function checkBootstrapConfig(
   const own = bootstrap.initialCluster.find(({ name }) => name === bootstrap.name)
   const urls = [...(own?.peerUrls ?? []), ...bootstrap.advertisePeerUrls.map(({ text }) => text)]
   try {
-    const normalizeUrl = await resolvedUrls(urls, resolveOptions)
+    const normalizeUrl = await resolveUrlHosts(urls, resolveOptions)
     return checkInitialCluster(bootstrap, normalizeUrl) === undefined ? undefined : problem
   } catch (error) {
     return `${problem}; ${errorMessage(error)}`

@@ -109,7 +109,8 @@ export class Batch {
     this.#chain = putSnapshot(this.#bytes, this.#length, this.#chain, record)
     this.#length += size
     const kept = { ...mark, data: Buffer.from(mark.data) }
-    this.#state = kind === 'restart' ? stateAfterReceivedSnapshot(this.#state, kept) : { ...this.#state, snapshot: kept }
+    this.#state =
+      kind === 'restart' ? stateAfterReceivedSnapshot(this.#state, kept) : { ...this.#state, snapshot: kept }
   }
 
   #addEntries(entries: readonly LogEntry[]): void {

@@ -4,7 +4,7 @@ import { ExitCode, Failure } from '../command-line/failure.ts'
 
 /**
  * @param defaultHost replaces a missing host
- * @param problem begins the error message
+ * @param problem the prefix of the error message
  * @throws Failure
  */
 export function parseHostPort(text: string, defaultHost: string, problem: string): Omit<Address, 'path'> {

@@ -1,9 +1,9 @@
 /**
  * Lets a new leader recover the entries that were committed by fast votes but are missing from its log.
  *
- * Only the last term of the winner's log matters. Entries committed in earlier terms are in or before the start of that
- * term's leader (see `starts.ts`). A leader of a later term cannot have committed anything, or this member would not
- * have won.
+ * Only the last term of the winner's log matters. Entries committed in earlier terms lie in or before that term's
+ * start, the first entries that its leader appended (see `starts.ts`). A leader of a later term cannot have committed
+ * anything, or this member would not have won.
  */
 import type { Core } from '../core.ts'
 import { type Entry, type EntryId, type Index, isConfChange, type MemberId, type Slot } from '../entry.ts'
@@ -44,8 +44,9 @@ export class FastRecovery {
   }
 
   /**
-   * True if a voter with evidence knows of a committed config change that this candidate has not applied. Evidence must
-   * be counted in the configuration in which it was given, so the candidate applies the change and campaigns again.
+   * True if a voter that reported slots knows of a committed config change that this candidate has not applied. Fast
+   * votes must be counted in the configuration in which they were cast, so the candidate applies the change and
+   * campaigns again.
    */
   missesConfChange({ commit }: Message): boolean {
     const { log } = this.#core

@@ -42,7 +42,8 @@ export class CachingResolver implements NameService {
   }
 
   /**
-   * Records that a connection from `host` came from `address`. It is dialed only while DNS has never returned a result.
+   * Records that a connection from `host` came from `address`. This hint is dialed only until DNS first returns a
+   * result for `host`.
    */
   hint(host: string, address: string): void {
     this.#addresses.hint(host, address)

@@ -13,7 +13,7 @@ import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { MemberAddRequest, MemberAddResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
-import { resolvedUrls } from '../../../platform/io/resolved-urls.ts'
+import { resolveUrlHosts } from '../../../platform/io/resolved-urls.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { Membership, type NewMember } from '../../../state/cluster/membership.ts'
 import { mayServe, parseVersion } from '../../../state/cluster/versions.ts'
@@ -180,7 +180,7 @@ async function memberFinder(
   const match = finder(canonicalUrl)
   if (configured.every(({ peerUrls }) => match(peerUrls) !== undefined)) return match
   try {
-    return finder(await resolvedUrls([...members, ...configured].flatMap(({ peerUrls }) => peerUrls)))
+    return finder(await resolveUrlHosts([...members, ...configured].flatMap(({ peerUrls }) => peerUrls)))
   } catch (error) {
     logger.warn('cannot resolve the peer URLs; comparing them as strings', { error })
     return match

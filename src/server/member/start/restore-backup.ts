@@ -23,8 +23,8 @@ import { initializeMember } from './initialize-member.ts'
 import {
   claimWalDir,
   clearDirectory,
-  findDataDir,
-  findWalDir,
+  checkEmptyDataDir,
+  checkEmptyWalDir,
   type RestoreDirectories,
   releaseWalDir,
 } from './restore-directories.ts'
@@ -57,12 +57,12 @@ export interface Restored extends MemberIdentity {
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const { files, dataDir, walDir } = options
-  const existed = { data: await findDataDir(options), wal: await findWalDir(options) }
+  const existed = { data: await checkEmptyDataDir(options), wal: await checkEmptyWalDir(options) }
   await using _dataLock = await makeAndLock(files, dataDir)
   await using _walLock = walDir === '' ? undefined : await makeAndLock(files, walDir)
   // Check again under the lock, because another restore may have finished meanwhile and its files must not be removed.
-  await findDataDir(options)
-  await findWalDir(options)
+  await checkEmptyDataDir(options)
+  await checkEmptyWalDir(options)
   const stagingPath = join(dataDir, restoringName)
   try {
     await claimWalDir(options)

@@ -24,7 +24,7 @@ export interface RestoreDirectories {
  * Returns whether the data directory exists.
  * @throws Error if it is not empty
  */
-export async function findDataDir({ files, dataDir }: RestoreDirectories): Promise<boolean> {
+export async function checkEmptyDataDir({ files, dataDir }: RestoreDirectories): Promise<boolean> {
   const found = await files.stat(dataDir)
   if (found === undefined) return false
   const names = found.isDirectory ? await listWithoutLocks(files, dataDir) : [dataDir]
@@ -32,8 +32,8 @@ export async function findDataDir({ files, dataDir }: RestoreDirectories): Promi
   throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`)
 }
 
-/** Like `findDataDir`, for a separate WAL directory. */
-export async function findWalDir({ files, dataDir, walDir }: RestoreDirectories): Promise<boolean> {
+/** Like `checkEmptyDataDir`, for a separate WAL directory. */
+export async function checkEmptyWalDir({ files, dataDir, walDir }: RestoreDirectories): Promise<boolean> {
   if (walDir === '' || (await files.stat(walDir)) === undefined) return false
   const names = await listWithoutLocks(files, walDir)
   if (names.length === 0 || names.includes(claimFileName(dataDir))) return true

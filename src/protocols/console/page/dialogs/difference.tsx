@@ -1,4 +1,4 @@
-/** The full difference that an edit makes to one key. A preview carries only excerpts, so the values are read here. */
+/** The full diff of one key in an edit. A preview carries only excerpts, so the values are read here. */
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import type { Edit, KeyChange } from '../../messages.ts'
 import { decodeBase64, range } from '../server/etcd.ts'
