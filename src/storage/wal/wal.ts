@@ -25,10 +25,10 @@ import {
 import { WalClosedError, WalWriteError } from './errors.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
 import {
-  stateAfterEntry,
-  stateAfterReceivedSnapshot,
   committedIndex,
   type LogState,
+  stateAfterEntry,
+  stateAfterReceivedSnapshot,
   validateEntry,
   validateHardState,
   validateLocalSnapshot,

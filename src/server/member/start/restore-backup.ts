@@ -21,10 +21,10 @@ import { restoringName } from './data-directory.ts'
 import { type BackupState, importBackup } from './import-backup.ts'
 import { initializeMember } from './initialize-member.ts'
 import {
-  claimWalDir,
-  clearDirectory,
   checkEmptyDataDir,
   checkEmptyWalDir,
+  claimWalDir,
+  clearDirectory,
   type RestoreDirectories,
   releaseWalDir,
 } from './restore-directories.ts'
