@@ -32,6 +32,9 @@ for (const [text, error] of [
   ['2026-02-30T14:05Z', /no such date/],
   ['2026-12-17T25:05Z', /no such date/],
   ['1 month ago', /not a duration/],
+  ['6M ago', /not a duration/],
+  ['2026-12-17T14050Z', /not a date/],
+  ['1798249300', /not a date/],
   ['10 ago', /not a duration/],
 ] as const) {
   test(`${JSON.stringify(text)} is rejected`, () => assert.throws(() => parseTime(text, wanted), error))

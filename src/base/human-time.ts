@@ -9,10 +9,12 @@ const unitsMs: readonly (readonly [name: RegExp, ms: number])[] = [
 ]
 
 const datePattern =
-  /^(\d{4})-?(\d\d)-?(\d\d)(?:[t ]\s*(\d\d?):?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?\s*(?:(z|utc|gmt)?\s*([+-]\d\d)?:?(\d\d)?(?: utc)?)$/
+  /^(\d{4})-?(\d\d)-?(\d\d)(?:[t ]\s*(\d\d|\d(?=:)):?(\d\d)(?::?(\d\d)(?:[.,](\d+))?)?)?\s*(?:(z|utc|gmt)?\s*([+-]\d\d)?:?(\d\d)?(?: utc)?)$/
 
 /** Parses a Go duration, and also `3d`, `2 hours` and `1 hour 30 minutes`. Returns undefined for anything else. */
 export function parseLongDuration(text: string): number | undefined {
+  // Elsewhere `6M` means six months.
+  if (/\d\s*M\b/.test(text)) return undefined
   const parts = [...text.toLowerCase().matchAll(/\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gy)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('').length !== text.length) return undefined
   let totalMs = 0
@@ -33,12 +35,12 @@ export function parseTime(given: string, nowMs: number): number {
   const invalid = (problem: string): Error =>
     new Error(`${problem}: write 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:00' or '10m ago'`)
   if (text.endsWith(' ago')) {
-    const agoMs = parseLongDuration(text.slice(0, -' ago'.length))
+    const agoMs = parseLongDuration(given.trim().slice(0, -' ago'.length))
     if (agoMs === undefined) throw invalid('not a duration')
     return Math.floor(nowMs - agoMs)
   }
   const match = datePattern.exec(text)
-  if (match === null) throw invalid('not a date and time with UTC or a numeric offset')
+  if (match === null || /^\d{9,}$/.test(text)) throw invalid('not a date and time with UTC or a numeric offset')
   const [, year, month, day, hour, minute, second = '00', fraction = '', utc, offsetHours, offsetMinutes] = match
   if (hour === undefined) throw invalid('ambiguous without a time of day')
   if (offsetHours === undefined && (utc === undefined || offsetMinutes !== undefined)) {

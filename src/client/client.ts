@@ -10,13 +10,21 @@ import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/r
 import { checkOptions } from './arguments.ts'
 import { Auth } from './auth.ts'
 import { Cluster } from './cluster.ts'
+import type { Election } from './election.ts'
 import { callError } from './errors.ts'
 import { KeyPrefix } from './key-prefix.ts'
+import type { Bytes } from './keys.ts'
 import { Maintenance } from './maintenance.ts'
 import { Namespace } from './namespace.ts'
+import type { Session, SessionOptions } from './session.ts'
 import { type CallOptions, type ClientOptions, callRules, Transport } from './transport.ts'
+import type { Watch, WatchOptions } from './watch.ts'
 
 export class Client extends Namespace implements AsyncDisposable {
+  // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are repeated here so that this class's own
+  // declaration keeps the whole API of release 0.1.
+  declare readonly kv: Namespace['kv']
+  declare readonly leases: Namespace['leases']
   readonly cluster: Cluster
   readonly maintenance: Maintenance
   readonly auth: Auth
@@ -43,6 +51,18 @@ export class Client extends Namespace implements AsyncDisposable {
 
   setEndpoints(endpoints: readonly string[] | string): void {
     this.#transport.setEndpoints(endpoints)
+  }
+
+  override watch(key: Bytes, options?: WatchOptions): Watch {
+    return super.watch(key, options)
+  }
+
+  override session(options?: SessionOptions & CallOptions): Promise<Session<this>> {
+    return super.session(options)
+  }
+
+  override election(name: string): Election {
+    return super.election(name)
   }
 
   /** Calls any unary method with raw protobuf messages, using this client's timeouts, retries and credentials. */

@@ -143,6 +143,13 @@ test('an archive in S3 has one archiver, restores, and contains no credentials',
     assert.equal(status, 0, stderr)
     outputs.push(stdout + stderr)
   }
+  await using other = await TestServer.start()
+  const revert = ['archive', 'revert', 's3://backups/berlin', 'k', '--to-revision=1', `--endpoints=${other.endpoint}`]
+  const { KEELSONCTL_ENDPOINTS: _, ...withoutEndpoints } = env
+  assert.match(
+    (await runKeelsonctl(revert, { env: withoutEndpoints })).stderr,
+    /the archive is of cluster \w+, but --endpoints is/,
+  )
   const { hash, revision } = await fingerprintCluster(client)
   assert.equal(outputs.at(-1), `${hash}, ${revision}, -1\n`)
   assert.ok(!outputs.join().includes(secretAccessKey))

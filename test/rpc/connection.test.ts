@@ -339,7 +339,7 @@ for (const { is, next } of broken) {
     const kv = {
       ...kvHandlers(fakeMemberPort()),
       range: (_: unknown, call: UnaryCall<RangeResponseInit>) =>
-        call.replyInParts?.({ bytes: 1_000, next: () => parts.shift() ?? next(), close: () => closed++ }),
+        call.replyInChunks?.({ bytes: 1_000, next: () => parts.shift() ?? next(), close: () => closed++ }),
     }
     const raw = new RawConnection([hostService(KvService, kv, openGate)]).sendPreface()
     raw.send(raw.callHead(1, rangePath), messageFrame(1, RangeRequest.encode({ key: 'a' })))

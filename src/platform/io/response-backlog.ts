@@ -8,7 +8,7 @@ export interface ResponseBacklog {
   /** True if the client has so many unsent responses that a large one must wait. */
   readonly isBehind: boolean
   /** Calls `next` once the client has caught up, and never if it disconnects. */
-  whenTaken(next: () => void): void
+  whenDrained(next: () => void): void
   /** Counts bytes that the handler holds for this response, until they are written or the request is over. */
   reserve(bytes: number): void
 }

@@ -36,7 +36,7 @@ function put(store: TestStore['store'], i: number, text: string): void {
 class PartedCall extends FakeCall {
   parts: ChunkedResponse<unknown> | undefined
 
-  replyInParts(parts: ChunkedResponse<unknown>): void {
+  replyInChunks(parts: ChunkedResponse<unknown>): void {
     this.parts = parts
   }
 }

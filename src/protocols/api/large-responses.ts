@@ -76,7 +76,7 @@ export class LargeResponses {
     const proceed = (): void => {
       if (!call.canceled) runOrFail(call, next)
     }
-    const waitForClient = (): void => (call.isBehind === true ? call.whenTaken?.(proceed) : proceed())
+    const waitForClient = (): void => (call.isBehind === true ? call.whenDrained?.(proceed) : proceed())
     if (isOverBudget && expected === SizeClass.Lists) this.#pinnedBudget.whenCapacity(client, waitForClient)
     else waitForClient()
   }
@@ -99,11 +99,11 @@ export class LargeResponses {
     response: RangeResponseInit,
   ): number {
     const bytes = sumKvBytes(read.kvs)
-    if (bytes < chunkingThresholdBytes || call.replyInParts === undefined) call.reply(response)
-    else if (isResumableRange(request)) call.replyInParts(this.#createEvictable(request, read, response))
+    if (bytes < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
+    else if (isResumableRange(request)) call.replyInChunks(this.#createEvictable(request, read, response))
     else {
       const parts = splitIntoChunks(response, read.kvs, kvBytes, (kvs) => ({ kvs }))
-      call.replyInParts(this.#createPinned(call, RangeResponse, response, parts))
+      call.replyInChunks(this.#createPinned(call, RangeResponse, response, parts))
     }
     return bytes
   }
@@ -114,16 +114,16 @@ export class LargeResponses {
     { prevKvs }: DeleteRangeResult,
     response: DeleteRangeResponseInit,
   ): void {
-    if (sumKvBytes(prevKvs) < chunkingThresholdBytes || call.replyInParts === undefined) call.reply(response)
+    if (sumKvBytes(prevKvs) < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
     else {
       const parts = splitIntoChunks(response, prevKvs, kvBytes, (kvs) => ({ prevKvs: kvs }))
-      call.replyInParts(this.#createPinned(call, DeleteRangeResponse, response, parts))
+      call.replyInChunks(this.#createPinned(call, DeleteRangeResponse, response, parts))
     }
   }
 
   /** Sends a transaction response, in chunks if it is large. The result of a single operation is never split. */
   txn(call: UnaryCall<TxnResponseInit>, result: TxnResult, response: TxnResponseInit): void {
-    if (txnBytes(result) < chunkingThresholdBytes || call.replyInParts === undefined) call.reply(response)
+    if (txnBytes(result) < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
     else {
       const { responses = [] } = response
       const parts = splitIntoChunks(
@@ -132,7 +132,7 @@ export class LargeResponses {
         () => responseChunkBytes,
         (some) => ({ responses: some }),
       )
-      call.replyInParts(this.#createPinned(call, TxnResponse, response, parts))
+      call.replyInChunks(this.#createPinned(call, TxnResponse, response, parts))
     }
   }
 

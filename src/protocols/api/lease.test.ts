@@ -42,7 +42,7 @@ test('grant: an excessive TTL is rejected, but a full store or an alarm is repor
   assert.equal(tooLong.failure?.message, 'etcdserver: too large lease TTL')
   const full = await ask('leaseGrant', request, { checkQuota: () => new RequestError('NoSpace') })
   assert.equal(full.failure?.message, 'etcdserver: mvcc: database space exceeded')
-  const corrupt = await ask('leaseGrant', request, { refusedByAlarm: () => new RequestError('Corrupt') })
+  const corrupt = await ask('leaseGrant', request, { checkAlarms: () => new RequestError('Corrupt') })
   assert.equal(corrupt.failure?.message, 'etcdserver: corrupt cluster')
 })
 

@@ -85,7 +85,7 @@ function rejectExcessiveTtl(
   const fail = (error: unknown): void => call.fail(error)
   whenAuthorized(backend, call, 'anybody', fail, () => {
     backend.linearize(call, (error) => {
-      fail(error ?? backend.refusedByAlarm({ case: 'leaseGrant', value }) ?? new RequestError('LeaseTtlTooLarge'))
+      fail(error ?? backend.checkAlarms({ case: 'leaseGrant', value }) ?? new RequestError('LeaseTtlTooLarge'))
     })
   })
 }

@@ -55,10 +55,10 @@ export interface UnaryCall<Response> extends CallContext {
    */
   readonly isBehind?: boolean
   /** Calls `next` once the client has caught up, and never if it disconnects. */
-  whenTaken?(next: () => void): void
+  whenDrained?(next: () => void): void
   reply(response: Response): void
   /** Responds in chunks, with backpressure. Absent if the host supports only `reply`. */
-  replyInParts?(response: ChunkedResponse<Response>): void
+  replyInChunks?(response: ChunkedResponse<Response>): void
   /** Fails the call with the status that {@link toFailure} derives from the error. */
   fail(error: unknown): void
 }

@@ -36,19 +36,19 @@ class TracedCall<Response> implements UnaryCall<Response> {
   readonly span: CallSpan
   readonly #call: UnaryCall<Response>
   /** Set only if the host supports them. */
-  readonly whenTaken?: NonNullable<UnaryCall<Response>['whenTaken']>
-  readonly replyInParts?: NonNullable<UnaryCall<Response>['replyInParts']>
+  readonly whenDrained?: NonNullable<UnaryCall<Response>['whenDrained']>
+  readonly replyInChunks?: NonNullable<UnaryCall<Response>['replyInChunks']>
   #ended = false
 
   constructor(call: UnaryCall<Response>, span: CallSpan) {
     this.#call = call
     this.span = span
     call.onCancel(() => this.#end(Code.Canceled))
-    if (call.whenTaken !== undefined) this.whenTaken = (next) => call.whenTaken?.(next)
-    if (call.replyInParts === undefined) return
-    this.replyInParts = (response) => {
+    if (call.whenDrained !== undefined) this.whenDrained = (next) => call.whenDrained?.(next)
+    if (call.replyInChunks === undefined) return
+    this.replyInChunks = (response) => {
       this.#end(Code.OK)
-      call.replyInParts?.(response)
+      call.replyInChunks?.(response)
     }
   }
 

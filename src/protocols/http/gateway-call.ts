@@ -127,8 +127,8 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
     return this.wire.backlog?.isBehind ?? false
   }
 
-  whenTaken(next: () => void): void {
-    this.wire.backlog?.whenTaken(next)
+  whenDrained(next: () => void): void {
+    this.wire.backlog?.whenDrained(next)
   }
 
   reply(response: unknown): void {
@@ -138,7 +138,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
     this.wire.respond(200, body)
   }
 
-  replyInParts(chunked: ChunkedResponse<unknown>): void {
+  replyInChunks(chunked: ChunkedResponse<unknown>): void {
     if (this.over) {
       chunked.close()
       return

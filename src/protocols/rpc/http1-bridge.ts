@@ -80,7 +80,7 @@ export class Http1Bridge {
       this.#waiting.delete(socket)
       if (next?.isBehind === true) {
         this.#blocked.set(socket, streams)
-        next.whenTaken(() => {
+        next.whenDrained(() => {
           this.#blocked.delete(socket)
           this.#beginFirst(socket, streams)
         })
@@ -136,8 +136,8 @@ class BridgedStream extends Stream implements ResponseBacklog {
     return this.connection.backlog.isBehind
   }
 
-  whenTaken(next: () => void): void {
-    this.connection.backlog.whenTaken(next)
+  whenDrained(next: () => void): void {
+    this.connection.backlog.whenDrained(next)
   }
 
   reserve(bytes: number): void {

@@ -414,8 +414,8 @@ export class Host implements MemberPort {
     return this.#member?.checkQuota(costBytes)
   }
 
-  refusedByAlarm(request: CommandRequest): RequestError | undefined {
-    return this.#member?.refusedByAlarm(request)
+  checkAlarms(request: CommandRequest): RequestError | undefined {
+    return this.#member?.checkAlarms(request)
   }
 
   propose<K extends keyof CommandResults>(

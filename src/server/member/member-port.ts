@@ -252,7 +252,7 @@ export interface MemberPort {
   /** Returns `NoSpace` and raises this member's alarm if the request would grow a store that is over its quota. */
   checkQuota(costBytes: number): RequestError | undefined
   /** Returns an error if an active alarm blocks this command. */
-  refusedByAlarm(request: CommandRequest): RequestError | undefined
+  checkAlarms(request: CommandRequest): RequestError | undefined
 
   /** Replicates and applies a command, then passes its result to `done`. */
   propose<K extends keyof CommandResults>(

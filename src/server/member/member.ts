@@ -300,7 +300,7 @@ export class Member implements MemberPort {
     return this.background.space.check(costBytes)
   }
 
-  refusedByAlarm(request: CommandRequest): RequestError | undefined {
+  checkAlarms(request: CommandRequest): RequestError | undefined {
     const reason = checkBlockingAlarm(this.machine.alarms, request)
     return reason === undefined ? undefined : new RequestError(reason)
   }

@@ -19,7 +19,7 @@ import { type Permission, PermissionType, Role, User } from '../../generated/aut
 import type { AuthUserAddRequest, AuthUserChangePasswordRequest } from '../../generated/etcdserverpb/auth.ts'
 import type { Counts } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
-import { spaceBody, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { maxKeyBytes } from '../../storage/engine/row-envelope.ts'
 import { Grants, isGrantable, type Range } from './grants.ts'
 import { MeasuredMap } from './measured-map.ts'
@@ -299,7 +299,7 @@ export class AuthStore {
       this.#counts.add('roles', rows.length)
     }
     for await (const rows of engine.scan(spaceRange('authSettings'))) {
-      for (const { key, value } of rows) this.#restoreSetting(spaceBody('authSettings', key), value)
+      for (const { key, value } of rows) this.#restoreSetting(keyWithoutPrefix('authSettings', key), value)
       this.#counts.add('authSettings', rows.length)
     }
   }

@@ -11,7 +11,7 @@ import { assert } from '../../base/assert.ts'
 import type { AlarmType as WireAlarm } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Counts } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
-import { spaceBody, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 
 export type AlarmType = Exclude<WireAlarm, typeof WireAlarm.NONE>
 
@@ -74,7 +74,7 @@ export class Alarms {
     assert(this.#active.size === 0, 'alarms are restored once', this.#active.size)
     for await (const rows of engine.scan(spaceRange('alarms'))) {
       for (const { key } of rows) {
-        const body = spaceBody('alarms', key)
+        const body = keyWithoutPrefix('alarms', key)
         this.#active.set(body, parseBody(body))
       }
       this.#counts.add('alarms', rows.length)

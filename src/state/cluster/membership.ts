@@ -15,7 +15,7 @@ import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
 import type { Counts } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
-import { idKey, parseIdKey, spaceBody, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { computeClusterId, memberId } from './ids.ts'
 import { decodeLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
@@ -253,7 +253,7 @@ export class Membership implements Members {
       this.#counts.add('removedMembers', rows.length)
     }
     for await (const rows of engine.scan(spaceRange('cluster'))) {
-      for (const { key, value } of rows) this.#restoreSetting(spaceBody('cluster', key), value)
+      for (const { key, value } of rows) this.#restoreSetting(keyWithoutPrefix('cluster', key), value)
       this.#counts.add('cluster', rows.length)
     }
     this.#onChange()

@@ -4,12 +4,12 @@ import fc from 'fast-check'
 import {
   idKey,
   keyspace,
+  keyWithoutPrefix,
   parseIdKey,
   parseRevisionKey,
   replicatedSpaces,
   revisionKey,
   revisionRange,
-  spaceBody,
   spaceKey,
   spaceNames,
   spaceOf,
@@ -42,7 +42,7 @@ test("a key falls within its own space's range and no other", () => {
     fc.property(fc.constantFrom(...spaceNames), bytes, (space, body) => {
       const key = spaceKey(space, body)
       assert.equal(spaceOf(key), space)
-      assert.equal(spaceBody(space, key), body.toString('latin1'))
+      assert.equal(keyWithoutPrefix(space, key), body.toString('latin1'))
       assert.deepEqual(spaceKey(space, body.toString('latin1')), key)
       for (const other of spaceNames) {
         const { from, to } = spaceRange(other)

@@ -70,7 +70,7 @@ export function spaceKey(space: SpaceName, body: string | Buffer): Buffer {
 }
 
 /** Returns the part of a key after the prefix, as Latin-1. */
-export function spaceBody(space: SpaceName, key: Buffer): string {
+export function keyWithoutPrefix(space: SpaceName, key: Buffer): string {
   assert(key[0] === keyspace[space].prefix, `the key is in key space ${space}`, key[0])
   return key.toString('latin1', 1)
 }

@@ -4,7 +4,7 @@
  * The CRC chain links records and skips flush markers. A record is therefore final as soon as it is added, although the
  * length, offset and segment of its flush are known only when the flush starts.
  */
-import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMark } from './entry.ts'
+import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMarker } from './entry.ts'
 import { flushAlignment, flushMarkBytes, putFlushMark } from './flush-mark.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
 import { type LogState, stateAfterEntry, stateAfterReceivedSnapshot } from './replay.ts'
@@ -83,7 +83,7 @@ export class Batch {
     if (hardState !== undefined) this.#addHardState(hardState)
   }
 
-  addSnapshot(mark: SnapshotMark): void {
+  addSnapshot(mark: SnapshotMarker): void {
     this.#addSnapshot('snapshot', mark)
   }
 
@@ -102,7 +102,7 @@ export class Batch {
     return this.#bytes.length <= maxReusedBufferBytes ? this.#bytes : undefined
   }
 
-  #addSnapshot(kind: 'snapshot' | 'restart', mark: SnapshotMark): void {
+  #addSnapshot(kind: 'snapshot' | 'restart', mark: SnapshotMarker): void {
     const record = { kind, mark }
     const size = recordBytes(record)
     this.#reserve(size)

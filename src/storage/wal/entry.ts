@@ -38,7 +38,7 @@ export interface HardState {
 }
 
 /** A snapshot marker. The state up to `index` is stored elsewhere, so earlier entries are not needed at startup. */
-export interface SnapshotMark {
+export interface SnapshotMarker {
   readonly index: number
   readonly term: number
   /** The membership at `index`, as encoded by the member. */
@@ -53,7 +53,7 @@ export interface LogWrite {
   /** Its commit index must not exceed the last index of the log. */
   readonly hardState?: HardState | undefined
   /** A snapshot received from the leader. It replaces the whole log before `entries` are appended. */
-  readonly snapshot?: SnapshotMark | undefined
+  readonly snapshot?: SnapshotMarker | undefined
   /**
    * If false, the write is not awaited and is persisted with the next synced write. Used when only the commit index
    * changes.
@@ -62,4 +62,4 @@ export interface LogWrite {
 }
 
 export const emptyHardState: HardState = { term: 0, vote: 0n, commit: 0 }
-export const noSnapshot: SnapshotMark = { index: 0, term: 0, data: Buffer.alloc(0) }
+export const noSnapshot: SnapshotMarker = { index: 0, term: 0, data: Buffer.alloc(0) }

@@ -11,7 +11,7 @@
  */
 import { assert, defined, unreachable } from '../../base/assert.ts'
 import { crc32c } from '../../base/crc32c.ts'
-import type { EntryType, HardState, LogEntry, LogSlot, SnapshotMark } from './entry.ts'
+import type { EntryType, HardState, LogEntry, LogSlot, SnapshotMarker } from './entry.ts'
 
 const recordAlignment = 8
 /** The length and CRC fields. */
@@ -41,7 +41,7 @@ export type LogRecord =
   | { readonly kind: 'entry'; readonly entry: LogEntry }
   | { readonly kind: 'slot'; readonly slot: LogSlot }
   | { readonly kind: 'hardState'; readonly hardState: HardState }
-  | { readonly kind: 'snapshot' | 'restart'; readonly mark: SnapshotMark }
+  | { readonly kind: 'snapshot' | 'restart'; readonly mark: SnapshotMarker }
 
 export function alignUp(bytes: number, alignment: number): number {
   const over = bytes % alignment
@@ -98,7 +98,7 @@ export function putSnapshot(
   bytes: Buffer,
   at: number,
   chain: number,
-  { kind, mark }: { kind: 'snapshot' | 'restart'; mark: SnapshotMark },
+  { kind, mark }: { kind: 'snapshot' | 'restart'; mark: SnapshotMarker },
 ): number {
   putTermAndIndex(bytes, at, mark.term, mark.index)
   return putRecord(bytes, at, chain, recordKinds[kind], 0, mark.data)

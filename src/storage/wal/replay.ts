@@ -11,14 +11,14 @@
  * 2. The hard state's term and the snapshot index never decrease.
  * 3. A commit index or a local snapshot is never beyond the last index at the time it is recorded.
  */
-import type { HardState, LogEntry, LogSlot, SnapshotMark } from './entry.ts'
+import type { HardState, LogEntry, LogSlot, SnapshotMarker } from './entry.ts'
 import type { LogRecord } from './record.ts'
 import type { SegmentHeader } from './segment.ts'
 
 /** The log's state without its entries. Immutable. */
 export interface LogState {
   readonly hardState: HardState
-  readonly snapshot: SnapshotMark
+  readonly snapshot: SnapshotMarker
   readonly lastIndex: number
 }
 
@@ -50,7 +50,7 @@ export function validateHardState(state: LogState, { term, commit }: HardState):
 }
 
 /** Validates a locally taken snapshot. */
-export function validateLocalSnapshot(state: LogState, { index }: SnapshotMark): string | undefined {
+export function validateLocalSnapshot(state: LogState, { index }: SnapshotMarker): string | undefined {
   if (index < state.snapshot.index)
     return `a snapshot at index ${index} cannot follow the snapshot at ${state.snapshot.index}`
   if (index > state.lastIndex) return `a snapshot at index ${index} in a log that ends at ${state.lastIndex}`
@@ -58,13 +58,13 @@ export function validateLocalSnapshot(state: LogState, { index }: SnapshotMark):
 }
 
 /** Validates a snapshot received from the leader. */
-export function validateReceivedSnapshot(state: LogState, { index }: SnapshotMark): string | undefined {
+export function validateReceivedSnapshot(state: LogState, { index }: SnapshotMarker): string | undefined {
   if (!Number.isSafeInteger(index) || index < state.snapshot.index)
     return `a snapshot at index ${index} cannot follow the snapshot at ${state.snapshot.index}`
   return undefined
 }
 
-export function stateAfterReceivedSnapshot(state: LogState, snapshot: SnapshotMark): LogState {
+export function stateAfterReceivedSnapshot(state: LogState, snapshot: SnapshotMarker): LogState {
   return { hardState: state.hardState, snapshot, lastIndex: snapshot.index }
 }
 

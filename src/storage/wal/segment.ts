@@ -6,7 +6,7 @@
  * so a missing or truncated file is detected.
  */
 import { crc32c } from '../../base/crc32c.ts'
-import type { HardState, SnapshotMark } from './entry.ts'
+import type { HardState, SnapshotMarker } from './entry.ts'
 import { flushAlignment } from './flush-mark.ts'
 import {
   alignUp,
@@ -37,7 +37,7 @@ export interface SegmentHeader {
   /** The CRC at the end of the previous segment, which seeds the first record of this one. */
   readonly chain: number
   readonly hardState: HardState
-  readonly snapshot: SnapshotMark
+  readonly snapshot: SnapshotMarker
   readonly metadata: Buffer
   readonly fastPath: boolean
 }

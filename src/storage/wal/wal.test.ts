@@ -8,7 +8,7 @@ import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import type { HardState, LogEntry, LogWrite, SnapshotMark } from './entry.ts'
+import type { HardState, LogEntry, LogWrite, SnapshotMarker } from './entry.ts'
 import { WalClosedError, WalWriteError } from './errors.ts'
 import { type OpenedWal, Wal, type WalOptions } from './wal.ts'
 
@@ -39,7 +39,7 @@ function hardState(term: number, commit: number, vote = 0n): HardState {
   return { term, vote, commit }
 }
 
-function mark(index: number, term = 1): SnapshotMark {
+function mark(index: number, term = 1): SnapshotMarker {
   return { index, term, data: Buffer.from(`voters at ${index}`) }
 }
 

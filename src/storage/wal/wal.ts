@@ -20,7 +20,7 @@ import {
   type LogSlot,
   type LogWrite,
   noSnapshot,
-  type SnapshotMark,
+  type SnapshotMarker,
 } from './entry.ts'
 import { WalClosedError, WalWriteError } from './errors.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
@@ -79,7 +79,7 @@ export interface OpenedWal {
   readonly metadata: Buffer
   readonly hardState: HardState
   /** Index and term are 0 if there is no snapshot. */
-  readonly snapshot: SnapshotMark
+  readonly snapshot: SnapshotMarker
   /** Consecutive entries, starting at `snapshot.index + 1`. */
   readonly entries: LogEntry[]
   /** The slots at uncommitted indexes. */
@@ -251,7 +251,7 @@ export class Wal {
    * Records that a local snapshot covers everything up to its index. Later entries are kept. Resolves once the marker
    * is durable. A snapshot received from the leader goes through `append` instead.
    */
-  markSnapshot(mark: SnapshotMark): Promise<void> {
+  markSnapshot(mark: SnapshotMarker): Promise<void> {
     const rejection = this.#unavailableError()
     if (rejection !== undefined) return Promise.reject(rejection)
     const fault = validateLocalSnapshot(this.#filling.state, mark)

@@ -9,10 +9,14 @@ import {
   openArchive,
   startArchiver,
 } from '../../../test/support/archive.ts'
+import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
 import { segmentName } from './archive.ts'
-import { ArchiveInUse } from './chain-writer.ts'
+import { saveBase } from './base.ts'
+import { ArchiveInUse, storeSegment } from './chain-writer.ts'
+import { applyRetention } from './retention.ts'
+import { compressRecords } from './segment.ts'
 import { verifyArchive } from './verify.ts'
 
 describe('an archive', { concurrency: true }, () => {
@@ -97,6 +101,61 @@ describe('an archive', { concurrency: true }, () => {
     const [older, newer] = extents
     assert.ok(older?.last !== undefined && newer !== undefined && older.last.revision >= newer.first.revision)
     assert.equal(newer.first.history, 1)
+  })
+
+  test('rejects a time at which the archiver was down, and keeps the TTL of a lease that ended meanwhile', async (t) => {
+    await using server = await TestServer.start()
+    const client = server.client()
+    const archive = await openArchive(testDirectory(t))
+    const { id: leaseId } = await client.leases.grant(3600)
+    const before = startArchiver(archive, server.endpoints)
+    await before.catchUp()
+    await before.stop()
+    await client.kv.put('key', 'value', { leaseId })
+    await client.leases.revoke(leaseId)
+    const timeMs = before.archiver.completeUntilMs + 2100
+    await eventually('the outage has lasted long enough', () => Date.now() > timeMs || undefined)
+    await using after = startArchiver(archive, server.endpoints)
+    await after.catchUp()
+    await after.stop()
+    await assert.rejects(fingerprintArchive(archive, { timeMs }), /was disconnected at .* give a revision from 1 to 3/)
+    assert.deepEqual((await fingerprintArchive(archive, { revision: 2 })).leases, [`${leaseId} 3600`])
+    assert.equal((await fingerprintArchive(archive, { timeMs: after.archiver.completeUntilMs })).revision, 3)
+  })
+
+  test('does not go back to a base that is older than the end of the previous generation', async (t) => {
+    await using server = await TestServer.start()
+    const client = server.client()
+    const archive = await openArchive(testDirectory(t))
+    const running = startArchiver(archive, server.endpoints)
+    await running.until('the base is saved', () => running.archiver.revision > 0)
+    const base = await saveBase(archive, client, 2, AbortSignal.timeout(60_000))
+    await client.kv.put('key', 'value')
+    await running.catchUp()
+    await running.stop()
+    await storeSegment(archive, { ...base, history: 1 }, await compressRecords([]))
+    assert.equal((await fingerprintArchive(archive, {})).revision, 2)
+  })
+
+  test('deletes neither the last intact base nor the bases of a cluster that was just replaced', async (t) => {
+    const directory = testDirectory(t)
+    const archive = await openArchive(directory)
+    const addBase = async (server: TestServer, generation: number) => {
+      const header = await saveBase(archive, server.client(), generation, AbortSignal.timeout(60_000))
+      await storeSegment(archive, header, await compressRecords([]))
+      return header.base
+    }
+    const keepOne = () => applyRetention(archive, { generations: 1 }, Date.now())
+    await using old = await TestServer.start()
+    await using current = await TestServer.start()
+    await addBase(old, 1)
+    await addBase(current, 2)
+    assert.deepEqual(await keepOne(), [])
+    await truncate(join(directory, await addBase(current, 3)), 100)
+    await assert.rejects(keepOne(), /snap is truncated/)
+    await addBase(current, 4)
+    assert.deepEqual(await applyRetention(archive, { ms: 3_600_000 }, Date.now()), [])
+    assert.deepEqual(await keepOne(), [1, 2, 3])
   })
 
   test('stops the second of two archivers, and stays intact', async (t) => {

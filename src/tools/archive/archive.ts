@@ -52,13 +52,13 @@ const pad = (number: number): string => String(number).padStart(8, '0')
 export const segmentName = (generation: number, number: number): string => `${pad(generation)}-${pad(number)}.seg`
 export const deletionMarkerName = (generation: number): string => `${pad(generation)}-deleting`
 
-/** Unique for each attempt, because a base is written before its generation is won. */
+/** Unique for each attempt, because a base is written before the archiver knows whether it can commit that generation. */
 export function newBaseName(generation: number): string {
   return `${pad(generation)}-base-${randomBytes(6).toString('hex')}.snap`
 }
 
 /** Classifies a file name. Returns undefined for a file that the archiver did not create. */
-export function parseName(
+export function parseFileName(
   name: string,
 ): { readonly generation: number; readonly segment: number | undefined } | undefined {
   const match =
@@ -108,7 +108,7 @@ export class Archive {
     const names = paths.map((path) => path.slice(this.location.length)).sort()
     const segments = new Map<number, number[]>()
     for (const name of names) {
-      const { generation = 0, segment } = parseName(name) ?? {}
+      const { generation = 0, segment } = parseFileName(name) ?? {}
       if (segment === undefined) continue
       const numbers = segments.get(generation) ?? []
       segments.set(generation, numbers)
@@ -155,8 +155,8 @@ export class Archive {
   }
 
   /** Returns a base as a local file, downloading it if necessary. */
-  fetchBase(name: string): Promise<LocalCopy> {
-    return localCopy(this.location + name, this.#flags, this.#environment)
+  fetchBase(name: string, signal?: AbortSignal): Promise<LocalCopy> {
+    return localCopy(this.location + name, this.#flags, this.#environment, signal)
   }
 
   damaged(name: string, problem: string, cause?: unknown): ArchiveDamaged {

@@ -31,6 +31,7 @@ export interface ArchiverOptions {
 /** An idle archiver writes an empty segment this often, so that recent times stay restorable. */
 const heartbeatMs = 60_000
 const pollMs = 50
+const slowStoreMs = 10_000
 
 /** The generation that is being written. */
 interface OpenGeneration {
@@ -63,17 +64,19 @@ export class Archiver {
   /** @throws ArchiveInUse; Error if the cluster or the store fails at the start, or the store at the final write */
   async run(): Promise<void> {
     const { archive, client, signal } = this.#options
+    let deletion: Promise<void> | undefined
     try {
       await readStatus(client, signal)
       await archive.createDirectory()
-      const { nextId, resumed } = await this.#findNewest()
-      let current = resumed ?? (await this.#commit(await saveBase(archive, client, nextId, signal)))
+      const { nextId, resumed, sealed } = await this.#findNewest()
+      let current = resumed ?? (await this.#commit(await saveBase(archive, client, nextId, signal), sealed))
       for (;;) {
-        await this.#deleteExpired()
+        deletion = this.#deleteExpired()
         const nextBase = await this.#follow(current)
+        await deletion
         const { writer } = current
         writer.cut({ sealed: true })
-        await this.#retry('store a segment', signal, () => writer.flush())
+        await this.#flush(writer, signal)
         const id = writer.stored.generation + 1
         const base = nextBase ?? (await this.#retry('save a base', signal, () => saveBase(archive, client, id, signal)))
         current = await this.#commit(base)
@@ -82,9 +85,14 @@ export class Archiver {
       if (!signal.aborted || error instanceof ArchiveInUse) throw error
     }
     await this.#storeRest()
+    await deletion
   }
 
-  async #findNewest(): Promise<{ readonly nextId: number; readonly resumed?: OpenGeneration }> {
+  async #findNewest(): Promise<{
+    readonly nextId: number
+    readonly resumed?: OpenGeneration
+    readonly sealed?: SegmentHeader
+  }> {
     const { archive, logger } = this.#options
     const generation = (await archive.list()).generations.at(-1)
     if (generation === undefined) return { nextId: 1 }
@@ -95,7 +103,7 @@ export class Archiver {
       if (!(await archive.exists(first.header.base))) throw archive.damaged(first.header.base, 'is missing')
       if (last.header.number !== generation.segments.at(-1))
         throw new ArchiveDamaged(`generation ${generation.id} lacks a segment`)
-      if (last.header.sealed) return { nextId }
+      if (last.header.sealed) return { nextId, sealed: last.header }
       logger.info('resuming the archive', { generation: generation.id, revision: last.header.revision })
       return { nextId, resumed: this.#open(last, first.header) }
     } catch (error) {
@@ -105,7 +113,12 @@ export class Archiver {
     }
   }
 
-  async #commit(header: SegmentHeader): Promise<OpenGeneration> {
+  /** @param previous the end of the generation before, whose history continues if the base has the same last revision */
+  async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<OpenGeneration> {
+    const continues = (['clusterId', 'revision', 'lastRowDigest'] as const).every(
+      (field) => previous?.[field] === base[field],
+    )
+    const header = continues && previous !== undefined ? { ...base, history: previous.history } : base
     const { archive, logger, signal } = this.#options
     const body = await compressRecords([])
     const digest = await this.#retry('store a segment', signal, () => storeSegment(archive, header, body))
@@ -156,7 +169,7 @@ export class Archiver {
         dueMs = realClock.monotonicMs() + everyMs
         if (writer.hasRecords || writer.position.timeMs - writer.stored.timeMs >= heartbeatMs) writer.cut()
       }
-      await this.#retry('store a segment', signal, () => writer.flush())
+      await this.#flush(writer, signal)
     }
   }
 
@@ -185,6 +198,20 @@ export class Archiver {
     }
   }
 
+  /** A request to S3 takes minutes to time out, so a store that hangs is reported earlier. */
+  async #flush(writer: ChainWriter, signal: AbortSignal): Promise<void> {
+    if (!writer.hasQueuedSegments) return
+    const { logger } = this.#options
+    const warning = realClock.every(slowStoreMs, () =>
+      logger.warn('still waiting for the store', { revision: writer.stored.revision }),
+    )
+    try {
+      await this.#retry('store a segment', signal, () => writer.flush())
+    } finally {
+      warning.cancel()
+    }
+  }
+
   async #storeRest(): Promise<void> {
     const writer = this.#writer
     if (writer === undefined || writer.stored.sealed) return
@@ -198,7 +225,9 @@ export class Archiver {
       signal.throwIfAborted()
       const startMs = realClock.monotonicMs()
       try {
-        return await attempt()
+        const result = await attempt()
+        if (failures > 0) this.#options.logger.info(`able to ${action} again`)
+        return result
       } catch (error) {
         if (error instanceof ArchiveInUse || error instanceof HistoryBroken || signal.aborted) throw error
         this.totals.failures++

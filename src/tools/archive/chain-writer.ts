@@ -2,13 +2,13 @@
  * Appends segments to one generation.
  *
  * Records collect in memory until `cut`. The finished segments wait in a queue, so that the archiver keeps following, with
- * accurate arrival times, while the store is down. When the queue is full, the follower waits.
+ * accurate arrival times, while the store is down. When the queue is full, the follower disconnects.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
 import type { ChangeSink } from './follower.ts'
 import {
-  type Change,
+  type ArchiveRecord,
   compressRecords,
   encodeRecord,
   encodeSegment,
@@ -70,18 +70,21 @@ export class ChainWriter implements ChangeSink {
     return this.#queue.length > 0
   }
 
-  add(change: Change | undefined, position: Position): void {
+  get isFull(): boolean {
+    return this.#queue.reduce((sum, { bytes }) => sum + bytes, 0) > queueBytesMax
+  }
+
+  add(record: ArchiveRecord | undefined, position: Position): void {
     this.#position = position
-    if (change === undefined) return
-    const record = encodeRecord(change, position.timeMs)
-    this.#records.push(record)
-    this.#recordBytes += record.length
+    if (record === undefined) return
+    const bytes = encodeRecord(record)
+    this.#records.push(bytes)
+    this.#recordBytes += bytes.length
     if (this.#recordBytes >= segmentBytes) this.cut()
   }
 
   async ready(signal: AbortSignal): Promise<void> {
-    while (this.#queue.reduce((sum, { bytes }) => sum + bytes, 0) > queueBytesMax)
-      await delay(pollMs, undefined, { signal })
+    while (this.isFull) await delay(pollMs, undefined, { signal })
   }
 
   /** Finishes the current segment, even if it has no records, and queues it for `flush`. */

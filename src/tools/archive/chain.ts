@@ -2,7 +2,7 @@
 
 import { formatTime } from '../../base/human-time.ts'
 import { type Archive, ArchiveDamaged, type Generation, segmentName } from './archive.ts'
-import { continueRevisions } from './rows.ts'
+import { findLastIfConsecutive } from './rows.ts'
 import type { ArchiveRecord, SegmentHeader } from './segment.ts'
 
 export interface ChainLink {
@@ -48,7 +48,7 @@ export function withLastRestorablePoint(damage: ArchiveDamaged, last: SegmentHea
 function lastRevision(after: number, records: readonly ArchiveRecord[]): number | undefined {
   let last: number | undefined = after
   for (const record of records)
-    if ('events' in record && last !== undefined) last = continueRevisions(last, record.events)
+    if ('events' in record && last !== undefined) last = findLastIfConsecutive(last, record.events)
   return last
 }
 

@@ -9,12 +9,13 @@
  *  2. Each connection resumes at the last revision held, and compares it. A cluster restored from a backup can have the
  *     same id and revision numbers, but another history.
  *  3. A lease is reported before the first event that names it, and its end only after the events that deleted its keys.
+ *  4. Revisions that were written while the follower was disconnected are marked, because their arrival times are late.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, WatchCanceled } from '../../client/index.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
-import { continueRevisions, digestRow, encodeEventRow, keyValueOf } from './rows.ts'
-import type { Change, Position, StateChange } from './segment.ts'
+import { digestRow, encodeEventRow, eventKeyValue, findLastIfConsecutive } from './rows.ts'
+import type { ArchiveRecord, Change, Position, StateChange } from './segment.ts'
 import { readAuthBuckets, readAuthVersion, readCompactRevision, readGrantedTtl, readStatus } from './source.ts'
 
 /** The source no longer has the changes that follow the position. Only a new base can continue the archive. */
@@ -23,16 +24,15 @@ export class HistoryBroken extends Error {
 }
 
 export interface ChangeSink {
-  /** `position` includes the change. Without a change, it only confirms that nothing else has happened. */
-  add(change: Change | undefined, position: Position): void
+  /** `position` includes the record. Without a record, it only confirms that nothing else has happened. */
+  add(record: ArchiveRecord | undefined, position: Position): void
+  readonly isFull: boolean
   /** Resolves when the sink can take more. */
   ready(signal: AbortSignal): Promise<void>
 }
 
 const surveyMs = 1000
 const pollMs = 10
-/** For a lease that ended before its TTL could be read. Its keys expire this long after a restore. */
-const unknownTtlSeconds = 60
 const ttlRequestsInFlight = 256
 
 export class Follower {
@@ -46,6 +46,8 @@ export class Follower {
   readonly #recentLeases = new Set<bigint>()
   /** True once the current connection has shown that the source has the same history. */
   #isVerified = false
+  /** The source's revision at the start of the current connection. */
+  #catchUpRevision = 0
 
   constructor(client: Client, position: Position, sink: ChangeSink) {
     this.#client = client
@@ -58,7 +60,11 @@ export class Follower {
    * @throws HistoryBroken, or the error of the failed request
    */
   async run(signal: AbortSignal): Promise<never> {
-    await this.#readSourceStatus(signal)
+    await this.#sink.ready(signal)
+    this.#catchUpRevision = (await this.#readSourceStatus(signal)).revision
+    if (this.#catchUpRevision > this.#position.revision) {
+      this.#report({ state: { outageUntilRevision: this.#catchUpRevision } }, {}, this.#position.timeMs)
+    }
     this.#isVerified = this.#position.lastRowDigest === ''
     const stop = new AbortController()
     const abort = (): void => stop.abort(signal.reason)
@@ -92,7 +98,7 @@ export class Follower {
         // The client has reconnected by itself, without the comparison of invariant 2.
         if (created && ++connections > 1) break
         if (events.length > 0) await this.#onEvents(this.#isVerified ? events : this.#verify(events), signal)
-        await this.#sink.ready(signal)
+        if (this.#sink.isFull) throw new Error('the store does not keep up, so reading is paused')
       }
     } catch (error) {
       if (!(error instanceof WatchCanceled && error.compactRevision > 0)) throw error
@@ -106,7 +112,7 @@ export class Follower {
   /** Compares the revision that is already held, and returns the events after it. */
   #verify(events: readonly Event[]): readonly Event[] {
     const { revision, lastRowDigest } = this.#position
-    const heldCount = events.findLastIndex((event) => keyValueOf(event).modRevision === revision) + 1
+    const heldCount = events.findLastIndex((event) => eventKeyValue(event).modRevision === revision) + 1
     const last = events[heldCount - 1]
     if (last === undefined || digestRow(encodeEventRow(last)) !== lastRowDigest) {
       throw new HistoryBroken(`revision ${revision} of the cluster differs from the archived one`)
@@ -118,15 +124,16 @@ export class Follower {
   async #onEvents(events: readonly Event[], signal: AbortSignal): Promise<void> {
     const last = events.at(-1)
     if (last === undefined) return
-    const revision = continueRevisions(this.#position.revision, events)
+    const revision = findLastIfConsecutive(this.#position.revision, events)
     if (revision === undefined) throw new HistoryBroken(`the watch skipped a revision after ${this.#position.revision}`)
-    const named = new Set(events.map((event) => keyValueOf(event).lease))
+    const named = new Set(events.map((event) => eventKeyValue(event).lease))
     named.delete(0n)
     // Repeated because a survey can report the end of a lease with the same id during the wait.
     for (let unknown = this.#unknown(named); unknown.length > 0; unknown = this.#unknown(named)) {
       const granted = await this.#readTtls(unknown, signal)
       for (const id of unknown) this.#leases.add(id)
-      this.#report({ state: { granted: unknown.map((id) => [String(id), granted.get(id) ?? unknownTtlSeconds]) } })
+      const ttlUnknown = unknown.filter((id) => !granted.has(id)).map(String)
+      this.#report({ state: { granted: formatGrants(granted), ttlUnknown } })
     }
     for (const id of named) this.#recentLeases.add(id)
     this.#report({ events }, { revision, lastRowDigest: digestRow(encodeEventRow(last)) })
@@ -172,7 +179,7 @@ export class Follower {
     const isFirstList = !this.#hasListedLeases
     this.#hasListedLeases = true
     return {
-      ...(granted.size === 0 ? {} : { granted: [...granted].map(([id, ttl]) => [String(id), ttl] as const) }),
+      ...(granted.size === 0 ? {} : { granted: formatGrants(granted) }),
       ...(revoked.length === 0 ? {} : { revoked: revoked.map(String) }),
       ...(isFirstList ? { leases: [...existing].map(String) } : {}),
     }
@@ -196,9 +203,15 @@ export class Follower {
     return ttls
   }
 
-  /** Times never decrease, even if the system clock is set back. */
-  #report(change: Change | undefined, progress: Partial<Position> = {}, timeMs = Date.now()): void {
-    this.#position = { ...this.#position, ...progress, timeMs: Math.max(timeMs, this.#position.timeMs) }
-    this.#sink.add(change, this.#position)
+  /** The position's time never decreases, even if the system clock is set back. */
+  #report(change: Change | undefined, progress: Partial<Position> = {}, nowMs = Date.now()): void {
+    const position = { ...this.#position, ...progress }
+    const timeMs = Math.max(nowMs, position.timeMs)
+    this.#position = position.revision < this.#catchUpRevision ? position : { ...position, timeMs }
+    this.#sink.add(change && { ...change, timeMs }, this.#position)
   }
+}
+
+function formatGrants(ttls: ReadonlyMap<bigint, number>): [id: string, ttlSeconds: number][] {
+  return [...ttls].map(([id, ttl]) => [String(id), ttl])
 }

@@ -4,7 +4,7 @@ import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import { decodeRow, RowReader } from '../../state/mvcc/row.ts'
 import { parseRevisionKey, type RevisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
 import type { Replay } from './replay.ts'
-import { encodeEventRow, isDelete, keyValueOf } from './rows.ts'
+import { encodeEventRow, eventKeyValue, isDelete } from './rows.ts'
 
 export interface HistoryRow extends RevisionKey {
   /** The user's key. */
@@ -16,6 +16,7 @@ export interface HistoryRow extends RevisionKey {
 export async function* readHistory(replay: Replay, label: string): AsyncGenerator<readonly HistoryRow[]> {
   const reader = new RowReader()
   for await (const rows of replay.base.bolt.scan('key')) {
+    replay.throwIfAborted()
     yield rows.map(({ key, value }) => {
       reader.read(value)
       const { main, sub, tombstone } = parseRevisionKey(spaceKey('revisions', key))
@@ -28,7 +29,7 @@ export async function* readHistory(replay: Replay, label: string): AsyncGenerato
     for (const record of records) {
       if (!('events' in record)) continue
       yield record.events.map((event) => {
-        const { key, modRevision } = keyValueOf(event)
+        const { key, modRevision } = eventKeyValue(event)
         sub = modRevision === main ? sub + 1 : 0
         main = modRevision
         return { main, sub, tombstone: isDelete(event), key, row: encodeEventRow(event) }

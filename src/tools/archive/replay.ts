@@ -9,7 +9,7 @@ import type { LocalCopy } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { type Extent, listExtents, readChain } from './chain.ts'
-import { keyValueOf } from './rows.ts'
+import { eventKeyValue } from './rows.ts'
 import type { ArchiveRecord } from './segment.ts'
 import { verifyBase } from './verify.ts'
 
@@ -19,19 +19,31 @@ export interface Point {
   readonly revision?: number
 }
 
+export interface ReplayOptions extends Point {
+  readonly signal?: AbortSignal
+}
+
+interface Outage {
+  readonly sinceMs: number
+  readonly untilRevision: number
+}
+
+/** A restored state is at most this much older than the requested time. It allows for a reconnect. */
+const staleMsMax = 2000
+
 export class Replay implements AsyncDisposable {
   readonly base: EtcdDatabase
   /** The last revision replayed, and when it arrived. Final once `changes` has been read to the end. */
   reached: { readonly revision: number; readonly timeMs: number }
   readonly #archive: Archive
   readonly #extent: Extent
-  readonly #point: Point
+  readonly #point: ReplayOptions
   readonly #baseCopy: LocalCopy
   /** Holds downloaded segments, because a restore reads them three times. */
   #cacheDirectory: string | undefined
   readonly #cached = new Set<string>()
 
-  private constructor(archive: Archive, extent: Extent, point: Point, baseCopy: LocalCopy, base: EtcdDatabase) {
+  private constructor(archive: Archive, extent: Extent, point: ReplayOptions, baseCopy: LocalCopy, base: EtcdDatabase) {
     this.#archive = archive
     this.#extent = extent
     this.#point = point
@@ -41,18 +53,20 @@ export class Replay implements AsyncDisposable {
   }
 
   /** @throws Error that lists the restorable spans if the archive does not cover the point; ArchiveDamaged */
-  static async open(archive: Archive, point: Point): Promise<Replay> {
+  static async open(archive: Archive, point: ReplayOptions): Promise<Replay> {
     const { extents, damage } = await listExtents(archive)
-    const extent = chooseExtent(extents, point)
+    const extent = await avoidStepBack(archive, extents, chooseExtent(extents, point), point)
     // A generation without a readable start may be the one that holds the point.
     const isUncertain = (await archive.list()).generations.at(-1)?.id !== extents.at(-1)?.generation.id
     if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
       const spans = extents.map(describeExtent).join('; ') || 'nothing'
       const problems = damage.map(({ message }) => `. ${message}`).join('')
-      throw new Error(`the archive does not cover ${describePoint(point)}. It covers ${spans}${problems}`)
+      const isLater = (point.timeMs ?? 0) > (extents.at(-1)?.last?.timeMs ?? Number.POSITIVE_INFINITY)
+      const hint = isLater ? '. An idle archiver extends this once a minute: wait, or give an earlier time' : ''
+      throw new Error(`the archive does not cover ${describePoint(point)}. It covers ${spans}${problems}${hint}`)
     }
-    await verifyBase(archive, extent.first, (await archive.list()).names)
-    const copy = await archive.fetchBase(extent.first.base)
+    await verifyBase(archive, extent.first, (await archive.list()).names, point.signal)
+    const copy = await archive.fetchBase(extent.first.base, point.signal)
     try {
       return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())
     } catch (error) {
@@ -71,23 +85,48 @@ export class Replay implements AsyncDisposable {
     const { generation, first } = this.#extent
     using progress = showProgress({ label, unit: 'segments', total: generation.segments.length })
     this.reached = first
+    let outage: Outage | undefined
     try {
       for await (const { header, records } of readChain(this.#archive, generation, (name) => this.#read(name))) {
+        this.throwIfAborted()
         const { included, isComplete } = this.#selectRecords(records, timeMs, revision)
+        for (const record of included) {
+          const untilRevision = 'state' in record ? record.state.outageUntilRevision : undefined
+          if (untilRevision !== undefined) outage = { sinceMs: record.timeMs, untilRevision }
+        }
         yield included
         progress.add(1)
-        if (isComplete || header.timeMs >= timeMs) return
+        if (isComplete || header.timeMs >= timeMs) break
       }
     } catch (error) {
       // The segments after the requested revision could only add changes to leases and users.
       if (!(error instanceof ArchiveDamaged && this.reached.revision === revision)) throw error
     }
+    if (outage !== undefined) this.#rejectTimeInOutage(outage)
+  }
+
+  /** The source cluster, in hex. */
+  get clusterId(): string {
+    return this.#extent.first.clusterId
+  }
+
+  throwIfAborted(): void {
+    this.#point.signal?.throwIfAborted()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.base[Symbol.asyncDispose]()
     await this.#baseCopy[Symbol.asyncDispose]()
     if (this.#cacheDirectory !== undefined) await rm(this.#cacheDirectory, { recursive: true })
+  }
+
+  #rejectTimeInOutage({ sinceMs, untilRevision }: Outage): void {
+    const { timeMs } = this.#point
+    if (timeMs === undefined || this.reached.revision >= untilRevision || timeMs - sinceMs <= staleMsMax) return
+    throw new Error(
+      `the archiver was disconnected at ${formatTime(timeMs)}, since ${formatTime(sinceMs)}. It fetched the revisions up to ` +
+        `${untilRevision} later, without their times: give a revision from ${this.reached.revision} to ${untilRevision}, or another time`,
+    )
   }
 
   #selectRecords(
@@ -102,9 +141,9 @@ export class Replay implements AsyncDisposable {
         included.push(record)
         continue
       }
-      const events = record.events.filter((event) => keyValueOf(event).modRevision <= revision)
+      const events = record.events.filter((event) => eventKeyValue(event).modRevision <= revision)
       const last = events.at(-1)
-      if (last !== undefined) this.reached = { revision: keyValueOf(last).modRevision, timeMs: record.timeMs }
+      if (last !== undefined) this.reached = { revision: eventKeyValue(last).modRevision, timeMs: record.timeMs }
       included.push({ ...record, events })
       if (events.length < record.events.length) return { included, isComplete: true }
     }
@@ -139,6 +178,27 @@ function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefi
   }
   const newest = started.at(-1)
   return covering[0] ?? (newest?.last === undefined ? newest : undefined)
+}
+
+/** A new generation starts behind the end of its predecessor. Until it has caught up, the predecessor's end is more recent. */
+async function avoidStepBack(
+  archive: Archive,
+  extents: readonly Extent[],
+  chosen: Extent | undefined,
+  { timeMs, revision }: Point,
+): Promise<Extent | undefined> {
+  const previous = chosen && extents[extents.indexOf(chosen) - 1]
+  const end = previous?.last
+  if (chosen === undefined || end === undefined || revision !== undefined) return chosen
+  const overlaps = end.history === chosen.first.history && end.revision > chosen.first.revision
+  if (!overlaps || (timeMs !== undefined && timeMs - end.timeMs > staleMsMax)) return chosen
+  for await (const { records } of readChain(archive, chosen.generation)) {
+    const reachesEnd = (record: ArchiveRecord): boolean =>
+      'events' in record && record.events.some((event) => eventKeyValue(event).modRevision >= end.revision)
+    const caughtUp = records.find(reachesEnd)
+    if (caughtUp !== undefined) return timeMs === undefined || caughtUp.timeMs <= timeMs ? chosen : previous
+  }
+  return previous
 }
 
 function describePoint({ timeMs, revision }: Point): string {

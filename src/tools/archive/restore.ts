@@ -17,6 +17,9 @@ import { type HistoryRow, readHistory } from './history.ts'
 import type { Replay } from './replay.ts'
 import type { StateChange } from './segment.ts'
 
+/** For a lease that ended before the archiver could read its TTL. Its keys expire this long after a restore. */
+const unknownTtlSeconds = 60
+
 /** Yields the bytes of a file as `snapshot save` would have written it at the replay's point. */
 export async function* buildSnapshot(replay: Replay): AsyncGenerator<Buffer> {
   const { buckets, compactRevision } = await replayState(replay)
@@ -69,9 +72,11 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
 
 function applyLeaseChanges(
   leases: Map<string, Buffer>,
-  { granted = [], revoked = [], leases: all }: StateChange,
+  { granted = [], ttlUnknown = [], revoked = [], leases: all }: StateChange,
 ): void {
   for (const [id, ttl] of granted) leases.set(id, LeaseRow.encode({ id: BigInt(id), ttl }))
+  for (const id of ttlUnknown)
+    if (!leases.has(id)) leases.set(id, LeaseRow.encode({ id: BigInt(id), ttl: unknownTtlSeconds }))
   for (const id of revoked) leases.delete(id)
   if (all === undefined) return
   const existing = new Set(all)

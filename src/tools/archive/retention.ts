@@ -1,8 +1,9 @@
 /** Deletes old generations, and the files that interrupted archivers left behind. */
 
 import { parseLongDuration } from '../../base/human-time.ts'
-import { type Archive, deletionMarkerName, parseName } from './archive.ts'
-import { listExtents } from './chain.ts'
+import { type Archive, deletionMarkerName, parseFileName } from './archive.ts'
+import { type Extent, listExtents } from './chain.ts'
+import { verifyBase } from './verify.ts'
 
 /** How many generations to keep, or how far back a restore must stay possible. With neither, everything is kept. */
 export interface Retention {
@@ -18,19 +19,34 @@ export function parseRetention(text: string): Retention {
   return { ms }
 }
 
-/** Never deletes the newest generation. Returns the ids of the generations that it deleted. */
+/**
+ * Another cluster's generations are kept until the current cluster has enough of its own, and at least two. An archiver
+ * that is pointed at the wrong archive therefore deletes nothing at first, and neither do two that take turns.
+ */
+function findOldestByCount(extents: readonly Extent[], count: number): Extent | undefined {
+  const clusterId = extents.at(-1)?.first.clusterId
+  const own = extents.slice(extents.findLastIndex(({ first }) => first.clusterId !== clusterId) + 1)
+  return own.length < 2 ? undefined : own.at(-count)
+}
+
+/**
+ * Never deletes the newest generation. Returns the ids of the generations that it deleted.
+ * @throws ArchiveDamaged, without deleting anything, if the oldest base that would remain is damaged
+ */
 export async function applyRetention(
   archive: Archive,
   { generations, ms }: Retention,
   nowMs: number,
 ): Promise<number[]> {
   const { extents } = await listExtents(archive)
-  const byCount = generations === undefined ? undefined : extents.at(-generations)
+  const byCount = generations === undefined ? undefined : findOldestByCount(extents, generations)
   const byAge = ms === undefined ? undefined : extents.findLast(({ first }) => first.timeMs <= nowMs - ms)
-  const oldestKept = (byCount ?? byAge)?.generation.id ?? 0
+  const replacement = byCount ?? byAge
+  const oldestKept = replacement?.generation.id ?? 0
   const { names } = await archive.list()
+  if (replacement !== undefined && replacement !== extents[0]) await verifyBase(archive, replacement.first, names)
   const files = names.flatMap((name) => {
-    const parsed = parseName(name)
+    const parsed = parseFileName(name)
     return parsed === undefined ? [] : [{ name, ...parsed }]
   })
   const isExpired = (id: number): boolean => id < oldestKept || names.includes(deletionMarkerName(id))

@@ -4,7 +4,7 @@ import { defined } from '../../base/assert.ts'
 import { type Event, EventType, type KeyValue } from '../../generated/mvccpb/kv.ts'
 import { encodeRow, encodeTombstone } from '../../state/mvcc/row.ts'
 
-export function keyValueOf(event: Event): KeyValue {
+export function eventKeyValue(event: Event): KeyValue {
   return defined(event.kv, 'an event has a key')
 }
 
@@ -14,7 +14,7 @@ export function isDelete(event: Event): boolean {
 
 /** Returns the same bytes that the source stored for this event. */
 export function encodeEventRow(event: Event): Buffer {
-  const { key, createRevision, modRevision, version, value, lease } = keyValueOf(event)
+  const { key, createRevision, modRevision, version, value, lease } = eventKeyValue(event)
   return isDelete(event) ? encodeTombstone(key) : encodeRow(key, createRevision, modRevision, version, value, lease)
 }
 
@@ -23,10 +23,10 @@ export function digestRow(row: Buffer): string {
 }
 
 /** Returns the last revision of `events`, or undefined unless they continue after revision `after` without a gap. */
-export function continueRevisions(after: number, events: readonly Event[]): number | undefined {
+export function findLastIfConsecutive(after: number, events: readonly Event[]): number | undefined {
   let last = after
   for (const event of events) {
-    const { modRevision } = keyValueOf(event)
+    const { modRevision } = eventKeyValue(event)
     if (modRevision !== last + 1 && (modRevision !== last || last === after)) return undefined
     last = modRevision
   }

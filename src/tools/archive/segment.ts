@@ -22,7 +22,7 @@ export interface Position {
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */
   readonly authVersion: string
-  /** Every change that had arrived by this time is included. */
+  /** Every change up to this time is included. Does not advance while the archiver catches up after an outage. */
   readonly timeMs: number
 }
 
@@ -42,10 +42,14 @@ export interface SegmentHeader extends Position {
 /** Changes that create no revision. Lease ids are decimal strings. */
 export interface StateChange {
   readonly granted?: readonly (readonly [id: string, ttlSeconds: number])[]
+  /** Leases that ended before their TTL could be read. */
+  readonly ttlUnknown?: readonly string[]
   readonly revoked?: readonly string[]
   /** All leases that exist. Any other is revoked. */
   readonly leases?: readonly string[]
   readonly compactRevision?: number
+  /** The archiver was disconnected since this record's time, so the revisions up to this one have no accurate time. */
+  readonly outageUntilRevision?: number
   /** The complete contents of etcd's auth buckets, in base64. */
   readonly auth?: Readonly<Record<string, readonly (readonly [key: string, value: string])[]>>
 }
@@ -66,12 +70,12 @@ const digestBytes = 32
 const recordHeadBytes = 11
 const recordKinds = { events: 1, state: 2 } as const
 
-export function encodeRecord(change: Change, timeMs: number): Buffer {
-  const isEvents = 'events' in change
-  const payload = isEvents ? WatchResponse.encode(change) : Buffer.from(JSON.stringify(change.state))
+export function encodeRecord(record: ArchiveRecord): Buffer {
+  const isEvents = 'events' in record
+  const payload = isEvents ? WatchResponse.encode(record) : Buffer.from(JSON.stringify(record.state))
   const head = Buffer.allocUnsafe(recordHeadBytes)
   head.writeUInt8(isEvents ? recordKinds.events : recordKinds.state)
-  head.writeUIntBE(timeMs, 1, 6)
+  head.writeUIntBE(record.timeMs, 1, 6)
   head.writeUInt32BE(payload.length, 7)
   return Buffer.concat([head, payload])
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { digestBytes } from '../../client/snapshot.ts'
 import { readSnapshotChunks } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
-import { type Archive, ArchiveDamaged, type Generation, parseName, segmentName } from './archive.ts'
+import { type Archive, ArchiveDamaged, type Generation, parseFileName, segmentName } from './archive.ts'
 import { type Extent, readChain, withLastRestorablePoint } from './chain.ts'
 import type { SegmentHeader } from './segment.ts'
 
@@ -13,7 +13,7 @@ export async function verifyArchive(
   const { generations, names } = await archive.list()
   const extents: Extent[] = []
   const damage = names
-    .filter((name) => /^\d{8}-.*\.seg/.test(name) && parseName(name) === undefined)
+    .filter((name) => /^\d{8}-.*\.seg/.test(name) && parseFileName(name) === undefined)
     .map((name) =>
       archive.damaged(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
     )
@@ -59,6 +59,7 @@ export async function verifyBase(
   archive: Archive,
   { base, previous }: SegmentHeader,
   names: readonly string[],
+  signal?: AbortSignal,
 ): Promise<void> {
   const fail = (problem: string): ArchiveDamaged => withLastRestorablePoint(archive.damaged(base, problem), undefined)
   if (!names.includes(base)) throw fail('is missing')
@@ -68,6 +69,7 @@ export async function verifyBase(
     const trailer: Buffer[] = []
     let databaseBytes = file.bytes - digestBytes
     for await (const chunk of readSnapshotChunks(file)) {
+      signal?.throwIfAborted()
       const split = Math.max(0, databaseBytes)
       hash.update(chunk.subarray(0, split))
       trailer.push(Buffer.from(chunk.subarray(split)))

@@ -105,6 +105,7 @@ export async function localCopy(
   name: string,
   flags: StoreFlags,
   environment: { readonly [name: string]: string | undefined },
+  signal?: AbortSignal,
 ): Promise<LocalCopy> {
   const store = await openSnapshotStore(name, flags, environment)
   if (!isS3(name)) return { path: name, [Symbol.asyncDispose]: async () => {} }
@@ -116,6 +117,7 @@ export async function localCopy(
     const file = await open(copy.path, 'wx', 0o600)
     try {
       for await (const chunk of readSnapshotChunks(snapshot)) {
+        signal?.throwIfAborted()
         await writeAll(file, chunk)
         progress.add(chunk.length)
       }

@@ -16,7 +16,7 @@ const validate = command({
 const enable = command({
   name: 'enable',
   usage: 'downgrade enable <TARGET_VERSION>',
-  summary: 'Start a downgrade action to cluster',
+  summary: 'Starts a downgrade of the cluster',
   flags: {},
   run: ({ session, args }) => sendDowngrade(session, 'enable', DowngradeAction.ENABLE, readVersion(args)),
 })
@@ -24,7 +24,7 @@ const enable = command({
 const cancel = command({
   name: 'cancel',
   usage: 'downgrade cancel',
-  summary: 'Cancel the ongoing downgrade action to cluster',
+  summary: 'Cancels the downgrade in progress',
   flags: {},
   run: ({ session }) => sendDowngrade(session, 'cancel', DowngradeAction.CANCEL, ''),
 })

@@ -17,7 +17,7 @@ export const elect = command({
   summary: 'Observes and participates in leader election',
   description: `Campaigns with a proposal, such as an address: waits to be elected, prints the key, and remains leader until
 interrupted. With -l, prints the current leader and every change of leader.`,
-  flags: { listen: bool('observation mode', false, 'l') },
+  flags: { listen: bool('print each new leader instead of campaigning', false, 'l') },
   async run({ session, flags, args }) {
     session.rejectFormats('table')
     const [name, proposal] = args

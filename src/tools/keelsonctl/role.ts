@@ -54,7 +54,7 @@ const remove = command({
 const get = command({
   name: 'get',
   usage: 'role get <role name>',
-  summary: 'Gets detailed information of a role',
+  summary: 'Shows the permissions of a role',
   flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')

@@ -67,7 +67,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     hasLeader: () => true,
     isLeftBehind: () => false,
     checkQuota: () => undefined,
-    refusedByAlarm: () => undefined,
+    checkAlarms: () => undefined,
     propose: (request, _call, done) => {
       const command: CommandRequest = request
       fake.proposed.push(command)

@@ -3,17 +3,17 @@
  * overwrites by new leaders, and snapshots taken or received.
  */
 import { defined } from '../../../src/base/assert.ts'
-import type { HardState, LogEntry, LogWrite, SnapshotMark } from '../../../src/storage/wal/entry.ts'
+import type { HardState, LogEntry, LogWrite, SnapshotMarker } from '../../../src/storage/wal/entry.ts'
 import type { SeededEntropy } from './entropy.ts'
 
 export type LogCommand =
   | { readonly kind: 'append'; readonly write: LogWrite }
-  | { readonly kind: 'mark'; readonly mark: SnapshotMark }
+  | { readonly kind: 'mark'; readonly mark: SnapshotMarker }
 
 /** What a restart recovers. */
 export interface LogContent {
   readonly hardState: HardState
-  readonly snapshot: SnapshotMark
+  readonly snapshot: SnapshotMarker
   readonly entries: readonly LogEntry[]
 }
 

@@ -3,7 +3,7 @@ import { throwToProcess } from '../../../base/assert.ts'
 import type { ExplorerService } from '../../../generated/keelson/explorer.ts'
 import type { Call } from '../../../server/member/member-port.ts'
 import type { Handlers, UnaryHandler } from '../service.ts'
-import { type ExplorerCallCounts, ExplorerCallLimiter } from './call-slots.ts'
+import { type ExplorerCallCounts, ExplorerCallLimiter } from './call-limiter.ts'
 import type { Explorer, ExplorerPorts } from './explorer.ts'
 
 export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCounts): Handlers<typeof ExplorerService> {

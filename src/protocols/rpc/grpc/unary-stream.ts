@@ -62,8 +62,8 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     return this.connection.backlog.isBehind
   }
 
-  whenTaken(next: () => void): void {
-    this.connection.backlog.whenTaken(next)
+  whenDrained(next: () => void): void {
+    this.connection.backlog.whenDrained(next)
   }
 
   /** Called while a batch is being applied, so an error in one response must fail only its own call. */
@@ -91,7 +91,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.close(Code.OK)
   }
 
-  replyInParts(parts: ChunkedResponse<unknown>): void {
+  replyInChunks(parts: ChunkedResponse<unknown>): void {
     const { bytes } = parts
     const wrong = tooLong(bytes)
     if (this.over || wrong !== undefined) {

@@ -33,7 +33,7 @@ export class Backlog {
   }
 
   /** Calls `next` once the client has caught up. Waiters run in FIFO order. */
-  whenTaken(next: () => void): void {
+  whenDrained(next: () => void): void {
     this.#heldBack.push(next)
   }
 

@@ -67,8 +67,8 @@ class PlainCall extends PlainContext implements UnaryCall<unknown> {
     return this.backlog?.isBehind ?? false
   }
 
-  whenTaken(next: () => void): void {
-    this.backlog?.whenTaken(next)
+  whenDrained(next: () => void): void {
+    this.backlog?.whenDrained(next)
   }
 
   reply(response: unknown): void {

@@ -16,7 +16,7 @@ import { Leases } from '../../../state/lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { type Applied, Counts } from '../../../storage/engine/applied.ts'
 import type { EngineView, Row } from '../../../storage/engine/engine.ts'
-import { type SpaceName, spaceBody, spaceKey, spaceRange } from '../../../storage/engine/keyspace.ts'
+import { keyWithoutPrefix, type SpaceName, spaceKey, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 
 export const metaKeys = {
@@ -60,10 +60,10 @@ export async function smallBuckets(
     auth: [
       row(
         authKeys.enabled,
-        Buffer.of(settings.some(({ key }) => spaceBody('authSettings', key) === 'enabled') ? 1 : 0),
+        Buffer.of(settings.some(({ key }) => keyWithoutPrefix('authSettings', key) === 'enabled') ? 1 : 0),
       ),
       ...settings.flatMap(({ key, value }) =>
-        spaceBody('authSettings', key) === 'revision' ? [row(authKeys.revision, value)] : [],
+        keyWithoutPrefix('authSettings', key) === 'revision' ? [row(authKeys.revision, value)] : [],
       ),
     ],
     authRoles: await withoutPrefix(view, sharedBuckets.authRoles),

@@ -8,7 +8,7 @@ import { badArguments } from '../../command-line/failure.ts'
 import { text } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
-import { archiveHelp, openArchive, parseTimeFlag, timeHelp } from './flags.ts'
+import { archiveHelp, openArchive, parseTimeFlag, timeHelp, withReplay } from './flags.ts'
 
 export const archiveDiff = command({
   name: 'diff',
@@ -68,9 +68,10 @@ export async function readPrefix<T>(
   prefix: string,
   keep: (kv: KeyValue) => T,
   exact = false,
-): Promise<{ readonly keys: Map<string, T>; readonly revision: number }> {
+): Promise<{ readonly keys: Map<string, T>; readonly revision: number; readonly clusterId: string }> {
   const { readKeys } = await import('../../archive/history.ts')
-  await using replay = await (await import('../../archive/replay.ts')).Replay.open(archive, point)
-  const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
-  return { keys, revision: replay.reached.revision }
+  return withReplay(archive, point, async (replay) => {
+    const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
+    return { keys, revision: replay.reached.revision, clusterId: replay.clusterId }
+  })
 }

@@ -2,10 +2,11 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
-import type { Point } from '../../archive/replay.ts'
+import type { Point, Replay } from '../../archive/replay.ts'
 import type { StoreFlags } from '../../backup/snapshot-store.ts'
-import { badArguments } from '../../command-line/failure.ts'
+import { badArguments, Failure } from '../../command-line/failure.ts'
 import { integer, text } from '../../command-line/flags.ts'
+import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
 
 export const archiveHelp = `An archive is s3://BUCKET/PREFIX or file:DIRECTORY. S3 credentials are resolved as in the AWS tools.`
@@ -42,4 +43,16 @@ export function parseTimeFlag(flag: string, value: string): number {
 /** The archive's modules are imported lazily, because no other command needs them. */
 export async function openArchive(location: string, flags: StoreFlags, session: Session): Promise<Archive> {
   return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment)
+}
+
+/** Runs `use` on a replay. Ctrl-C stops it and removes its temporary files. */
+export async function withReplay<T>(archive: Archive, point: Point, use: (replay: Replay) => Promise<T>): Promise<T> {
+  const { Replay } = await import('../../archive/replay.ts')
+  using interrupt = new Interrupt({ once: true })
+  try {
+    await using replay = await Replay.open(archive, { ...point, signal: interrupt.signal })
+    return await use(replay)
+  } catch (error) {
+    throw interrupt.signal.aborted ? new Failure(interrupt.exitCode, 'interrupted', { cause: error }) : error
+  }
 }

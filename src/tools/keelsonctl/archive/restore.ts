@@ -1,8 +1,9 @@
+import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { defaultStoreFlags, isS3, openSnapshotStore, storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { command } from '../shared/command.ts'
-import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp } from './flags.ts'
+import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp, withReplay } from './flags.ts'
 
 export const archiveRestore = command({
   name: 'restore',
@@ -27,9 +28,13 @@ ${archiveHelp}`,
     const archive = await openArchive(location, flagsFor(location, file), session)
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
-    await using replay = await (await import('../../archive/replay.ts')).Replay.open(archive, point)
-    await store.write(file, (await import('../../archive/restore.ts')).buildSnapshot(replay))
-    const { revision, timeMs } = replay.reached
+    const { buildSnapshot } = await import('../../archive/restore.ts')
+    const { revision, timeMs } = await withReplay(archive, point, async (replay) => {
+      await store.write(file, buildSnapshot(replay)).catch((cause: unknown) => {
+        throw new Error(`could not write ${file}: ${errorMessage(cause)}`, { cause })
+      })
+      return replay.reached
+    })
     await session.print({
       simple: () => [`Snapshot of revision ${revision}, archived at ${formatTime(timeMs)}, saved at ${file}\n`],
       json: () => ({ file, revision, time: formatTime(timeMs) }),

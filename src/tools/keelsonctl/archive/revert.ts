@@ -1,6 +1,6 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 import { createHash } from 'node:crypto'
-import { prefixEnd } from '../../../base/bytes.ts'
+import { hexId, prefixEnd } from '../../../base/bytes.ts'
 import type { Client } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
@@ -9,6 +9,7 @@ import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
+import { bool } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
@@ -30,7 +31,12 @@ several. If a key changes concurrently, its transaction and the later ones are n
 ${timeHelp}
 
 ${archiveHelp}`,
-  flags: { ...storeFlags, ...revertFlags, ...pointFlags },
+  flags: {
+    ...storeFlags,
+    ...revertFlags,
+    ...pointFlags,
+    'other-cluster': bool('allow an archive of another cluster, such as the one that this cluster was restored from'),
+  },
   async run({ session, flags, args: [location, ...args], given }) {
     if (location === undefined) throw badArguments('archive revert expects two arguments, the archive and a prefix')
     const prefix = parseKeyArgument(checkRevertArguments(session, args, flags, given))
@@ -38,9 +44,15 @@ ${archiveHelp}`,
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
     const archive = await openArchive(location, flags, session)
-    const { keys: old } = await readPrefix(archive, point, prefix, (kv) => kv, flags.exact)
+    const { keys: old, clusterId } = await readPrefix(archive, point, prefix, (kv) => kv, flags.exact)
     const client = await session.client()
     const { header, keys: current } = await readCurrent(client, prefix, flags.exact)
+    const targetId = hexId(header?.clusterId ?? 0n)
+    if (targetId !== clusterId && !flags['other-cluster']) {
+      throw badArguments(
+        `the archive is of cluster ${clusterId}, but --endpoints is cluster ${targetId}: correct it, or add --other-cluster`,
+      )
+    }
     const plans = await planRevert(client, current, old, flags['drop-ended-leases'])
     const preview = summarize(plans, header)
     if (flags['dry-run']) return session.print(editReport(session, preview, true))

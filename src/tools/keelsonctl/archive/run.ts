@@ -38,7 +38,10 @@ ${archiveHelp}`,
     const sink = { write: (line: string) => session.printStderr(line.trimEnd()), close: () => undefined }
     const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'tools/archive/archiver.ts' })
     const [archive, client] = [await openArchive(flags.to, flags, session), await session.client()]
-    using interrupt = new Interrupt()
+    using interrupt = new Interrupt({ once: true })
+    interrupt.signal.addEventListener('abort', () =>
+      logger.info('storing the last changes; a second signal exits immediately'),
+    )
     const timing = { everyMs: flags.every, baseEveryMs: flags['base-every'] }
     const archiver = new Archiver({ archive, client, ...timing, retention, logger, signal: interrupt.signal })
     using _metrics =

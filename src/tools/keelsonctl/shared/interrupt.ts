@@ -6,7 +6,9 @@ export class Interrupt implements Disposable {
   readonly #controller = new AbortController()
   #by: StopSignal | undefined
 
-  constructor() {
+  /** @param options.once lets a second signal kill the process, in case the cleanup hangs */
+  constructor({ once = false } = {}) {
+    if (once) this.signal.addEventListener('abort', () => this[Symbol.dispose]())
     process.on('SIGINT', this.#onSignal)
     process.on('SIGTERM', this.#onSignal)
   }

@@ -103,7 +103,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     this.end()
   }
 
-  replyInParts(answer: ChunkedResponse<unknown>): void {
+  replyInChunks(answer: ChunkedResponse<unknown>): void {
     this.onEnd(() => answer.close())
     this.#takeParts(answer).catch((error: unknown) => this.fail(error))
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { ExplorerCallLimiter } from './call-slots.ts'
+import { ExplorerCallLimiter } from './call-limiter.ts'
 
 test('restricted users leave search slots for each other and for an administrator', () => {
   const running = { surveys: 0, searches: 0 }
