@@ -9,7 +9,7 @@ import { noData } from '../../consensus/raft/entry.ts'
 import { emptySnapshot, type Snapshot } from '../../consensus/raft/storage.ts'
 import { SnapshotMark } from '../../generated/keelson/peer.ts'
 import { Placement } from '../../generated/keelson/regions.ts'
-import type { SnapshotMark as LogMark } from '../../storage/wal/entry.ts'
+import type { SnapshotMarker } from '../../storage/wal/entry.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
 import { walOptions } from '../member/open-member.ts'
@@ -106,11 +106,11 @@ function globalStart({ machine }: RegionsParts): Snapshot | undefined {
 }
 
 /** A snapshot of the local log is small, so it is stored entirely in its marker. */
-export function toSnapshotMarker(snapshot: Snapshot): LogMark {
+export function toSnapshotMarker(snapshot: Snapshot): SnapshotMarker {
   return { index: snapshot.index, term: snapshot.term, data: SnapshotMark.encode(snapshot) }
 }
 
-function fromSnapshotMarker(mark: LogMark): Snapshot {
+function fromSnapshotMarker(mark: SnapshotMarker): Snapshot {
   const { confState, ...rest } = SnapshotMark.decode(mark.data)
   return confState === undefined ? emptySnapshot : { ...rest, confState }
 }

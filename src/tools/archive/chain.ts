@@ -3,7 +3,7 @@
 import { formatTime } from '../../base/human-time.ts'
 import { type Archive, ArchiveDamaged, type Generation, segmentName } from './archive.ts'
 import { findLastIfConsecutive } from './rows.ts'
-import type { ArchiveRecord, SegmentHeader } from './segment.ts'
+import type { ArchiveRecord, Segment, SegmentHeader } from './segment.ts'
 
 export interface ChainLink {
   readonly header: SegmentHeader
@@ -16,25 +16,41 @@ export async function* readChain(
   generation: Generation,
   read?: (name: string) => Promise<Buffer>,
 ): AsyncGenerator<ChainLink> {
-  let previous: { readonly header: SegmentHeader; readonly digest: string } | undefined
-  for (let number = 0; number <= (generation.segments.at(-1) ?? 0); number++) {
-    const name = segmentName(generation.id, number)
-    let records: ArchiveRecord[]
-    try {
-      const segment = await archive.readSegment(generation, number, read)
-      if (previous !== undefined && segment.header.previous !== previous.digest) {
-        throw archive.damaged(name, 'does not continue the segment before it: one of the two was replaced')
-      }
-      records = [...segment.records()]
-      if (previous !== undefined && lastRevision(previous.header.revision, records) !== segment.header.revision) {
-        throw archive.damaged(name, 'skips or repeats a revision')
-      }
-      previous = segment
-    } catch (error) {
-      throw error instanceof ArchiveDamaged ? withLastRestorablePoint(error, previous?.header) : error
-    }
-    yield { header: previous.header, records }
+  let previous: Segment | undefined
+  const load = async (number: number) => {
+    const segment = await archive.readSegment(generation, number, read)
+    return { segment, records: await segment.records() }
   }
+  const lastNumber = generation.segments.at(-1) ?? 0
+  // The next segment loads while the caller works on this one. Its failure counts only if the caller gets that far.
+  let next = Promise.allSettled([load(0)])
+  try {
+    for (let number = 0; number <= lastNumber; number++) {
+      const [loaded] = await next
+      if (number < lastNumber) next = Promise.allSettled([load(number + 1)])
+      const problem = loaded.status === 'rejected' ? loaded.reason : checkLink(archive, previous, loaded.value)
+      if (problem instanceof ArchiveDamaged) throw withLastRestorablePoint(problem, previous?.header)
+      if (loaded.status === 'rejected') throw problem
+      previous = loaded.value.segment
+      yield { header: previous.header, records: loaded.value.records }
+    }
+  } finally {
+    await next
+  }
+}
+
+function checkLink(
+  archive: Archive,
+  previous: Segment | undefined,
+  { segment: { header }, records }: { readonly segment: Segment; readonly records: readonly ArchiveRecord[] },
+): ArchiveDamaged | undefined {
+  if (previous === undefined) return undefined
+  const name = segmentName(header.generation, header.number)
+  if (header.previous !== previous.digest) {
+    return archive.damaged(name, 'does not continue the segment before it: one of the two was replaced')
+  }
+  const isConsecutive = lastRevision(previous.header.revision, records) === header.revision
+  return isConsecutive ? undefined : archive.damaged(name, 'skips or repeats a revision')
 }
 
 export function withLastRestorablePoint(damage: ArchiveDamaged, last: SegmentHeader | undefined): ArchiveDamaged {

@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
-import { gunzipSync, gzip } from 'node:zlib'
+import { gunzip, gzip } from 'node:zlib'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 
@@ -62,7 +62,8 @@ export interface Segment {
   readonly header: SegmentHeader
   /** In hex. */
   readonly digest: string
-  records(): Iterable<ArchiveRecord>
+  /** Decompresses on another thread. */
+  records(): Promise<ArchiveRecord[]>
 }
 
 const magic = 'keelson archive '
@@ -112,7 +113,12 @@ export function decodeSegment(bytes: Buffer): Segment {
   return {
     header: JSON.parse(content.toString('utf8', headerAt, bodyAt)),
     digest: digest.toString('hex'),
-    records: () => decodeRecords(gunzipSync(content.subarray(bodyAt))),
+    records: async () => {
+      const body = content.subarray(bodyAt)
+      // The last four bytes of gzip data hold the uncompressed size. With one chunk, the thread runs without pauses.
+      const chunkSize = body.readUInt32LE(body.length - 4) + 64
+      return [...decodeRecords(await promisify(gunzip)(body, { chunkSize }))]
+    },
   }
 }
 
