@@ -4,6 +4,7 @@
  */
 import { parseArgs } from 'node:util'
 import { Etcd3 } from 'etcd3'
+import { errorMessage } from '../../src/base/error-message.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { startEtcd, startKeelson } from './subjects.ts'
@@ -12,7 +13,7 @@ import { startEtcd, startKeelson } from './subjects.ts'
 const built = new URL('../../dist/client/index.js', import.meta.url)
 const { Client }: typeof import('../../src/client/index.ts') = await import(built.href)
 
-const usage = 'usage: npm run bench -- client [--requests 20000] [--rounds 5] [--in-flight 1,100,10000] [--etcd]'
+const usage = 'usage: npm run bench -- client [--requests 10000] [--rounds 5] [--in-flight 1,100,10000] [--etcd]'
 
 type Request = (key: string) => PromiseLike<unknown>
 
@@ -36,7 +37,9 @@ async function measure(request: Request, count: number, inFlight: number): Promi
     while (sent < count) await request(keys[sent++ % keys.length] ?? '')
   }
   const [startCpu, startMs] = [process.cpuUsage(), performance.now()]
-  await Promise.all(Array.from({ length: inFlight }, sendAll))
+  const senders = Array.from({ length: inFlight }, sendAll)
+  await Promise.allSettled(senders)
+  await Promise.all(senders)
   const { user, system } = process.cpuUsage(startCpu)
   return { perSecond: (count * 1000) / (performance.now() - startMs), cpuMicros: (user + system) / count }
 }
@@ -44,12 +47,14 @@ async function measure(request: Request, count: number, inFlight: number): Promi
 /** Returns the table cells for one figure: both medians and their ratio. */
 function formatCells(ours: readonly Sample[], theirs: readonly Sample[], figure: keyof Sample): string[] {
   const [a = [], b = []] = [ours, theirs].map((samples) => samples.map((sample) => sample[figure]))
-  return [formatInteger(median(a)), formatInteger(median(b)), formatDecimal(ratio(a, b))]
+  if (b.length === 0) return [formatInteger(median(a)), 'failed', '']
+  const paired = a.length === b.length ? ratio(a, b) : median(a) / median(b)
+  return [formatInteger(median(a)), formatInteger(median(b)), formatDecimal(paired)]
 }
 
 const { values: flags } = parseArgs({
   options: {
-    requests: { type: 'string', default: '20000' },
+    requests: { type: 'string', default: '10000' },
     rounds: { type: 'string', default: '5' },
     'in-flight': { type: 'string', default: '1,100,10000' },
     etcd: { type: 'boolean' },
@@ -67,7 +72,7 @@ const levels = flags['in-flight'].split(',').map((level) => parseCount('in-fligh
 await using directory = await temporaryDirectory()
 const server = await (flags.etcd ? startEtcd : startKeelson)(1, directory.path)
 const client = new Client({ endpoints: server.endpoint })
-const etcd3 = new Etcd3({ hosts: server.endpoint })
+let etcd3 = new Etcd3({ hosts: server.endpoint })
 const workloads: Record<string, readonly [ours: Request, theirs: Request]> = {
   put: [(key) => client.put(key, value), (key) => etcd3.put(key).value(value).exec()],
   get: [(key) => client.get(key), (key) => etcd3.get(key).string()],
@@ -85,7 +90,17 @@ try {
       const samples: [Sample[], Sample[]] = [[], []]
       for (let round = 0; round < rounds; round++) {
         for (const side of round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
-          samples[side].push(await measure(pair[side], Math.max(requests, inFlight), inFlight))
+          // One request at a time is about ten times slower.
+          const count = inFlight === 1 ? Math.ceil(requests / 5) : Math.max(requests, inFlight)
+          try {
+            samples[side].push(await measure(pair[side], count, inFlight))
+          } catch (error) {
+            // With thousands of requests in flight, Node's HTTP/2 session can fail under etcd3, also against etcd.
+            if (side === 0) throw error
+            console.log(`etcd3 failed a round of ${name} with ${inFlight} in flight: ${errorMessage(error)}`)
+            etcd3.close()
+            etcd3 = new Etcd3({ hosts: server.endpoint })
+          }
         }
       }
       table.row([
