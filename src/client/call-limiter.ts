@@ -1,7 +1,7 @@
 /**
- * Limits the number of calls in flight. A program may start 50,000 calls at once. Further calls wait in order, and
- * their timeout starts when they are sent. Sending more at once would not finish them sooner, and they would all time
- * out together.
+ * Limits the number of calls in flight, because a program may start 50,000 calls at once. Calls above the limit wait in
+ * order, and their timeout starts when they are sent. Sending more at once would not finish them sooner, and they would
+ * all time out together.
  */
 
 /** Enough to keep any server busy. */

@@ -86,7 +86,10 @@ export class Client extends Namespace implements AsyncDisposable {
     }
   }
 
-  /** Closes all connections and stops all renewals, registrations and caches. Watches and later calls fail with `Canceled`. */
+  /**
+   * Closes all connections and stops all renewals, registrations and caches. Watches and later calls fail with
+   * `Canceled`.
+   */
   close(): void {
     this.#transport.close()
   }

@@ -94,7 +94,9 @@ export function credentialsFor({ secure, place }: Endpoint, tls: TlsOptions = {}
   )
 }
 
-/** grpc-js has no public way to replace OpenSSL's verification, so its connector performs our handshake instead of its own. */
+/**
+ * grpc-js has no public way to replace OpenSSL's verification, so these credentials make grpc-js use our TLS handshake.
+ */
 function channelCredentials(options: DialTlsOptions, host: string): grpc.ChannelCredentials {
   const secureContext = createSecureContext(options)
   const credentials = grpc.credentials.createFromSecureContext(secureContext)

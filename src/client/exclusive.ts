@@ -44,7 +44,7 @@ export interface ElectOptions extends LockOptions {
 export const lockRules: OptionRules<LockOptions> = { ttlSeconds: must.integer, signal: must.signal }
 export const electRules: OptionRules<ElectOptions> = { ...lockRules, value: must.bytes }
 
-/** The outcome of the function, and the reason if it lost its ownership before it finished. */
+/** The function's result. `loss` is set if the lock or leadership was lost before the function finished. */
 interface Outcome<T> {
   readonly result: PromiseSettledResult<T>
   readonly loss: SessionExpired | undefined

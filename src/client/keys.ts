@@ -86,8 +86,8 @@ export function wireNumbers<T extends Readonly<Record<string, number | undefined
 }
 
 /**
- * Rejects other types, which would be sent as empty bytes. The caller must decide how to serialize a number or an
- * object.
+ * Accepts only strings and bytes, because any other type would be sent as empty bytes. The caller must decide how to
+ * serialize a number or an object.
  */
 function toBytes(what: 'key' | 'value', given: unknown): Uint8Array {
   if (typeof given === 'string') return encodeString(what, given)

@@ -41,7 +41,10 @@ export class Registration implements AsyncDisposable {
     this.#scope = scope
   }
 
-  /** Resolves once the key is written. The first write is not retried, so that a wrong endpoint or permission is noticed. */
+  /**
+   * Resolves once the key is written. The first write is not retried, so that a wrong endpoint or permission is
+   * noticed.
+   */
   static async open(
     client: Namespace,
     key: Bytes,

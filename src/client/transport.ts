@@ -1,10 +1,10 @@
 /**
  * Sends calls to a cluster: endpoint selection, timeouts and retries.
  *
- * All endpoints are dialed at once, and the first to connect is used until it fails. It then moves to the end of the
- * list, and the next endpoint is tried. A call that is safe to repeat is retried there. Any other call is retried only
- * if the server certainly never processed it. Every call is bounded by the request timeout, which starts once a
- * connection is established.
+ * All endpoints are dialed at once, and the first to connect is used until it fails. A failed endpoint moves to the end
+ * of the list, and the next endpoint is tried. A call that is safe to repeat is retried there. Any other call is
+ * retried only if the server certainly never processed it. Every call is bounded by the request timeout, which starts
+ * once a connection is established.
  */
 
 import { setImmediate as immediate, setTimeout as pause } from 'node:timers/promises'
@@ -442,7 +442,10 @@ function isReady(link: Link): boolean {
   return link.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.READY
 }
 
-/** grpc-js's `waitForReady` reconnects a channel that is closed during the wait, which keeps the process alive. */
+/**
+ * Replaces grpc-js's `waitForReady`, which reconnects a channel that is closed during the wait and so keeps the process
+ * alive.
+ */
 async function waitUntilReady(link: Link, deadline: number): Promise<Link> {
   const channel = link.grpc.getChannel()
   for (;;) {

@@ -1,4 +1,4 @@
-/** Validates the arguments of `TestServer`. Callers may be plain JavaScript, so no type is taken for granted. */
+/** Validates the arguments of `TestServer`. Callers may be plain JavaScript, so types are checked at runtime. */
 import { inspect } from 'node:util'
 import { errorMessage } from '../base/error-message.ts'
 import { parseDuration } from '../server/config/go-values.ts'

@@ -3,7 +3,8 @@ import type { Client } from '../client/client.ts'
 import type { Member } from '../server/member/member.ts'
 
 /**
- * Deletes all alarms, users, roles, leases and keys with ordinary requests, so that open clients and watches stay valid.
+ * Deletes all alarms, users, roles, leases and keys with ordinary requests, so that open clients and watches stay
+ * valid.
  * @param client connected to `leader`, without credentials
  */
 export async function deleteAllData(leader: Member, client: Client): Promise<void> {

@@ -13,7 +13,7 @@ import { deleteAllData } from './reset.ts'
 import { TestClock } from './test-clock.ts'
 import { TestMember } from './test-member.ts'
 
-/** The time by which leases expire. It follows the real clock, and can skip ahead. */
+/** The clock that decides when leases expire. It follows the real clock, and can skip ahead. */
 export interface LeaseTime {
   /**
    * Skips ahead, and resolves once every lease that expired has been revoked.
@@ -82,7 +82,10 @@ export class TestServer implements AsyncDisposable {
     this.#applyFaults()
   }
 
-  /** Cuts the given members off from all others until `heal`. They still reach each other, and clients still reach them. */
+  /**
+   * Isolates the given members from the other members until `heal`. The isolated members can still reach each other,
+   * and clients can still reach them.
+   */
   partition(indexes: number | readonly number[]): void {
     const members = [indexes].flat().map((index) => this.#member(index))
     const group = 1 + Math.max(...this.#members.map((member) => member.group))
@@ -99,7 +102,10 @@ export class TestServer implements AsyncDisposable {
     this.#applyFaults()
   }
 
-  /** Heals the cluster, disables authentication, and deletes all keys, leases, users, roles and alarms. The revision keeps growing. */
+  /**
+   * Heals the cluster, disables authentication, and deletes all keys, leases, users, roles and alarms. The revision
+   * keeps growing.
+   */
   async reset(): Promise<void> {
     this.heal()
     const index = await this.leader()

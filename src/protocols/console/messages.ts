@@ -96,8 +96,8 @@ export interface Sample {
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
   /**
-   * Committed entries that this member has not applied. A member records only those that it has received, and the
-   * cluster stream adds those that it is missing.
+   * Committed entries that this member has not applied. The member counts only the entries that it has received. The
+   * cluster stream adds the entries that have not reached the member.
    */
   readonly lag: number
   /** The commit index that this member knew. */
@@ -285,7 +285,7 @@ export interface WeighRequest {
   readonly depth?: number
   readonly limit?: number
   readonly order?: 'BYTES' | 'KEYS' | 'WRITES' | 'HISTORY'
-  /** Count writes from the last this many seconds. By default, all uncompacted writes count. */
+  /** Count only writes that are at most this many seconds old. By default, all uncompacted writes count. */
   readonly seconds?: number
 }
 
@@ -335,7 +335,7 @@ export interface HistoryResponse extends ResponseWithHeader {
 
 export interface ChangesRequest {
   readonly prefix?: Base64
-  /** List the changes of the last this many seconds. By default, all uncompacted changes are listed. */
+  /** List only changes that are at most this many seconds old. By default, all uncompacted changes are listed. */
   readonly seconds?: number
   /** Return only revisions below this one. Pass the last `revision` of the previous page. */
   readonly before?: Int64
@@ -394,7 +394,7 @@ export type Edit =
         /** True if `key` is a prefix. */
         readonly prefix?: boolean
         readonly revision: Int64
-        /** Restore keys whose lease has ended, without a lease. By default they are skipped. */
+        /** If true, a key whose lease no longer exists is restored without a lease. By default the key is skipped. */
         readonly drop_ended_leases?: boolean
       }
     }
@@ -415,7 +415,10 @@ export interface KeyChange {
   readonly key: Base64
   /** SKIP means that the key's lease has ended. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
-  /** Up to 256 bytes of each value from `offset`, which is shortly before the first difference, and the full sizes. */
+  /**
+   * The excerpts of both values start at `offset`, shortly before the first difference, and have up to 256 bytes. The
+   * sizes are those of the full values.
+   */
   readonly offset?: number
   readonly before?: Base64
   readonly after?: Base64

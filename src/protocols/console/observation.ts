@@ -1,4 +1,7 @@
-/** What a member knows about itself and its peers at one moment. It reads existing state, so requests cost nothing more. */
+/**
+ * A member's view of itself and its peers at one moment. Observing reads existing state, so it adds no cost to
+ * requests.
+ */
 import { hexId } from '../../base/bytes.ts'
 import type { PeerStats } from '../../consensus/peer/peer-stats.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'

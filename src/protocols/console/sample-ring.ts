@@ -85,9 +85,9 @@ export class SampleRing {
 }
 
 /**
- * Adds to each of a member's samples the entries that it had not received at that time, as a leader's most recent
- * sample reports them. Without such a sample, as under C-Raft, the highest commit index that any member had sampled by
- * then gives a lower bound.
+ * Increases each sample's `lag` by the number of entries that member `id` had not received at that time. The number
+ * comes from the latest leader sample. If there is no recent leader sample, as under C-Raft, the highest commit index
+ * that any member had sampled by then gives a lower bound.
  * @param all the samples of all members, oldest first
  */
 export function addReplicationLag(id: string, samples: readonly Sample[], all: readonly Sample[]): Sample[] {

@@ -16,14 +16,14 @@ export interface OriginRules {
 }
 
 /**
- * True if a key request comes from a page that this member did not serve, and has no credentials that vouch for the
- * page.
+ * True if a key request comes from a page that this member did not serve, and has no credentials that show that the
+ * page is trusted.
  */
 export function isUntrustedOrigin({ open, ownHosts }: OriginRules, request: IncomingMessage): boolean {
   const { origin, host, cookie, 'sec-fetch-site': site } = request.headers
   // Browsers send no `Origin` for embedded content and navigations, whose outcome the page can still observe.
   if (origin === undefined && site !== 'cross-site' && site !== 'same-site') return false
-  // Browsers attach cookies automatically, so a token in a cookie does not vouch for the page.
+  // Browsers attach cookies automatically, so a token in a cookie does not show that the page is trusted.
   if (!open() && cookie === undefined) return false
   if (origin === undefined || !/^https?:/i.test(origin)) return true
   if (!URL.canParse(origin) || !URL.canParse(`http://${host}`)) return true

@@ -1,7 +1,10 @@
 import type { IncomingMessage } from 'node:http'
 import { readBody } from '../../platform/io/read-body.ts'
 
-/** Reads a request body that is neither multipart nor compressed. `createError` turns an HTTP status and a message into the API's error. */
+/**
+ * Reads a request body that is neither multipart nor compressed. `createError` turns an HTTP status and a message into
+ * the API's error.
+ */
 export function readRawBody(
   request: IncomingMessage,
   maxBytes: number,

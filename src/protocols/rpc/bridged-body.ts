@@ -2,8 +2,8 @@
  * Applies the connection's upload budget to the body of a non-gRPC request.
  *
  * An HTTP handler buffers a message until it is complete. The bridge cannot see message boundaries, so it counts the
- * bytes that have arrived since the handler last responded. Beyond one window, more may arrive only once the budget can
- * hold the whole message.
+ * bytes that have arrived since the handler last responded. The client may send more than one stream window only once
+ * the budget can hold the whole message.
  */
 import type { GrpcSession } from './grpc/session.ts'
 import type { Upload, Uploads } from './grpc/uploads.ts'

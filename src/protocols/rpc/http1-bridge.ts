@@ -5,8 +5,8 @@
  * over an in-process stream pair to a server that does not listen on any port. That takes up to a millisecond, and a
  * client may send thousands at once. So one request starts per event loop iteration, round-robin across connections.
  *
- * Every route passes through here, so this is where a connection's memory budgets apply to HTTP: no request starts while
- * the client has too many unread responses, and request bodies share the upload budget of gRPC.
+ * Every route passes through here, so this module applies a connection's memory budgets to HTTP. No request starts
+ * while the client has too many unread responses, and request bodies share the upload budget of gRPC.
  */
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'

@@ -2,8 +2,9 @@
  * Stands between a socket and Node's HTTP/1 parser, and passes on one request at a time.
  *
  * Node parses every pipelined request that arrives, and resumes a paused socket by itself, so a few megabytes of small
- * requests could exhaust memory. As in Go's server, the next request here stays unparsed until the previous response has
- * been sent, and TCP then blocks the client. To find where a request stops, this class follows the framing of its body.
+ * requests could exhaust memory. As in Go's server, the next request here stays unparsed until the previous response
+ * has been sent, and TCP then blocks the client. To find where a request stops, this class follows the framing of its
+ * body.
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -130,7 +131,7 @@ export class Http1Connection extends Duplex {
     return this.#state === 'head' && this.#pendingMethod !== undefined
   }
 
-  /** Passes on as much as the parser may have now. The parser's callbacks can call this again. */
+  /** Forwards all bytes that the parser is allowed to read now. The parser's callbacks can call this again. */
   #forward(): void {
     if (this.#forwarding || this.destroyed || this.#input === 'finished') return
     this.#forwarding = true

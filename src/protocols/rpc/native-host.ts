@@ -145,8 +145,7 @@ export class NativeHost {
 
   #openStream(connection: Connection, id: number, head: RequestHead, session: GrpcSession, socket: Duplex): Stream {
     const others = isEncrypted(socket) ? this.#others : undefined
-    // Route only the first request with this header block. On the same connection, the result applies to later ones
-    // too.
+    // Cache the route, so that later requests with the same header block on this connection skip routing.
     head.meaning ??= this.#routes.read(head, others !== undefined)
     const meaning = head.meaning as RoutingResult
     if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)

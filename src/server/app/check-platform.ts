@@ -1,6 +1,6 @@
 import type { Logger } from '../../platform/telemetry/log.ts'
 
-/** Logs the limits of the operating system for a member. Returns false if a member cannot run on it. */
+/** Logs this operating system's limitations. Returns false if a member cannot run on this system. */
 export function checkPlatform(platform: NodeJS.Platform, logger: Pick<Logger, 'fatal' | 'warn'>): boolean {
   if (platform === 'win32') {
     logger.fatal('a member cannot run on Windows, which cannot fsync a directory: use WSL 2 or the container image')

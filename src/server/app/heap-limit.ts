@@ -1,28 +1,32 @@
 /**
  * Sizes V8's heap from the memory that the process may use.
  *
- * Node.js limits the heap to half of the container's memory and to 4 GiB at most, and the limit cannot be changed in a running process.
- * If a larger heap is of use, the server replaces itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`.
+ * Node.js limits the heap to half of the container's memory and to 4 GiB at most, and the limit cannot be changed in a
+ * running process. If a larger heap would help, the server replaces itself with `execve`, which keeps its process ID.
+ * Node.js 20 has no `execve`.
  */
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 
 const MiB = 1024 * 1024
-/** Outside the heap: the value cache, RocksDB, and the columns of the key index. */
+/** Memory used outside the heap: the value cache, RocksDB, and the columns of the key index. */
 const offHeapBytes = 768 * MiB
-/** The heap of a store of very small keys that has reached its quota, relative to the quota. */
+/** Heap bytes needed per byte of quota when the store is full of very small keys. */
 const heapPerQuotaByte = 2
-/** A smaller gain is not worth a second start. */
+/** A smaller gain is not worth a restart. */
 const gainMin = 1.15
 
 export function memoryLimits(): MemoryLimits {
-  // `heap_size_limit` includes the young generation, whose size V8 does not report: less than a tenth, unless set by hand.
+  // `heap_size_limit` includes the young generation, whose size V8 does not report. By default it is less than a tenth
+  // of the limit.
   const heapBytes = explicitHeapBytes() ?? Math.floor(0.92 * getHeapStatistics().heap_size_limit)
   return { heapBytes, processBytes: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) }
 }
 
-/** The value for `--max-old-space-size`, or undefined if the heap is large enough. A quota of 0 or less means none. */
+/**
+ * The value for `--max-old-space-size`, or undefined if the heap is large enough. A quota of 0 or less is unlimited.
+ */
 export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBytes: number): number | undefined {
   const affordable = Math.min(0.75 * processBytes, processBytes - offHeapBytes)
   const wanted = quotaBytes > 0 ? Math.min(affordable, heapPerQuotaByte * quotaBytes) : affordable
@@ -30,9 +34,9 @@ export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBy
 }
 
 /**
- * Starts this program again with a larger heap, unless the user has chosen a size; does not return then.
+ * Restarts this program with a larger heap, unless the user has chosen a size. Does not return if it restarts.
  * @param mayRestart see `isStartRepeatable`
- * @returns advice for the user, if a larger heap is of use and the program cannot restart itself
+ * @returns advice for the user, if a larger heap would help and the program cannot restart itself
  */
 export function growHeap(quotaBytes: number, mayRestart: boolean): string | undefined {
   if (nodeOptions().some((option) => /^--max[-_](old[-_]space|heap)[-_]size/.test(option))) return undefined

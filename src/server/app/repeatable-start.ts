@@ -5,9 +5,9 @@ import { hasPendingSignal } from '../../platform/process/early-signals.ts'
 const descriptorPath = /\/dev\/stdin\b|\/(?:dev|proc\/self)\/fd\//
 
 /**
- * True if the program can replace itself with `execve` and start again without losing anything. It would lose a pending signal, an IPC
- * channel, inherited file descriptors, and a configuration that came from a pipe. The second start would read that pipe as an empty
- * file, and run with the default data directory and ports.
+ * True if the program can replace itself with `execve` and start again without losing anything. A restart would lose a
+ * pending signal, an IPC channel, inherited file descriptors, and a configuration that came from a pipe. The second
+ * start would read that pipe as an empty file, and run with the default data directory and ports.
  *
  * @param filesRead the files that `config` was read from
  */

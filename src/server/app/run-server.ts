@@ -30,8 +30,8 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
 }
 
 /**
- * Without an exit code the process continues: it reopens its data directory, or stays out of the cluster if `quarantine`
- * is set.
+ * Without an exit code the process continues: it reopens its data directory, or stays out of the cluster if
+ * `quarantine` is set.
  */
 type RunResult = { readonly code: number } | { readonly quarantine: Quarantine | undefined }
 

@@ -41,7 +41,10 @@ export interface Embedding {
   readonly onClientPort: (port: number) => void
 }
 
-/** Starts a member, and resolves once it serves clients. The caller stops everything in `started`, also after a failure. */
+/**
+ * Starts a member, and resolves once it serves clients. The caller must stop every component in `started`, even if the
+ * start fails.
+ */
 export async function start(startOptions: StartOptions): Promise<void> {
   const { config, logger, started, shutdown, embedding } = startOptions
   const context = await openProcessContext(config, logger, started, { processMetrics: embedding === undefined })

@@ -160,8 +160,8 @@ export class RegionChanges {
   }
 
   /**
-   * The flag takes effect only on the member list that `check` saw, so two concurrent removals cannot each rely on the
-   * member that the other removes.
+   * Sets the flag only if the member list has not changed since `check` ran. Otherwise two concurrent removals could
+   * each rely on the member that the other removes.
    */
   #markLeaving({ id }: PlacedMember, flag: 'leaving' | 'regionLeaving', check: () => void): Promise<void> {
     const attempt = (): void => {

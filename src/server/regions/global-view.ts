@@ -40,8 +40,8 @@ export interface ViewSource {
 const feeder: MemberId = 1n
 
 /**
- * The global group treats a membership change as an ordinary command. Its first byte is an index into this list, which
- * no protobuf message starts with.
+ * The global group treats a membership change as an ordinary command. The command's first byte is an index into this
+ * list. No protobuf message starts with such a byte.
  */
 const changeTypes: readonly Entry['type'][] = ['confChange', 'confChangeV2']
 

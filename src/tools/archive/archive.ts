@@ -1,15 +1,17 @@
 /**
  * The files of an archive, in a directory or under an S3 prefix.
  *
- * An archive is a series of generations. Each has a base, which is an ordinary snapshot, and a chain of segments with the
- * later changes. Segment 0 names the base and commits the generation.
+ * An archive is a series of generations. Each has a base, which is an ordinary snapshot, and a chain of segments with
+ * the later changes. Segment 0 names the base and commits the generation.
  *
  * Invariants:
  *  1. A file never changes, and appears complete or not at all.
- *  2. A segment's name depends only on its position, and a segment is created only if it is absent. Of two archivers that
- *     append to one chain, only one succeeds.
- *  3. A generation is sealed before the next is committed, so a lost last segment is detected in all but the newest.
- *  4. A generation is marked before its files are deleted, so an interrupted deletion is not mistaken for damage.
+ *  2. A segment's name depends only on its position, and a segment is created only if it is absent. Of two archivers
+ *     that append to one chain, only one succeeds.
+ *  3. A generation is sealed before the next is committed, so a lost last segment is detected in every generation
+ *     except the newest.
+ *  4. A generation is marked as being deleted before its files are removed, so an interrupted deletion is not mistaken
+ *     for damage.
  */
 import { randomBytes } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
@@ -52,7 +54,9 @@ const pad = (number: number): string => String(number).padStart(8, '0')
 export const segmentName = (generation: number, number: number): string => `${pad(generation)}-${pad(number)}.seg`
 export const deletionMarkerName = (generation: number): string => `${pad(generation)}-deleting`
 
-/** Unique for each attempt, because a base is written before the archiver knows whether it can commit that generation. */
+/**
+ * Unique for each attempt, because a base is written before the archiver knows whether it can commit that generation.
+ */
 export function newBaseName(generation: number): string {
   return `${pad(generation)}-base-${randomBytes(6).toString('hex')}.snap`
 }

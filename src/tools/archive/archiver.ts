@@ -20,7 +20,7 @@ export interface ArchiverOptions {
   readonly archive: Archive
   readonly client: Client
   readonly everyMs: number
-  /** The age of a base at which the next one is saved. */
+  /** A new base is saved when the current base is this old. */
   readonly baseEveryMs: number
   readonly retention: Retention
   readonly logger: Logger
@@ -113,7 +113,10 @@ export class Archiver {
     }
   }
 
-  /** @param previous the end of the generation before, whose history continues if the base has the same last revision */
+  /**
+   * @param previous the last segment of the previous generation. The new generation continues that history if the base
+   * ends at the same revision.
+   */
   async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<OpenGeneration> {
     const continues = (['clusterId', 'revision', 'lastRowDigest'] as const).every(
       (field) => previous?.[field] === base[field],
@@ -173,7 +176,10 @@ export class Archiver {
     }
   }
 
-  /** The current generation continues while the base is saved and until it includes the base, so no revision is left out. */
+  /**
+   * Saves the next base when it is due, then waits until the current generation has caught up with that base. The
+   * current generation keeps recording throughout, so no revision is missed.
+   */
   async #saveNextBase({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<SegmentHeader> {
     const { archive, client, baseEveryMs } = this.#options
     await sleep(realClock, Math.max(0, baseTimeMs + baseEveryMs - Date.now()), signal)

@@ -16,7 +16,7 @@ export async function saveBase(
   generation: number,
   signal: AbortSignal,
 ): Promise<SegmentHeader> {
-  // Read before the snapshot, so that a change in between is noticed by the first survey.
+  // Read the auth version before the snapshot, so that the follower's first survey detects a change in between.
   const authVersion = await readAuthVersion(client, signal)
   const { clusterId } = await readStatus(client, signal)
   const base = newBaseName(generation)

@@ -1,8 +1,8 @@
 /**
  * Appends segments to one generation.
  *
- * Records collect in memory until `cut`. The finished segments wait in a queue, so that the archiver keeps following, with
- * accurate arrival times, while the store is down. When the queue is full, the follower disconnects.
+ * Records collect in memory until `cut`. The finished segments wait in a queue, so that the archiver keeps following,
+ * with accurate arrival times, while the store is down. When the queue is full, the follower disconnects.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
@@ -116,7 +116,7 @@ export class ChainWriter implements ChangeSink {
   }
 }
 
-/** A position that came from a header still has the header's other fields. */
+/** Copies only the fields of `Position`, because the argument may be a whole segment header. */
 function pickPosition({
   clusterId,
   revision,

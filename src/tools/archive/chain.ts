@@ -22,7 +22,8 @@ export async function* readChain(
     return { segment, records: await segment.records() }
   }
   const lastNumber = generation.segments.at(-1) ?? 0
-  // The next segment loads while the caller works on this one. Its failure counts only if the caller gets that far.
+  // The next segment loads while the caller works on this one. A load error is thrown only if the caller reaches that
+  // segment.
   let next = Promise.allSettled([load(0)])
   try {
     for (let number = 0; number <= lastNumber; number++) {

@@ -1,14 +1,15 @@
 /**
  * Follows a cluster through its public API, and reports every change after a position.
  *
- * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a survey reads them
- * once a second.
+ * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a survey reads
+ * them once a second.
  *
  * Invariants:
  *  1. Revisions are reported in order, complete and without gaps.
- *  2. Each connection resumes at the last revision held, and compares it. A cluster restored from a backup can have the
- *     same id and revision numbers, but another history.
- *  3. A lease is reported before the first event that names it, and its end only after the events that deleted its keys.
+ *  2. Each connection resumes at the last recorded revision, and compares it with the source's copy. A cluster restored
+ *     from a backup can have the same id and revision numbers, but another history.
+ *  3. A lease is reported before the first event that names it. Its expiry or revocation is reported only after the
+ *     events that deleted its keys.
  *  4. Revisions that were written while the follower was disconnected are marked, because their arrival times are late.
  */
 import { setTimeout as delay } from 'node:timers/promises'
@@ -24,7 +25,7 @@ export class HistoryBroken extends Error {
 }
 
 export interface ChangeSink {
-  /** `position` includes the record. Without a record, it only confirms that nothing else has happened. */
+  /** `position` is the position after the record. A call without a record confirms that nothing else has changed. */
   add(record: ArchiveRecord | undefined, position: Position): void
   readonly isFull: boolean
   /** Resolves when the sink can take more. */
@@ -42,7 +43,9 @@ export class Follower {
   /** The leases reported so far. Until the first survey, the archive may hold others. */
   readonly #leases = new Set<bigint>()
   #hasListedLeases = false
-  /** The leases that events have named since the current survey began. Its list may be too old to contain them. */
+  /**
+   * The leases that events have named since the current survey began. The survey's lease list may not have them yet.
+   */
   readonly #recentLeases = new Set<bigint>()
   /** True once the current connection has shown that the source has the same history. */
   #isVerified = false
@@ -109,7 +112,9 @@ export class Follower {
     throw new Error('the watch lost its connection')
   }
 
-  /** Compares the revision that is already held, and returns the events after it. */
+  /**
+   * Checks that the source's copy of the last recorded revision matches, and returns the events after that revision.
+   */
   #verify(events: readonly Event[]): readonly Event[] {
     const { revision, lastRowDigest } = this.#position
     const heldCount = events.findLastIndex((event) => eventKeyValue(event).modRevision === revision) + 1
@@ -128,7 +133,7 @@ export class Follower {
     if (revision === undefined) throw new HistoryBroken(`the watch skipped a revision after ${this.#position.revision}`)
     const named = new Set(events.map((event) => eventKeyValue(event).lease))
     named.delete(0n)
-    // Repeated because a survey can report the end of a lease with the same id during the wait.
+    // Check again after each wait, because a survey may have reported a lease with the same id as revoked.
     for (let unknown = this.#unknown(named); unknown.length > 0; unknown = this.#unknown(named)) {
       const granted = await this.#readTtls(unknown, signal)
       for (const id of unknown) this.#leases.add(id)
@@ -151,7 +156,8 @@ export class Follower {
     const known = this.#position
     const startMs = Date.now()
     this.#recentLeases.clear()
-    // A member lists the leases that it has applied, so the list is current only after a linearizable read there.
+    // A member lists the leases that it has applied, so the list is current only after a linearizable read on that
+    // member.
     const { memberId } = await this.#readSourceStatus(signal)
     const { header, ids } = await client.leases.list({ signal })
     if (header.memberId !== memberId) return

@@ -38,7 +38,7 @@ export async function* readHistory(replay: Replay, label: string): AsyncGenerato
   }
 }
 
-/** Returns the keys in `range` at the replay's point, each converted by `keep`, which owns the pair that it is given. */
+/** Returns the keys in `range` at the replay's point. `keep` converts each key-value pair and takes ownership of it. */
 export async function readKeys<T>(replay: Replay, range: KeyRange, keep: (kv: KeyValue) => T): Promise<Map<string, T>> {
   const keys = new Map<string, T>()
   for await (const rows of readHistory(replay, 'reading the archive')) {

@@ -13,7 +13,7 @@ import { eventKeyValue } from './rows.ts'
 import type { ArchiveRecord } from './segment.ts'
 import { verifyBase } from './verify.ts'
 
-/** A time, a revision, or with neither the newest archived state. */
+/** A time or a revision. If neither is set, the point is the newest archived state. */
 export interface Point {
   readonly timeMs?: number
   readonly revision?: number
@@ -161,8 +161,8 @@ export class Replay implements AsyncDisposable {
 }
 
 /**
- * Consecutive generations overlap while the newer base is saved. The older one has the accurate arrival times there, so
- * an intact generation that covers the point is chosen from the oldest on.
+ * Consecutive generations overlap while the newer base is saved. In the overlap, only the older generation has accurate
+ * arrival times, so this function chooses the oldest intact generation that covers the point.
  */
 function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefined {
   const field = point.revision === undefined ? 'timeMs' : 'revision'
@@ -180,7 +180,10 @@ function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefi
   return covering[0] ?? (newest?.last === undefined ? newest : undefined)
 }
 
-/** A new generation starts behind the end of its predecessor. Until it has caught up, the predecessor's end is more recent. */
+/**
+ * A new generation starts at an earlier revision than its predecessor's last. Returns the predecessor if the chosen
+ * generation had not caught up by the requested time.
+ */
 async function avoidStepBack(
   archive: Archive,
   extents: readonly Extent[],

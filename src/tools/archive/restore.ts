@@ -1,9 +1,9 @@
 /**
  * Builds a snapshot of a point in an archive.
  *
- * An event carries its whole row, so no store is needed: the rows are appended to those of the base. It takes three passes.
- * The first finds the leases, the users and the compact revision. The second finds the rows that survive that compaction,
- * and the third writes them. Memory grows with the number of keys, but not with their values or history.
+ * An event carries its whole row, so no store is needed: the rows are appended to those of the base. It takes three
+ * passes. The first finds the leases, the users and the compact revision. The second finds the rows that survive that
+ * compaction, and the third writes them. Memory grows with the number of keys, but not with their values or history.
  */
 import { createHash } from 'node:crypto'
 import { LeaseRow } from '../../generated/keelson/etcd_files.ts'

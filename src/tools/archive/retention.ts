@@ -21,7 +21,8 @@ export function parseRetention(text: string): Retention {
 
 /**
  * Another cluster's generations are kept until the current cluster has enough of its own, and at least two. An archiver
- * that is pointed at the wrong archive therefore deletes nothing at first, and neither do two that take turns.
+ * that is pointed at the wrong archive therefore deletes nothing at first. The same holds if the archivers of two
+ * clusters write to one archive alternately.
  */
 function findOldestByCount(extents: readonly Extent[], count: number): Extent | undefined {
   const clusterId = extents.at(-1)?.first.clusterId

@@ -12,12 +12,15 @@ import type { Event } from '../../generated/mvccpb/kv.ts'
 
 export const formatVersion = 1
 
-/** What the archiver knew about the source at some point, and needs in order to resume there. */
+/** The source's state at one point, which the archiver needs to resume from that point. */
 export interface Position {
   /** In hex. */
   readonly clusterId: string
   readonly revision: number
-  /** The SHA-256 of the last row of that revision, or empty if the revision has no row. Detects another history. */
+  /**
+   * The SHA-256 of the last row of that revision, or empty if the revision has no row. Used to detect a diverged
+   * history.
+   */
   readonly lastRowDigest: string
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */
@@ -29,7 +32,7 @@ export interface Position {
 export interface SegmentHeader extends Position {
   readonly generation: number
   readonly number: number
-  /** The SHA-256 of the preceding segment, or for segment 0 of the base. */
+  /** The SHA-256 of the preceding segment. Segment 0 has the SHA-256 of the base instead. */
   readonly previous: string
   /** The file name of the generation's base. */
   readonly base: string

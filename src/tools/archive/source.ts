@@ -36,7 +36,10 @@ export async function readGrantedTtl(client: Client, id: bigint): Promise<number
   return grantedTtl > 0 ? grantedTtl : undefined
 }
 
-/** No request returns the compact revision, but a watch from a compacted revision is canceled with it. */
+/**
+ * No request returns the compact revision directly. The server reports it when it cancels a watch that starts at a
+ * compacted revision.
+ */
 export async function readCompactRevision(client: Client, known: number, signal: AbortSignal): Promise<number> {
   const revision = Math.max(1, known)
   try {

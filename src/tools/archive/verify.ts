@@ -54,7 +54,7 @@ async function* readWithProgress(archive: Archive, generation: Generation): Retu
   }
 }
 
-/** Checks the base against the digest in segment 0, and against the copy of that digest at its end. */
+/** Checks the base against the digest in segment 0, and against the copy of that digest at the end of the base file. */
 export async function verifyBase(
   archive: Archive,
   { base, previous }: SegmentHeader,

@@ -1,4 +1,7 @@
-/** Decodes a file and parses it in exactly one format. A file that is malformed in that format is never tried in another. */
+/**
+ * Decodes a file and parses it in exactly one format. A file that is malformed in that format is never tried in
+ * another.
+ */
 import { JsonParser } from './json-parser.ts'
 import { PositionError, type SyntaxNode } from './syntax.ts'
 import { parseYaml } from './yaml-parser.ts'

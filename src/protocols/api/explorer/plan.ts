@@ -14,7 +14,7 @@ export type Content = Pick<KeyValue, 'value' | 'lease'>
 
 export interface LeaseRules {
   readonly leaseExists: (id: bigint) => boolean
-  /** Restores a key whose lease has ended without a lease, instead of skipping it. */
+  /** If true, a key whose lease no longer exists is restored without a lease. Otherwise the key is skipped. */
   readonly dropEndedLeases: boolean
 }
 
@@ -22,7 +22,7 @@ export interface LeaseRules {
 const changesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
 const envelopeBytes = 256
-/** How much of the equal bytes before a difference a preview shows. */
+/** The number of unchanged bytes that a preview shows before the first difference. */
 const contextBytes = 24
 
 export class EditPlan {
@@ -39,8 +39,8 @@ export class EditPlan {
   }
 
   /**
-   * Call once per key. An undefined `now` means that the key does not exist, and an undefined `wanted` that it should
-   * not.
+   * Call once per key. `now` is undefined if the key does not exist. `wanted` is undefined if the key should not exist
+   * after the edit.
    */
   set(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     if (isSame(now, wanted)) this.unchanged++

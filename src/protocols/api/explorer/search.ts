@@ -19,7 +19,10 @@ import { Matcher } from './matcher.ts'
 
 const patternLengthMax = 1000
 const progressMs = 200
-/** Applies during concurrent writes. An unthrottled in-memory search is three times as fast and keeps two CPUs busy. */
+/**
+ * The speed limit while writes are in progress. An unthrottled in-memory search is three times as fast and keeps two
+ * CPUs busy.
+ */
 const keysPerMsMax = 450
 
 export interface SearchContext {

@@ -39,7 +39,7 @@ export class Connection {
   readonly #pings: PingPolicy
   /** Streams that we reset. Frames that the client had already sent on them are not errors. */
   readonly #recentlyReset = new RecentIds()
-  /** The highest stream ID that the client has opened, and the first of the IDs it skipped just before that. */
+  /** The highest stream ID that the client has opened. The IDs from `#firstSkippedId` up to that ID were skipped. */
   #lastId = 0
   #firstSkippedId = 1
   #receiveWindow: number

@@ -43,8 +43,8 @@ interface ListedMember {
 export async function findCluster(newcomer: JoiningMember): Promise<Readonly<Record<string, string>>> {
   const { dataDir, clientUrl } = newcomer
   const isIn = existsSync(join(dataDir, 'member', 'state'))
-  // This also applies to a member that has joined: it may have stopped while still a learner, and it requests promotion
-  // at the join address.
+  // A member that has already joined needs the saved address too. It may have stopped while still a learner, and must
+  // then request promotion at that address.
   const url = clientUrl ?? (await readJoinAddress(dataDir))
   if (url === undefined) return {}
   if (!isIn) await saveJoinAddress(dataDir, url)

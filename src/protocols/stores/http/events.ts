@@ -203,7 +203,9 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     this.#scheduleHeartbeat()
   }
 
-  /** Closes the stream and returns true if its user was deleted, has a new password or may not read the keys any more. */
+  /**
+   * Closes the stream and returns true if its user was deleted, has a new password or may not read the keys any more.
+   */
   #closeIfRevoked(): boolean {
     const { key, rangeEnd } = this.#options.create
     const denial = recheckIdentity(this.#context.options.member, this.#identity, [{ read: key || '\0', rangeEnd }])

@@ -11,7 +11,7 @@ import { rejectConditions } from './conditions.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 
-/** The retries last longer than the time that members must be connected before a membership change is allowed. */
+/** Members must be connected for some time before a membership change is allowed. The retries outlast that time. */
 const healthTries = 15
 const healthRetryMs = 500
 

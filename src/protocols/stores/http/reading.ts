@@ -15,7 +15,7 @@ export async function readValue(
   const { context, prefix } = input
   const { request, response } = context
   const found = await readKey(context, prefix + name, parseConsistency(input, level))
-  // A response that is an error anyway takes precedence over conditions (RFC 9110, 13.2.1).
+  // An error response takes precedence over conditional headers (RFC 9110, 13.2.1).
   if (found === undefined) throw new HttpError(404, `there is no key ${quoteValue(keyText(name))}`)
   const { modRevision = 0, value = Buffer.alloc(0) } = found
   response.setHeader('etag', formatEtag(modRevision))

@@ -102,8 +102,8 @@ export class RequestContext {
   }
 
   /**
-   * Runs `use` with the requesting user's token. `use` may be called twice, and must throw `RpcError` or `RequestError` if the token is
-   * rejected.
+   * Runs `use` with the requesting user's token. `use` may be called twice, and must throw `RpcError` or `RequestError`
+   * if the token is rejected.
    */
   async withToken<T>(use: (token: string | undefined) => Promise<T>): Promise<T> {
     const attempt = (): Promise<T> => this.#logIn().then(use).catch(throwAsRpcError)

@@ -2,9 +2,10 @@
  * Authentication and authorization on this member. Identifies the caller, checks permissions before a request is
  * proposed or reads local state, and exchanges passwords for tokens. Not used while authentication is disabled.
  *
- * For writes, the authoritative check happens when the command is applied (`state/auth/permission-checks.ts`). Checking here as
- * well keeps commands that would be denied out of the log. Because this member may be lagging, it catches up with a
- * read index and checks again before it denies a write. The result is then the same as if the command had been applied.
+ * For writes, the authoritative check happens when the command is applied (`state/auth/permission-checks.ts`). Checking
+ * here as well keeps commands that would be denied out of the log. Because this member may be lagging, it catches up
+ * with a read index and checks again before it denies a write. The result is then the same as if the command had been
+ * applied.
  */
 
 import { openEnd } from '../../../base/bytes.ts'
@@ -297,7 +298,8 @@ export class Access implements AuthPort {
   }
 
   /**
-   * Runs `operation` if the caller may read or write all keys of a lease. A read fails if permissions change while it runs.
+   * Runs `operation` if the caller may read or write all keys of a lease. A read fails if permissions change while it
+   * runs.
    */
   async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', operation: () => Promise<T>): Promise<T> {
     const { revision } = this.#auth

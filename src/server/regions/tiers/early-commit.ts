@@ -67,8 +67,8 @@ export class EarlyCommitLeader {
   }
 
   /**
-   * True for an append that only carries a commit index that its receiver can derive itself. A repeated one is a probe
-   * and is not skipped.
+   * Returns true if the append can be skipped: it carries only a commit index, and the receiver can derive that index
+   * itself. An append that repeats the commit index is a probe, and is not skipped.
    */
   trySkip({ type, to, index, entries, commit }: Message): boolean {
     const sent = this.#sent.get(to)

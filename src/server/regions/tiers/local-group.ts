@@ -158,8 +158,8 @@ export class LocalGroup {
   }
 
   #apply(entry: Entry): void {
-    // The leading member was reported by the previous region leader, so clear it. Keep the leading region for the next
-    // one to act on.
+    // A new term means a new region leader. Clear the global leader's member id, which the previous region leader
+    // reported. Keep `leadingRegion`, which the new region leader needs.
     if (entry.term !== this.appliedTerm) this.store.lead = { ...this.store.lead, leader: noMember }
     if (isConfChange(entry)) this.#applyChange(entry)
     else if (entry.data.length > 0) this.store.apply(entry.data)

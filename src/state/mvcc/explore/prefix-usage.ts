@@ -42,7 +42,8 @@ export async function measurePrefixUsage(survey: KeyspaceReader, query: PrefixUs
 }
 
 /**
- * Adds the revision of a key that is visible at `at`. Returns the revision at which the previous one is visible, or 0.
+ * Adds the key's record at revision `at` to `weight`. Returns the revision just before that record was written, or 0 if
+ * there is no record.
  */
 function addRevision(
   survey: KeyspaceReader,

@@ -6,8 +6,8 @@
 /** A word of this many bits is a small integer, which V8 does not allocate on the heap. */
 const wordBits = 30
 /**
- * Most writes have sub revision 0. They are sharded over several maps, because resizing one large map blocks the event
- * loop.
+ * Most writes have sub revision 0. Those revisions are sharded over several maps, because resizing one large map blocks
+ * the event loop.
  */
 const shards = 64
 

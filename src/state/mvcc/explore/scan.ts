@@ -26,7 +26,7 @@ const chunkBytes = 16 * 1024
 /** Matters only for the memory engine: each RocksDB chunk already arrives in its own event loop iteration. */
 const chunksPerYield = 4
 
-/** Batches are double-buffered: a batch stays valid until the second batch after it is requested. */
+/** Batches are double-buffered: batch N stays valid until the caller requests batch N + 2. */
 export function scan(survey: KeyspaceReader, query: ScanQuery): AsyncGenerator<Batch> {
   return new Scan(survey, query).batches()
 }

@@ -165,7 +165,7 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
   )
 }
 
-/** A user who may read only `a/` is denied the key `a`, so a denied key can also turn out to be a folder. */
+/** Checks for a folder if the key is missing or denied: a user who may read only `a/` is denied the key `a`. */
 async function loadKey(
   { path, revision, deleted }: Place,
   signal: AbortSignal,

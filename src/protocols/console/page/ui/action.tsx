@@ -4,8 +4,8 @@ import { openDialog } from './dialog.tsx'
 import { Button, type ButtonProps } from './parts.tsx'
 
 /**
- * A button that opens a dialog for making a change. It is hidden in a read-only console and, with `admin`, from users
- * without the root role.
+ * A button that opens a dialog for making a change. It is hidden in a read-only console. If `admin` is set, it is also
+ * hidden from users without the root role.
  */
 export function Action({
   opens,
