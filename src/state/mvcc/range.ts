@@ -131,7 +131,7 @@ export class RangeExecution {
     return this.#fill(0, this.#toFill, loaded).length === 0 ? this.#result() : undefined
   }
 
-  /** @param loaded must hold the rows that a step requested when the next step starts; this method clears it */
+  /** @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it */
   *steps(loaded: LoadedRows): Steps<RangeResult> {
     while (!this.#collect()) yield yieldOnly
     if (this.#sortsByValue) yield* this.#fillInSteps(this.#found.length, loaded)

@@ -124,8 +124,8 @@ export function decodeApplied(record: Buffer, directory = ''): Applied {
 
 /**
  * Reads the applied record. It is stored either in its own row or, if a write ended with a revision row, as a note on
- * that row. Revisions are written in key order, but a distant row rewritten with every batch would make RocksDB compact
- * all its files repeatedly (`docs/internals/storage.md`).
+ * that row. The note keeps writes in key order. Rewriting the record's own row with every batch would break that order
+ * and make RocksDB compact all its files repeatedly (`docs/internals/storage.md`).
  *
  * The record with the higher index wins. On a tie the separate row wins, because only a write without new revisions can
  * follow at the same index.
@@ -145,8 +145,8 @@ export interface StateView {
  * @throws Error if the engine holds no state
  */
 export async function openStateView(engine: Engine): Promise<StateView> {
-  // A view scans only forwards, so search for its last revision starting from the newest one just before the view was
-  // opened.
+  // A view scans only forwards. To find its last revision, read the engine's newest revision first, then open the view
+  // and scan from there.
   let newest = await newestRevision(engine)
   const view = engine.view()
   try {

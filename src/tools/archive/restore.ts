@@ -65,7 +65,7 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
   }
   buckets.set('lease', sortRows([...leases].map(([id, value]) => ({ key: u64(BigInt(id)), value }))))
   buckets.set('meta', withCompactionMarkers(buckets.get('meta') ?? [], compactRevision))
-  // An alarm describes the old members at the time of the base.
+  // Drop the alarms, because they refer to the old cluster's members when the base snapshot was taken.
   buckets.set('alarm', [])
   return { buckets, compactRevision }
 }
@@ -95,7 +95,10 @@ function sortRows(rows: Row[]): Row[] {
   return rows.sort((a, b) => a.key.compare(b.key))
 }
 
-/** Compaction keeps each key's last row up to the compact revision, unless that row is an earlier tombstone. */
+/**
+ * Compaction keeps each key's last row at or below the compact revision. If that row is a tombstone below the compact
+ * revision, it is dropped too.
+ */
 async function planCompaction(
   replay: Replay,
   compactRevision: number,

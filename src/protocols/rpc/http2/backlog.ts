@@ -1,5 +1,5 @@
 /**
- * Holds back requests while the client has too many unsent responses.
+ * Holds back a client's requests while too many responses are waiting to be sent to that client.
  *
  * The connection keeps reading, because incoming frames include the window updates that release responses, as well as
  * lease renewals and other requests that need no memory.

@@ -349,8 +349,8 @@ export class Connection {
   }
 
   /**
-   * Closes the connection: decoding the block would cost us more than the sender, and skipping it would desynchronize
-   * HPACK.
+   * Closes the connection after an oversized header block. Such a block costs more to decode than to send, and skipping
+   * it would desynchronize HPACK.
    */
   #onLongBlock(): void {
     this.fail(ErrorCode.EnhanceYourCalm, 'header_block_too_long')
