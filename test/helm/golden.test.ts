@@ -94,6 +94,13 @@ function find(manifests: readonly Manifest[], kind: string): Manifest | undefine
   return manifests.find((manifest) => manifest.kind === kind)
 }
 
+function findController(manifests: readonly Manifest[]): Manifest | undefined {
+  const ofController = manifests.filter(
+    ({ metadata }) => metadata.labels?.['app.kubernetes.io/component'] === 'controller',
+  )
+  return find(ofController, 'Deployment')
+}
+
 /** Expands `$(POD_NAME)` as the kubelet does. */
 function argsOf(pod: Pod): readonly string[] {
   const { args = [] } = pod.spec.containers[0] ?? {}
@@ -185,7 +192,7 @@ for (const [file, manifests] of rendered) {
 
   test(`${file}: every pod spec is complete and meets the restricted Pod Security Standard`, () => {
     const accounts = manifests.filter(({ kind }) => kind === 'ServiceAccount').map(({ metadata }) => metadata.name)
-    for (const { of, spec, claims } of podsOf(manifests)) {
+    for (const { of, spec, claims, labels } of podsOf(manifests)) {
       const volumes = [...spec.volumes.map(({ name }) => name), ...claims]
       assert.equal(new Set(volumes).size, volumes.length, `${of}: a volume twice`)
       assert.equal(spec.securityContext['runAsNonRoot'], true, of)
@@ -193,7 +200,7 @@ for (const [file, manifests] of rendered) {
       const openshift = file.includes('openshift')
       assert.equal('runAsUser' in spec.securityContext, !openshift, of)
       assert.equal('fsGroup' in spec.securityContext, !openshift, of)
-      assert.equal(spec.automountServiceAccountToken, of.startsWith('Deployment'), of)
+      assert.equal(spec.automountServiceAccountToken, labels['app.kubernetes.io/component'] === 'controller', of)
       assert.equal(spec.enableServiceLinks, false, `${of}: KEELSON_PORT would be taken for a flag`)
       assert.ok(accounts.includes(spec.serviceAccountName) || spec.serviceAccountName === 'existing', of)
       for (const container of spec.containers) {
@@ -227,7 +234,7 @@ for (const [file, manifests] of rendered) {
     const { config } = commandLine
     assert.equal(config.name, 'keelson-0')
     const grace = at<number>(set, 'spec', 'template', 'spec', 'terminationGracePeriodSeconds')
-    const deployment = find(manifests, 'Deployment')
+    const deployment = findController(manifests)
     if (deployment === undefined) {
       assert.equal(config.initialCluster.length, at<number>(set, 'spec', 'replicas'))
       return
@@ -307,7 +314,7 @@ for (const [file, manifests] of rendered) {
 
   test(`${file}: the Role grants exactly the permissions that the controller uses`, () => {
     const role = find(manifests, 'Role')
-    const controller = podsOf(manifests.filter(({ kind }) => kind === 'Deployment'))[0]
+    const controller = podsOf([findController(manifests) ?? []].flat())[0]
     assert.equal(role === undefined, controller === undefined)
     if (role === undefined || controller === undefined) return
     assert.deepEqual(grantedPermissions(at(role, 'rules')), requiredPermissions(argsOf(controller)))

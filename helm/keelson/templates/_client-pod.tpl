@@ -55,6 +55,9 @@ containers:
     image: {{ include "keelson.image" .root }}
     imagePullPolicy: {{ .root.Values.image.pullPolicy }}
     command: {{ toJson .command }}
+    {{- with .ports }}
+    ports: {{ toJson . }}
+    {{- end }}
     {{- with .envFrom }}
     envFrom:
       - secretRef: { name: {{ . }} }

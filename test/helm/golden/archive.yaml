@@ -245,7 +245,7 @@ spec:
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: archive
   ports:
-    - { name: metrics, port: 2381, appProtocol: http }
+    - { name: metrics, port: 2381, targetPort: metrics, appProtocol: http }
 ---
 # Source: keelson/templates/controller/service.yaml
 apiVersion: v1
@@ -349,12 +349,9 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.2.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: archive
-        app.kubernetes.io/version: "0.2.0"
-        app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Always
       automountServiceAccountToken: false
@@ -373,6 +370,7 @@ spec:
           image: keelson:0.2.0
           imagePullPolicy: IfNotPresent
           command: ["keelsonctl","archive","run","--to=s3://backups/keelson/keelson-archive","--every=10s","--keep=3","--listen-metrics=:2381","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
+          ports: [{"containerPort":2381,"name":"metrics"}]
           envFrom:
             - secretRef: { name: keelson-s3 }
           env:

@@ -189,9 +189,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'revert-keeps-new-keys': [
     patch(
-      'protocols/api/explorer/edits.ts',
+      'protocols/api/explorer/plan.ts',
       'if (old === undefined ||',
-      'if (BROKEN && !old) continue; if (old === undefined ||',
+      'if (BROKEN && !old) return; if (old === undefined ||',
     ),
   ],
   'dns-result-kept-for-ever': [

@@ -39,11 +39,14 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "keelson.labels" (dict "root" . "component" "archive") | nindent 8 }}
+        {{- include "keelson.selector" (dict "root" . "component" "archive") | nindent 8 }}
+        {{- with .Values.commonLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
       {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}
       {{- $command := list "keelsonctl" "archive" "run" (printf "--to=%s" $location) (printf "--every=%s" $archive.every) (printf "--keep=%s" $keep) "--listen-metrics=:2381" }}
-      {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "claim" $name "restartPolicy" "Always") | nindent 6 }}
+      {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}
 ---
 apiVersion: v1
 kind: Service
@@ -55,5 +58,5 @@ spec:
   selector:
     {{- include "keelson.selector" (dict "root" . "component" "archive") | nindent 4 }}
   ports:
-    - { name: metrics, port: 2381, appProtocol: http }
+    - { name: metrics, port: 2381, targetPort: metrics, appProtocol: http }
 {{- end }}
