@@ -1,13 +1,10 @@
 /** Opens a snapshot or an archive as the initial state of a new cluster (`--restore-from`). */
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../tools/archive/archive.ts'
 import { Replay } from '../../tools/archive/replay.ts'
 import { buildSnapshot } from '../../tools/archive/restore.ts'
-import { defaultStoreFlags, type LocalCopy, localCopy } from '../../tools/backup/snapshot-store.ts'
+import { defaultStoreFlags, type LocalCopy, localCopy, writeTemporaryCopy } from '../../tools/backup/snapshot-store.ts'
 import { SnapshotFile } from '../member/etcd-files/snapshot-file.ts'
 import type { BackupState } from '../member/start/import-backup.ts'
 
@@ -41,13 +38,5 @@ export async function openBackup(name: string, toTime = ''): Promise<BackupState
 async function restoreArchive(location: string, toTime: string): Promise<LocalCopy> {
   const archive = await Archive.open(location, defaultStoreFlags, process.env)
   await using replay = await Replay.open(archive, toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) })
-  const directory = await mkdtemp(join(tmpdir(), 'keelson-restore-'))
-  const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
-  try {
-    await writeFile(copy.path, buildSnapshot(replay), { mode: 0o600 })
-    return copy
-  } catch (error) {
-    await copy[Symbol.asyncDispose]()
-    throw error
-  }
+  return await writeTemporaryCopy(buildSnapshot(replay))
 }

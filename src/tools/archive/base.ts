@@ -3,11 +3,12 @@ import { defined } from '../../base/assert.ts'
 import type { Client } from '../../client/index.ts'
 import { digestBytes } from '../../client/snapshot.ts'
 import { EtcdDatabase } from '../../server/member/etcd-files/database.ts'
+import { snapshotFileChunks } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, newBaseName } from './archive.ts'
 import { digestRow } from './rows.ts'
 import type { SegmentHeader } from './segment.ts'
-import { readAuthVersion, readStatus, snapshotFileChunks } from './source.ts'
+import { readAuthVersion, readStatus } from './source.ts'
 
 /** Returns the header of segment 0, which the caller stores to commit the generation. */
 export async function saveBase(
@@ -24,10 +25,8 @@ export async function saveBase(
   let timeMs = 0
   using progress = showProgress({ label: `saving ${base}` })
   async function* chunks(): AsyncGenerator<Buffer> {
-    for await (const chunk of snapshotFileChunks(snapshot)) {
+    for await (const chunk of snapshotFileChunks(snapshot, progress)) {
       timeMs ||= Date.now()
-      progress.setTotal(snapshot.bytes ?? 0)
-      progress.add(chunk.length)
       yield chunk
     }
   }

@@ -1,7 +1,7 @@
 /** Reads the segments of one generation in order, and checks that they form an unbroken chain. */
 
 import { formatTime } from '../../base/human-time.ts'
-import { type Archive, ArchiveDamaged, type Generation, segmentName } from './archive.ts'
+import { type Archive, ArchiveDamaged, type Generation, type Listing, segmentName } from './archive.ts'
 import { findLastIfConsecutive } from './rows.ts'
 import type { ArchiveRecord, Segment, SegmentHeader } from './segment.ts'
 
@@ -80,8 +80,9 @@ export interface Extent {
 /** Returns the extents of all generations whose first segment is intact, and the damage that it noticed. */
 export async function listExtents(
   archive: Archive,
-): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[] }> {
-  const { generations } = await archive.list()
+): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[]; readonly listing: Listing }> {
+  const listing = await archive.list()
+  const { generations } = listing
   if (generations.length === 0)
     throw new Error(`${archive.location} holds no archive: 'keelsonctl archive run' creates one`)
   const extents: Extent[] = []
@@ -105,5 +106,5 @@ export async function listExtents(
       last: await readHeader(firstMissing < 0 ? generation.segments.length - 1 : firstMissing),
     })
   }
-  return { extents, damage }
+  return { extents, damage, listing }
 }

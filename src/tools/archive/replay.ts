@@ -54,10 +54,10 @@ export class Replay implements AsyncDisposable {
 
   /** @throws Error that lists the restorable spans if the archive does not cover the point; ArchiveDamaged */
   static async open(archive: Archive, point: ReplayOptions): Promise<Replay> {
-    const { extents, damage } = await listExtents(archive)
+    const { extents, damage, listing } = await listExtents(archive)
     const extent = await avoidStepBack(archive, extents, chooseExtent(extents, point), point)
     // A generation without a readable start may be the one that holds the point.
-    const isUncertain = (await archive.list()).generations.at(-1)?.id !== extents.at(-1)?.generation.id
+    const isUncertain = listing.generations.at(-1)?.id !== extents.at(-1)?.generation.id
     if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
       const spans = extents.map(describeExtent).join('; ') || 'nothing'
       const problems = damage.map(({ message }) => `. ${message}`).join('')
@@ -65,7 +65,7 @@ export class Replay implements AsyncDisposable {
       const hint = isLater ? '. An idle archiver extends this once a minute: wait, or give an earlier time' : ''
       throw new Error(`the archive does not cover ${describePoint(point)}. It covers ${spans}${problems}${hint}`)
     }
-    await verifyBase(archive, extent.first, (await archive.list()).names, point.signal)
+    await verifyBase(archive, extent.first, listing.names, point.signal)
     const copy = await archive.fetchBase(extent.first.base, point.signal)
     try {
       return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())

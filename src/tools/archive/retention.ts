@@ -39,12 +39,12 @@ export async function applyRetention(
   { generations, ms }: Retention,
   nowMs: number,
 ): Promise<number[]> {
-  const { extents } = await listExtents(archive)
+  const { extents, listing } = await listExtents(archive)
   const byCount = generations === undefined ? undefined : findOldestByCount(extents, generations)
   const byAge = ms === undefined ? undefined : extents.findLast(({ first }) => first.timeMs <= nowMs - ms)
   const replacement = byCount ?? byAge
   const oldestKept = replacement?.generation.id ?? 0
-  const { names } = await archive.list()
+  const { names } = listing
   if (replacement !== undefined && replacement !== extents[0]) await verifyBase(archive, replacement.first, names)
   const files = names.flatMap((name) => {
     const parsed = parseFileName(name)

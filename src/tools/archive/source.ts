@@ -1,12 +1,10 @@
 /** The requests that the archiver sends to the source cluster. None of them changes its data. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { hexId } from '../../base/bytes.ts'
-import { type Client, RequestError, type Snapshot, WatchCanceled } from '../../client/index.ts'
+import { type Client, RequestError, WatchCanceled } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { readBucket } from '../../server/member/etcd-files/database.ts'
 import { SnapshotFile } from '../../server/member/etcd-files/snapshot-file.ts'
+import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import type { StateChange } from './segment.ts'
 
 const authBuckets = ['auth', 'authUsers', 'authRoles']
@@ -62,26 +60,14 @@ export async function readCompactRevision(client: Client, known: number, signal:
   }
 }
 
-/** Yields a snapshot as the bytes of its file. */
-export async function* snapshotFileChunks(snapshot: Snapshot): AsyncGenerator<Buffer> {
-  yield* snapshot
-  if (snapshot.digest !== undefined) yield snapshot.digest
-}
-
 /** Only a snapshot contains the password hashes, so one is downloaded into a temporary file. */
 export async function readAuthBuckets(client: Client, signal: AbortSignal): Promise<NonNullable<StateChange['auth']>> {
-  const directory = await mkdtemp(join(tmpdir(), 'keelson-archive-'))
-  try {
-    const path = join(directory, 'snapshot')
-    await writeFile(path, snapshotFileChunks(client.maintenance.snapshot({ signal })), { mode: 0o600 })
-    await using database = await (await SnapshotFile.open(path)).database()
-    const buckets: Record<string, [string, string][]> = {}
-    for (const name of authBuckets) {
-      const rows = await readBucket(database.bolt, name)
-      buckets[name] = rows.map(({ key, value }) => [key.toString('base64'), value.toString('base64')])
-    }
-    return buckets
-  } finally {
-    await rm(directory, { recursive: true })
+  await using copy = await writeTemporaryCopy(snapshotFileChunks(client.maintenance.snapshot({ signal })))
+  await using database = await (await SnapshotFile.open(copy.path)).database()
+  const buckets: Record<string, [string, string][]> = {}
+  for (const name of authBuckets) {
+    const rows = await readBucket(database.bolt, name)
+    buckets[name] = rows.map(({ key, value }) => [key.toString('base64'), value.toString('base64')])
   }
+  return buckets
 }

@@ -1,13 +1,13 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, link, mkdtemp, open, readdir, rename, rm } from 'node:fs/promises'
+import { type FileHandle, link, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { errorCode, type OpenFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../command-line/flags.ts'
-import { showProgress } from '../command-line/progress.ts'
+import { type Progress, showProgress } from '../command-line/progress.ts'
 
 /** The size of one read. For S3, each read is a request. */
 const chunkBytes = 8 << 20
@@ -109,27 +109,46 @@ export async function localCopy(
 ): Promise<LocalCopy> {
   const store = await openSnapshotStore(name, flags, environment)
   if (!isS3(name)) return { path: name, [Symbol.asyncDispose]: async () => {} }
+  const snapshot = await store.open(name)
+  using progress = showProgress({ label: `fetching ${name}`, total: snapshot.bytes })
+  async function* chunks(): AsyncGenerator<Buffer> {
+    for await (const chunk of readSnapshotChunks(snapshot)) {
+      signal?.throwIfAborted()
+      yield chunk
+      progress.add(chunk.length)
+    }
+  }
+  try {
+    return await writeTemporaryCopy(chunks())
+  } finally {
+    await snapshot.close()
+  }
+}
+
+/** Writes a snapshot to a private temporary file, which is deleted on disposal or if writing fails. */
+export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>): Promise<LocalCopy> {
   const directory = await mkdtemp(join(tmpdir(), 'keelson-snapshot-'))
   const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
   try {
-    const snapshot = await store.open(name)
-    using progress = showProgress({ label: `fetching ${name}`, total: snapshot.bytes })
-    const file = await open(copy.path, 'wx', 0o600)
-    try {
-      for await (const chunk of readSnapshotChunks(snapshot)) {
-        signal?.throwIfAborted()
-        await writeAll(file, chunk)
-        progress.add(chunk.length)
-      }
-    } finally {
-      await file.close()
-      await snapshot.close()
-    }
+    await writeFile(copy.path, chunks, { flag: 'wx', mode: 0o600 })
     return copy
   } catch (error) {
     await copy[Symbol.asyncDispose]()
     throw error
   }
+}
+
+/** Yields a snapshot from a member as the bytes of its file: the database, then its digest. */
+export async function* snapshotFileChunks(
+  snapshot: AsyncIterable<Buffer> & { readonly bytes: number | undefined; readonly digest: Buffer | undefined },
+  progress?: Progress,
+): AsyncGenerator<Buffer> {
+  for await (const chunk of snapshot) {
+    if (snapshot.bytes !== undefined) progress?.setTotal(snapshot.bytes)
+    progress?.add(chunk.length)
+    yield chunk
+  }
+  if (snapshot.digest !== undefined) yield snapshot.digest
 }
 
 async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {

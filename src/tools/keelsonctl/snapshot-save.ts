@@ -6,6 +6,7 @@ import {
   openSnapshotStore,
   readSnapshotChunks,
   type SnapshotStore,
+  snapshotFileChunks,
   storeFlags,
   storeHelp,
 } from '../backup/snapshot-store.ts'
@@ -88,15 +89,7 @@ function timeText(date: Date): string {
 
 async function write(snapshot: Snapshot, store: SnapshotStore, name: string): Promise<void> {
   using progress = showProgress({ label: `saving ${name}` })
-  const chunks = async function* (): AsyncGenerator<Buffer> {
-    for await (const chunk of snapshot) {
-      if (snapshot.bytes !== undefined) progress.setTotal(snapshot.bytes)
-      progress.add(chunk.length)
-      yield chunk
-    }
-    if (snapshot.digest !== undefined) yield snapshot.digest
-  }
-  await store.write(name, chunks())
+  await store.write(name, snapshotFileChunks(snapshot, progress))
 }
 
 /**
