@@ -1,5 +1,6 @@
 /**
- * Protocol levels: changes to the effect of a log entry, which all members must adopt at the same log index.
+ * Protocol levels: changes to the effect of a log entry or to the consensus protocol, which all members must adopt
+ * together, at one log index.
  *
  * The cluster version carries the highest level that every member supports. The leader raises the level when the last
  * member is upgraded, and from then on a server that does not support it cannot take part. A downgrade resets the level
@@ -15,6 +16,10 @@ export const ProtocolLevel = {
   UniformEmptyHash: 1,
   /** Commands may carry a proposal id, and duplicates are skipped. See `applied-proposals.ts`. */
   ProposalIds: 2,
+  /** With two or three voters, a follower may commit an entry before the leader does. See `early-commit.ts`. */
+  EarlyCommit: 3,
+  /** A cluster can follow another cluster. */
+  Replica: 3,
 } as const
 
 /** The highest level that this build supports. */
