@@ -7,7 +7,10 @@
  * a restart. A deposed region leader that is still running cannot commit locally, so it cannot acknowledge anything.
  * For reads, see `Confirmations`.
  */
+
+import { takeWhile } from '../../../base/take-while.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
+import { EarlyCommitFollower, EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import {
   appendThread,
   applyThread,
@@ -20,14 +23,12 @@ import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import { Confirmations } from './confirmations.ts'
-import { EarlyCommitFollower, EarlyCommitLeader } from './early-commit.ts'
 import { encodeWrite, type Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
 import { PayloadRefs } from './payload-refs.ts'
 import { bounds, type GlobalMessage, type RegionId, type TierPorts, type TierSettings } from './ports.ts'
 import { ProposalBatcher } from './proposal-batcher.ts'
 import { reconcileConfiguration } from './reconcile.ts'
-import { takeWhile } from './take-while.ts'
 import { WriteQueue } from './write-queue.ts'
 
 export class RegionLeader {

@@ -1,7 +1,7 @@
+import { takeWhile } from '../../../base/take-while.ts'
 import type { Index } from '../../../consensus/raft/entry.ts'
 import type { LocalGroup } from './local-group.ts'
 import type { TierPorts } from './ports.ts'
-import { takeWhile } from './take-while.ts'
 
 interface Write {
   readonly data: Buffer | undefined

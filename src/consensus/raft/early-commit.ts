@@ -16,14 +16,14 @@
  *
  * The Raft cores are unaware of this and commit as usual.
  */
-import { type Index, isConfChange } from '../../../consensus/raft/entry.ts'
-import type { Message } from '../../../consensus/raft/message.ts'
-import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
-import type { RawNode } from '../../../consensus/raft/raw-node.ts'
-import type { ReadState } from '../../../consensus/raft/ready.ts'
-import type { GlobalStore } from './global-store.ts'
-import type { RegionId } from './ports.ts'
-import { takeWhile } from './take-while.ts'
+
+import { takeWhile } from '../../base/take-while.ts'
+import type { ConfState } from './conf-state.ts'
+import { type Index, isConfChange, type MemberId } from './entry.ts'
+import type { Message } from './message.ts'
+import { majoritySize } from './quorum/majority.ts'
+import type { RawNode } from './raw-node.ts'
+import type { ReadState } from './ready.ts'
 
 /** The leader's side, for one term. */
 export class EarlyCommitLeader {
@@ -31,15 +31,15 @@ export class EarlyCommitLeader {
   /** Other regions may have applied entries up to this index. */
   lastIndex: Index = 0
   readonly #node: RawNode
-  readonly #store: GlobalStore
+  readonly #store: { readonly confState: ConfState }
   /** The start of the term, or the last configuration change. Nothing is offered until it is applied. */
   #barrier: Index
-  readonly #sent = new Map<RegionId, { readonly last: Index; commit: Index }>()
+  readonly #sent = new Map<MemberId, { readonly last: Index; commit: Index }>()
   /** For each read context, the value of `lastIndex` when the read arrived. */
   readonly #reads = new Map<string, Index>()
   readonly #heldResponses: { readonly index: Index; readonly respond: (index: Index) => void }[] = []
 
-  constructor(leader: RawNode, store: GlobalStore) {
+  constructor(leader: RawNode, store: { readonly confState: ConfState }) {
     this.#node = leader
     this.#store = store
     this.term = leader.term
@@ -60,7 +60,7 @@ export class EarlyCommitLeader {
     return true
   }
 
-  areMajority(leader: RegionId, follower: RegionId): boolean {
+  areMajority(leader: MemberId, follower: MemberId): boolean {
     const { voters } = this.#store.confState
     const isSettled = this.#node.basicStatus().applied >= this.#barrier
     return isSettled && majoritySize(voters.length) === 2 && voters.includes(leader) && voters.includes(follower)
