@@ -10,7 +10,6 @@
 
 import { takeWhile } from '../../../base/take-while.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
-import { EarlyCommitFollower, EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import {
   appendThread,
   applyThread,
@@ -23,6 +22,7 @@ import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import { Confirmations } from './confirmations.ts'
+import { DecisiveFollower, DecisiveLeader } from './decisive-appends.ts'
 import { encodeWrite, type Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
 import { PayloadRefs } from './payload-refs.ts'
@@ -42,9 +42,9 @@ export class RegionLeader {
   readonly #findRegionLeader: (region: RegionId) => MemberId | undefined
   readonly #writes: WriteQueue
   readonly #payloadRefs: PayloadRefs
-  readonly #earlyCommitFollower = new EarlyCommitFollower()
+  readonly #earlyCommitFollower = new DecisiveFollower()
   /** Set while this region leads the global group. */
-  #earlyCommitLeader: EarlyCommitLeader | undefined
+  #earlyCommitLeader: DecisiveLeader | undefined
   readonly #toApply: Message[] = []
   #writtenLead: Lead
   /** The sender of the latest append, heartbeat or snapshot in the global group. */
@@ -227,7 +227,7 @@ export class RegionLeader {
   #updateRole(): void {
     if (!this.#leads) this.#earlyCommitLeader = undefined
     else if (this.#earlyCommitLeader?.term !== this.node.term) {
-      this.#earlyCommitLeader = new EarlyCommitLeader(this.node, this.#local.store)
+      this.#earlyCommitLeader = new DecisiveLeader(this.node, this.#local.store)
       this.#minMemberListIndex = this.node.basicStatus().lastIndex
     }
   }
