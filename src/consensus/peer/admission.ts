@@ -36,12 +36,12 @@ export class PeerAdmission {
     return rejection
   }
 
-  /** Admission for a stream or a snapshot, which carries its proof in the request headers. */
+  /** Returns the reason to reject a stream or snapshot request. Also verifies the proof in its headers (`proof.ts`). */
   checkMemberRequest(handshake: Handshake, { url = '', headers }: IncomingMessage): PeerRejection | undefined {
     return this.#checkMember(handshake) ?? this.#options.proofs.checkProof(url, headers, handshake.memberId)
   }
 
-  /** Admission for a call. If `from` is 'anyone', the caller does not have to be a member yet. */
+  /** Returns the reason to reject a call. If `from` is 'anyone', the caller does not have to be a member yet. */
   checkCall(handshake: Handshake, from: 'members' | 'anyone'): PeerRejection | undefined {
     if (handshake.memberId !== 0n && handshake.clusterId !== 0n) return this.#checkMember(handshake)
     if (from === 'members') return { status: 403, text: 'only members may call this' }

@@ -6,7 +6,10 @@
  * peer URL is kept.
  */
 
-/** More than one, because a connection attempt of a process that has exited may arrive after that of its successor. */
+/**
+ * How many times the ID must switch back before a duplicate is reported. Once is not enough: after a restart, a late
+ * connection from the old process can arrive after the new process has connected.
+ */
 const alternationsMin = 3
 
 interface InstanceHistory {

@@ -25,7 +25,7 @@ export interface Handshake extends PeerIdentity {
   readonly to: bigint
   /** The caller's peer URLs. Empty if it sent none. */
   readonly peerUrls: readonly string[]
-  /** Further URLs of a member that its peers cannot reach at the registered ones. */
+  /** The caller's new peer URLs. Sent only if its peers cannot reach it at the URLs in the member list. */
   readonly movedUrls?: readonly string[]
   /** Identifies the caller's process, see `duplicate-members.ts`. Release 0.1 sends none. */
   readonly instance?: string

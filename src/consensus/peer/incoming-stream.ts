@@ -52,7 +52,8 @@ export class IncomingStream<M> {
   }
 
   /**
-   * Called every `probeMs`. Peers ping more often than `silenceMs`. `late` means that this process itself was paused.
+   * Called every `probeMs`. Closes the stream after `silenceMs` without data, because a live peer pings more often than
+   * that. `late` means that this process itself was paused, so silence does not count against the peer.
    */
   onProbe(nowMs: number, late: boolean, silenceMs: number): void {
     if (late) this.#lastReceivedMs = nowMs

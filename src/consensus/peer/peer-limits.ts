@@ -41,15 +41,15 @@ export interface PeerLimits {
   readonly pieceBytesMax: number
   /**
    * A snapshot transfer that makes no progress for this long is aborted. The shorter `silenceMs` applies once a new
-   * transfer could replace it, because a quorum may be waiting: the sender has reconnected to the receiver, or the
-   * receiver has been offered another snapshot.
+   * transfer could start: the sender has reconnected to the receiver, or the receiver has been offered another
+   * snapshot. The cluster may need the receiver for its quorum, so the stalled transfer must not delay the new one.
    */
   readonly snapshotSilenceMs: number
   /** Maximum number of concurrent outgoing snapshots, with at most one per member, as in etcd. */
   readonly snapshotSendsInFlight: number
   /**
-   * Maximum number of peers that have connected but are not in the known membership. They receive responses while this
-   * member catches up on the membership.
+   * Maximum number of peers that have connected but are not in the known membership. This member opens streams to them
+   * so that it can respond while its own member list is out of date.
    */
   readonly unknownPeers: number
 }

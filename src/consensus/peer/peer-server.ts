@@ -72,7 +72,7 @@ export class PeerServer {
     const server = both ? this.#dualProtocolServer(text) : url.secure ? this.#tlsServer(text) : this.#plainServer()
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket)
-      // The code that uses the connection is notified by the `close` event.
+      // The error needs no other handling, because the code that uses the connection sees the `close` event.
       socket.on('error', () => socket.destroy())
       socket.on('close', () => this.#sockets.delete(socket))
     })

@@ -21,7 +21,7 @@ export function isPeerUrl(text: string): boolean {
   return tryParse(text) !== undefined
 }
 
-/** Stored peer URLs are complete: they have a scheme and a host. */
+/** Unlike a URL in a flag, a stored peer URL must have both a scheme and a host (or socket path). */
 function tryParse(text: string): PeerUrl | undefined {
   let address: Address
   try {

@@ -97,7 +97,10 @@ export class Peer {
     this.reconnect('the addresses of the peer have changed')
   }
 
-  /** URLs that the peer has announced itself. They are tried after the registered ones, until those change. */
+  /**
+   * URLs that the peer has announced itself. They are tried after its URLs in the member list, and dropped when those
+   * change.
+   */
   setMovedUrls(urls: readonly string[]): void {
     this.#movedUrls = urls
   }
@@ -138,7 +141,7 @@ export class Peer {
       onLost: () => {
         if (kind === 'log') this.#reportLoss()
       },
-      // On the log stream, a ping would measure the queueing delay.
+      // Only the control stream reports round trips, because a ping on the log stream waits behind entries.
       onRoundTrip: kind === 'control' ? onRoundTrip : () => undefined,
     })
   }

@@ -35,7 +35,8 @@ export class SendQueue {
   }
 
   /**
-   * Returns false if the queue is full. An empty queue accepts a frame of any size, which could not be sent otherwise.
+   * Returns false if the queue is full. An empty queue accepts a frame of any size, because an oversized frame could
+   * otherwise never be sent.
    */
   offer(frame: Buffer | LargeFrame, nowMs: number): boolean {
     const fits = this.#frames.length < this.#messagesMax && this.bytes + frame.length <= this.#bytesMax

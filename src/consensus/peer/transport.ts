@@ -373,14 +373,18 @@ export class PeerTransport<M> {
     return true
   }
 
-  /** Ignored while the peer is reached at its present URLs: the announcement may come from a copy of it. */
+  /**
+   * Records the new URLs that a peer announces. They are ignored while the peer is connected at its current URLs,
+   * because the announcement may come from a clone of that member.
+   */
   #notePeerMove({ memberId, movedUrls }: Handshake): void {
     const peer = this.#peers.get(memberId)
     if (movedUrls?.every(isPeerUrl) && peer?.activeSinceMs === undefined) peer?.setMovedUrls(movedUrls)
   }
 
   /**
-   * A member that starts during a DNS outage knows no addresses. It can still dial back the peers that connect to it.
+   * Gives the resolver the address that a peer connected from, as a fallback for the peer's host name. A member that
+   * starts during a DNS outage can then still dial back.
    */
   #hintAddress(id: bigint, address: string): void {
     for (const url of this.#peers.get(id)?.urls.filter(isPeerUrl) ?? []) {

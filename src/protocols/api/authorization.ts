@@ -79,8 +79,8 @@ export function withMaintenanceAuth(
   const admin = (): RequiredPermission => 'admin'
   return {
     ...handlers,
-    alarm: withAuth(({ action }) => (action === AlarmAction.GET ? 'anybody' : 'admin'), handlers.alarm),
-    status: withAuth(() => 'anybody', handlers.status),
+    alarm: withAuth(({ action }) => (action === AlarmAction.GET ? 'authenticated' : 'admin'), handlers.alarm),
+    status: withAuth(() => 'authenticated', handlers.status),
     defragment: withAuth(admin, handlers.defragment),
     hash: withAuth(admin, handlers.hash),
     hashKv: withAuth(admin, handlers.hashKv),

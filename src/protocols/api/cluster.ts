@@ -37,7 +37,7 @@ export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterSer
         whenAuthorized(
           backend,
           call,
-          'anybody',
+          'authenticated',
           (error) => call.fail(error),
           () => call.reply({ header: clusterHeader(backend), members: sortById(backend.cluster.members()) }),
         )

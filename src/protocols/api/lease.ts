@@ -83,7 +83,7 @@ function rejectExcessiveTtl(
   call: UnaryCall<LeaseGrantResponseInit>,
 ): void {
   const fail = (error: unknown): void => call.fail(error)
-  whenAuthorized(backend, call, 'anybody', fail, () => {
+  whenAuthorized(backend, call, 'authenticated', fail, () => {
     backend.linearize(call, (error) => {
       fail(error ?? backend.checkAlarms({ case: 'leaseGrant', value }) ?? new RequestError('LeaseTtlTooLarge'))
     })

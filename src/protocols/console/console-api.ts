@@ -146,7 +146,7 @@ export class ConsoleApi {
 
   async #forward(route: string, response: ServerResponse, session: UserSession | undefined): Promise<void> {
     const path = `/v3/${route.slice(routes.gateway.length)}`
-    const need = path.startsWith('/v3/auth/') ? 'anybody' : probeKeyRead
+    const need = path.startsWith('/v3/auth/') ? 'authenticated' : probeKeyRead
     if (loginReasons.has(await this.#checkPermission(response, session, need))) throw logInFirst
     if (session !== undefined) response.req.headers.authorization = session.token
     const { host } = this.#options
@@ -163,7 +163,7 @@ export class ConsoleApi {
     while (!response.closed) {
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
       // This also keeps a simple token alive while the page is open.
-      await this.#require(response, 'anybody')
+      await this.#require(response, 'authenticated')
       if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)
     }
@@ -171,7 +171,7 @@ export class ConsoleApi {
 
   async #sendTimeline(response: ServerResponse): Promise<void> {
     const { host, clock, times } = this.#options
-    await this.#require(response, 'anybody')
+    await this.#require(response, 'authenticated')
     const { revision, compactRevision } = host.summary()
     const oldestRevision = Math.max(1, compactRevision)
     const answer: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.outline() }

@@ -121,7 +121,10 @@ function clientUrls(config: Config): Url[] {
   return [...config.listenClientUrls, ...config.listenClientHttpUrls]
 }
 
-/** A Unix socket does not count as loopback, because its file mode excludes users who could connect to a TCP port. */
+/**
+ * With `--console=auto`, the console is enabled only if the listeners are on loopback. A Unix socket does not count as
+ * loopback, because its file mode excludes local users who could reach the console on a TCP port.
+ */
 export function isConsoleEnabled(config: Config, mount: Mount): boolean {
   if (config.console !== 'auto') return config.console !== 'off'
   return [...clientUrls(config), ...(mount === 'metrics' ? config.listenMetricsUrls : [])].every(({ host }) =>

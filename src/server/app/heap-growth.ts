@@ -4,8 +4,8 @@
  * After a full collection, V8 lets the heap grow by a percentage of the live size. It starts the next collection once
  * the remaining headroom is smaller than the young generation. A member's heap is small because its data is in Buffers,
  * but new Buffers also count against that headroom. Under load, this caused ten full collections per second, which took
- * a third of the CPU time. A small heap therefore gets a larger percentage. The flag cannot be set in NODE_OPTIONS, and
- * V8 rereads it after each collection.
+ * a third of the CPU time. A small heap therefore gets a larger percentage. The flag `--heap-growing-percent` is not
+ * allowed in NODE_OPTIONS, but it can be set at runtime, because V8 rereads it after each collection.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 

@@ -115,7 +115,7 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
     },
     onBackendCommit: (seconds) => {
       metrics.backendCommit.observe(seconds)
-      // The write is the only phase of a commit here.
+      // etcd times each phase of a backend commit separately. In Keelson, the write is the only phase.
       metrics.backendWrite.observe(seconds)
     },
     observe: memberObserver(metrics, realClock),

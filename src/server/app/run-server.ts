@@ -21,7 +21,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   startHeapGrowthTuning()
   const shutdownSignals = new ShutdownSignals()
   let quarantine: Quarantine | undefined
-  // Repeating --force-new-cluster when the data directory is reopened would remove the members that were added since.
+  // --force-new-cluster applies only to the first run. Repeating it would remove the members that were added since.
   for (let current = config; ; current = { ...config, forceNewCluster: false }) {
     const result = await runOnce(current, logger, shutdownSignals, quarantine)
     if ('code' in result) return result.code

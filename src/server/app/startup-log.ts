@@ -1,4 +1,4 @@
-/** Startup logging: etcd's format for programs, and short lines for people. */
+/** Startup log lines. They match etcd's, except that `--log-format=text` uses shorter ones. */
 import { BrokenInvariant } from '../../base/assert.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'

@@ -317,7 +317,7 @@ function effective(values: Values, initialCluster: readonly InitialMember[]): Co
     ...fields,
     'data-dir': resolveDataDir(values),
     'initial-cluster': formatInitialCluster(initialCluster),
-    // Always the default, whatever was given. People who upgrade etcd search for this field.
+    // The flag is ignored, so its default is logged. Operators who upgrade etcd search the log for this field.
     'v2-deprecation': flags['v2-deprecation'].default,
   }
 }

@@ -63,7 +63,7 @@ export function readEnvironment(
     const name = toCurrentName(written)
     if (name !== written && text !== '') {
       log.push(deprecatedNameWarning(sourceName, variablePrefix(sourceName) + variableSuffix(name)))
-      // Current etcd ignores the old name, so it must not cause a conflict.
+      // Current etcd ignores the old name, so setting both names is not an error. The current name wins.
       if (onCommandLine.has(name) || variables.has(name)) continue
     }
     if (name === 'version' || findFlagKind(name) === undefined) {

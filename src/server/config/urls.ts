@@ -13,7 +13,7 @@ export interface Url {
   readonly text: string
 }
 
-/** Decides what a missing host means. */
+/** How a URL is used. A missing host means all interfaces for `listen`, and otherwise this machine. */
 export type UrlUse = 'listen' | 'advertise' | 'dial'
 
 /** @throws Error with etcd's text */

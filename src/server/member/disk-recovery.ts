@@ -28,7 +28,7 @@ export interface DiskRecoveryOptions {
 /** Resolves with true once every directory has accepted a durable write, or with false if cancelled. */
 export async function waitForWritableDisk(options: DiskRecoveryOptions): Promise<boolean> {
   const { files, clock, entropy, logger, directories, isCancelled } = options
-  // Random, so that a compressing file system has to find space for it.
+  // Random bytes, so that a file system with compression must allocate their full size.
   const chunk = entropy.bytes(chunkBytes)
   for (;;) {
     await sleep(clock, intervalMs)

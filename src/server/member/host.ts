@@ -131,7 +131,7 @@ export class Host implements MemberPort {
     return this.#peers
   }
 
-  /** Current figures of the store and of Raft, for display. @throws RequestError `Stopped` while no member runs */
+  /** Store and Raft statistics, for display. @throws RequestError `Stopped` while no member runs */
   summary() {
     const { revision, compactRevision, keyCount } = this.member.machine.store
     const { leader, leaderChanges } = this.member.consensus

@@ -64,7 +64,7 @@ export interface Alarm {
  * The permission that a call requires, if the request does not imply it: the root role, any authenticated user, or read
  * access to a range.
  */
-export type RequiredPermission = 'admin' | 'anybody' | { readonly read: string; readonly rangeEnd: string }
+export type RequiredPermission = 'admin' | 'authenticated' | { readonly read: string; readonly rangeEnd: string }
 
 /** A user as of the moment when their credentials were accepted. Unlike a token, an identity does not expire. */
 export interface Identity {

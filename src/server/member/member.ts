@@ -135,7 +135,8 @@ export class Member implements MemberPort {
     this.background.start()
     this.#services.versions.start()
     this.machine.start()
-    // Compactions from before this start, including those in a received snapshot, have not been accounted for yet.
+    // Notify the quota of compactions from before this start, including those in a received snapshot, so that it can
+    // disarm a NOSPACE alarm.
     if (this.machine.store.finishedCompactRevision > 0) this.background.space.onCompacted()
     this.#parts.regions?.start()
     this.consensus.start()
@@ -342,8 +343,8 @@ export class Member implements MemberPort {
    * @throws RequestError
    */
   confirmLeader(): Promise<void> {
-    // Nothing times out before `start`, so peer calls would pile up until the initial members could no longer query
-    // each other.
+    // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
+    // the concurrency limit, and the initial members could no longer query each other.
     if (this.#timers.length === 0) return Promise.reject(new RequestError('NoLeader'))
     return new Promise((resolve, reject) => {
       this.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
@@ -403,8 +404,8 @@ export class Member implements MemberPort {
   }
 
   /**
-   * Publishing gives a member the epoch for its proposal ids. If ids were enabled after it published, it publishes
-   * again.
+   * A member's proposal ids need an epoch, which is the log index of the entry that publishes the member. If ids were
+   * enabled after that entry, the member publishes again to get an epoch.
    */
   #beginEpoch(): void {
     if (!this.#publishing && this.machine.appliedProposals.idsEnabled && !this.proposals.hasEpoch) this.#publish()

@@ -178,7 +178,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   node = regions?.node ?? new RawNode(core)
   const truncator = createLogTruncator(assembly, machine)
   const reads = new LinearReads({
-    // Doubled because in etcd a read that arrives behind others first waits for their timeout.
+    // Twice the request timeout, to match etcd: there, a read first waits for the previous batch of reads to time out.
     timeoutMs: 2 * memberRequestTimeoutMs({ config, regions }),
     contextPrefix: `${hexId(memberId)}-${clock.wallMs()}`,
     soon: setImmediate,
@@ -221,7 +221,7 @@ async function openMachine(
   const hooks: StateMachineHooks = {
     take: (data, epoch) => {
       const waiting = proposals.take(data, epoch)
-      // Done after `take`, or the command that disabled proposal ids would itself be proposed again.
+      // This must follow `take`. Otherwise the command that disabled proposal ids would itself be proposed again.
       if (epoch === 0 && proposals.hasEpoch) running().consensus.proposer.onProposalIdsDisabled()
       return waiting
     },
@@ -477,8 +477,8 @@ export function stateMachineOptions({
     store: {
       valueCacheBytes,
       cachedValuesMax,
-      // etcd still serves HashKV at a revision that was just compacted. Matching that is cheap while there are few
-      // rows.
+      // etcd still serves HashKV at a revision that was just compacted. Matching that requires hashing the rows before
+      // each compaction, which is cheap while there are few rows.
       hashedCompactionRows: config.compactHashCheckMs > 0 ? Number.POSITIVE_INFINITY : 100_000,
       yieldToLoop: () => new Promise<void>((resolve) => setImmediate(resolve)),
       compaction: compactionPace(clock, {
@@ -511,8 +511,8 @@ export function walOptions(
     clock: options.clock,
     directory: options.directory.wal,
     unsafeNoFsync: options.config.unsafeNoFsync,
-    // A release without regions must also reject this WAL, because it would run the member as a plain voter in a second
-    // quorum.
+    // The fast path marker is also set for region members, because it makes older releases reject the WAL. They would
+    // run the member as a plain voter, which could form a second quorum.
     fastPath: options.config.fastPath !== undefined || options.openRegions !== undefined,
     onFsync: options.onFsync,
     onWrite: options.onWalWrite,

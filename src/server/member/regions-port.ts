@@ -1,7 +1,7 @@
 /**
  * The interface between the server and C-Raft. The server never imports `src/server/regions`, which is layered above
- * it. That module supplies a Raft core that presents the global log as the log of a plain cluster, whose leader is the
- * region leader of the leading region.
+ * it. That module supplies a Raft core that presents the global log as the log of a plain cluster. To the server, the
+ * cluster's leader is the member that represents the leading region.
  */
 
 import type { RawNode } from '../../consensus/raft/raw-node.ts'

@@ -3,7 +3,7 @@
  */
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 
-/** Caps the measured work time, because anything longer was spent waiting rather than working. */
+/** Caps the measured work time, because a longer interval was mostly spent waiting rather than working. */
 const workMsMax = 250
 
 export class WorkThrottle {

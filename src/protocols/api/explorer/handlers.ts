@@ -13,7 +13,7 @@ export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCoun
     call: Call,
     work: (explorer: Explorer) => Promise<T>,
   ): Promise<T> => {
-    const denial = await ports.backend.auth.authorize(call, 'anybody')
+    const denial = await ports.backend.auth.authorize(call, 'authenticated')
     if (denial !== undefined) throw denial
     const identity = ports.backend.auth.identify(call)
     const release = slots.acquire(kind, identity?.isAdmin === false ? identity.username : undefined)

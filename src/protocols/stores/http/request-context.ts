@@ -141,7 +141,7 @@ export class RequestContext {
     }
     if (!member.auth.enabled) return
     await this.withToken(async (token) => {
-      const denial = await member.auth.authorize(new PlainContext(this.request, this.response, token), 'anybody')
+      const denial = await member.auth.authorize(new PlainContext(this.request, this.response, token), 'authenticated')
       if (denial !== undefined) throw denial
     })
   }

@@ -180,7 +180,7 @@ export class Access implements AuthPort {
     return rejection ?? (exceedsAuthRowLimit(this.#auth, request) ? 'HoldsTooMuch' : { who })
   }
 
-  /** Checks that etcd performs for some commands before any others. */
+  /** The permission checks that etcd runs before it proposes a command. Their errors take precedence over others. */
   #checkBeforePropose(request: CommandRequest, who: Caller | undefined): Reason | undefined {
     if (!this.#auth.enabled) return undefined
     switch (request.case) {
@@ -256,7 +256,7 @@ export class Access implements AuthPort {
     return this.#isTokenAhead(call) ? this.#catchUp().then(read) : read()
   }
 
-  /** Permissions may have been revoked during the read. */
+  /** Fails a read if users or roles changed while it ran, because a permission may have been revoked. */
   #checkAuthRevision(who: Caller | undefined): Reason | undefined {
     return who !== undefined && who.revision !== 0 && who.revision !== this.#auth.revision
       ? 'AuthOldRevision'
@@ -287,7 +287,7 @@ export class Access implements AuthPort {
 
   #checkPermission(who: Caller | undefined, need: RequiredPermission): Reason | undefined {
     if (need === 'admin') return this.#auth.checkAdmin(who)
-    if (need === 'anybody') return who === undefined && this.#auth.enabled ? 'UserEmpty' : undefined
+    if (need === 'authenticated') return who === undefined && this.#auth.enabled ? 'UserEmpty' : undefined
     return this.#auth.checkRangeAccess(who, 'read', need.read, need.rangeEnd)
   }
 
@@ -303,7 +303,7 @@ export class Access implements AuthPort {
    */
   async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', operation: () => Promise<T>): Promise<T> {
     const { revision } = this.#auth
-    await this.require(call, 'anybody')
+    await this.require(call, 'authenticated')
     throwIfDenied(checkLeasePermission(this.#rules, this.#identifyCaller(call), id, access))
     const response = await operation()
     if (access === 'read' && this.#auth.enabled && this.#auth.revision !== revision) {
@@ -315,7 +315,7 @@ export class Access implements AuthPort {
   /** @throws RequestError unless the caller may read all keys of all these leases */
   checkLeases(call: Call, ids: readonly bigint[]): void {
     const who = this.#identifyCaller(call)
-    throwIfDenied(this.#checkPermission(who, 'anybody'))
+    throwIfDenied(this.#checkPermission(who, 'authenticated'))
     for (const id of ids) throwIfDenied(checkLeasePermission(this.#rules, who, id, 'read'))
   }
 

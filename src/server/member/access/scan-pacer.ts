@@ -7,7 +7,10 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 
 /** The longest single pause. */
 const creditMsMax = 10
-/** A higher value slowed down a search of a million keys without improving the p99 of puts. */
+/**
+ * Milliseconds of pause earned per millisecond of work. A higher value slowed down a search of a million keys without
+ * improving the p99 of puts.
+ */
 const creditPerWorkMs = 0.5
 const pollMs = 1
 

@@ -55,11 +55,13 @@ export class BackgroundTasks {
 
   tick(): void {
     const { machine, consensus } = this.#parts
-    // RocksDB retries failed flushes and compactions in the background, so no caller would see the failure.
+    // RocksDB retries failed flushes and compactions in the background, so no call reports them and they must be
+    // polled.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
     this.measure()
     this.space.tick()
-    // Covers entries applied during a truncation or in later slices of a batch, in case no further write arrives.
+    // The truncator's own check misses entries applied during a truncation or in later slices of a batch. Check again
+    // here, in case no further write arrives.
     this.#parts.truncator.onApplied()
   }
 

@@ -66,8 +66,8 @@ export class FullScanOperations {
     const { store } = machine
     const compacted = store.finishedCompactRevision
     await machine.drain()
-    // The store's size covers every row in the engine, except during a compaction, when the engine drops rows later
-    // than the store.
+    // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops
+    // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
     const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version, knownBytes)
     return { bytes, version, pieces: this.#timedChunks(pieces) }

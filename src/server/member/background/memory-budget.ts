@@ -36,11 +36,11 @@ export interface Footprint {
 
 /** The heap of a member without data. */
 const baseHeapBytes = 32 * MiB
-/** Node.js, RocksDB, the log in memory and the write-behind buffer. */
+/** Memory reserved for Node.js, RocksDB, the in-memory log and the write-behind buffer. */
 const baseProcessBytes = 320 * MiB
-/** The Buffer object of one cached value. */
+/** The heap used by the Buffer object of one cached value. */
 export const cachedValueHeapBytes = 112
-/** A Map that sees deletions can hold 2^23 entries, and an array about 112 million. */
+/** V8's limits: a Map with ongoing deletions can hold 2^23 entries, and an array about 112 million. */
 const mapEntriesMax = 8_000_000
 const arrayLengthMax = 100_000_000
 
@@ -49,7 +49,9 @@ export class MemoryBudget {
   readonly valueCacheBytes: number
   readonly cachedValuesMax: number
   readonly watcherBytesMax: number
-  /** How far deletes may raise the data's share of the heap after NOSPACE has stopped all other writes. */
+  /**
+   * The hard limit on the data's heap. Deletes are allowed under NOSPACE and add tombstones, but only up to this size.
+   */
   readonly dataHeapBytesMax: number
   readonly #usableHeapBytes: number
   readonly #dataHeapBytes: number

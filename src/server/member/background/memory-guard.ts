@@ -6,7 +6,10 @@ import { type CountKeys, countingKeys, deleteHeapBytes, txnHeapBytes } from '../
 import type { StateMachine } from '../state/state-machine.ts'
 import { cachedValueHeapBytes, type Footprint, type MemoryBudget } from './memory-budget.ts'
 
-/** How far tombstones that cannot be compacted yet may exceed the budget. This comes out of the memory for requests. */
+/**
+ * The fraction by which tombstones that cannot be compacted yet may exceed the budget. The excess is taken from the
+ * memory for requests.
+ */
 const tombstoneAllowance = 0.15
 
 /** Applies a `MemoryBudget` to the state of one member. */
@@ -25,7 +28,7 @@ export class MemoryGuard {
     const { store, leases, auth } = this.#machine
     const { index } = store.state
     const { heapBytes, offHeapBytes } = index.footprint
-    // An expiry cannot be rejected, so the memory to delete the keys of the large leases is reserved.
+    // A lease expiry cannot be rejected, so reserve the memory needed to delete the keys of large leases.
     const expiryBytes = leases.keysOfLargeLeases * deletedKeyHeapBytes
     return {
       heapBytes: heapBytes + leases.heapBytes + expiryBytes + auth.heapBytes,
@@ -58,8 +61,8 @@ export class MemoryGuard {
   }
 
   /**
-   * Rejects a request that needs more heap than is left. Keys are counted only if all keys of the store would be too
-   * many.
+   * Rejects a request that needs more heap than is left. Counting the keys in a range is slow, so the first estimate
+   * assumes that the request touches every key. Keys are counted only if that estimate does not fit.
    */
   check<Request>(
     request: Request,

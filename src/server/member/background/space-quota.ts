@@ -8,13 +8,14 @@
  * engine's schedule.
  *
  * A member that exceeds its quota raises its own alarm, which applies to the whole cluster. With `autoDisarm`, it also
- * disarms that alarm through the log once a compaction leaves a tenth of the quota free. Requiring both keeps the alarm
- * from flapping. It waits a few seconds first, because scripts written for etcd disarm after compacting and expect the
- * alarm to still exist. The leader disarms the alarms of members that are removed or down.
+ * disarms that alarm through the log once a compaction leaves a tenth of the quota free. Requiring both a compaction
+ * and that margin keeps the alarm from flapping. The member waits a few seconds first, because scripts written for etcd
+ * disarm after compacting and expect the alarm to still exist. The leader disarms the alarms of members that are
+ * removed or down.
  *
- * The compaction may also precede the alarm, either because it overtakes the alarm's proposal or because one large
- * request does not fit into a store that has free space. A later compaction cannot be relied on, because under the
- * alarm no put creates a new revision to compact at.
+ * A compaction that finished before the alarm also counts. That order occurs when the compaction overtakes the alarm's
+ * proposal, or when one large request does not fit into a store that has free space. Waiting for another compaction
+ * could take forever, because under the alarm no put creates a new revision to compact at.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'

@@ -5,8 +5,8 @@
  *   DATA/member/snap/db       etcd's database, which is copied into the storage engine
  *   DATA/member/wal/*.wal     etcd's WAL, which holds the member's identity; moved to `wal/etcd`
  *
- * Neither is modified. A member of a multi-member cluster that has already run is rejected, because it may have applied
- * less than another member, and only etcd's own log could reconcile them.
+ * Neither is modified. The data of a multi-member cluster that has already run is rejected, because its members may
+ * have applied different numbers of entries, and only etcd's own log could reconcile them.
  */
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
@@ -83,7 +83,7 @@ export async function adoptEtcdData(options: {
   }
   const counts = new Counts()
   await copyState(database, engine, counts)
-  // Clients such as Patroni reject a member of the same cluster whose term is below one they have seen.
+  // Continue from etcd's term, because clients such as Patroni reject a term lower than one they have already seen.
   const firstWrite = await writeInitialState({
     engine,
     clusterId,

@@ -1,7 +1,7 @@
 /**
- * Detects a member that an earlier release imported from an etcd whose member list wrongly had it as a learner (see
- * `configuration.ts`). Such a cluster has no voter and has never served requests. The member continues alone, as with
- * `--force-new-cluster`.
+ * Detects a bad import by an earlier release. etcd's member list can wrongly show a voter as a learner (see
+ * `configuration.ts`), and that release trusted the list. The resulting cluster has no voter and has never served
+ * requests. The member continues alone, as with `--force-new-cluster`.
  */
 import type { Files } from '../../../platform/io/files.ts'
 import { readApplied } from '../../../storage/engine/applied.ts'

@@ -29,7 +29,7 @@ export class ForwardedRenewals {
   #inFlight = 0
   #scheduled = false
 
-  /** @param soon runs its step after the input that is ready now has been read */
+  /** @param soon runs a callback after the event loop has read all pending input */
   constructor(options: { callLeader: (ids: Buffer) => Promise<Buffer>; soon: (step: () => void) => void }) {
     this.#callLeader = options.callLeader
     this.#soon = options.soon

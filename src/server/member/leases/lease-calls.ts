@@ -83,7 +83,7 @@ export class LeaseCalls {
       try {
         return await call()
       } catch (error) {
-        // The lease may only have the time that the next leader gives it, so retry as soon as there is a leader.
+        // The next leader restarts the lease's countdown when it is elected, so retry as soon as there is a leader.
         if (!(error instanceof RequestError) || !leaderChangeReasons.has(error.reason)) throw error
         if (stopping() || clock.monotonicMs() >= untilMs) throw error
         await leadership.waitForChange(Math.min(retryMs, untilMs - clock.monotonicMs()))

@@ -44,8 +44,8 @@ const scanMs = 500
 const inheritBatchSize = 1000
 const checkpointMs = 5 * 60 * 1000
 /**
- * Limits both the leases queued for revocation and the checkpoints per entry. At two scans per second, that is 1,000
- * per second.
+ * The maximum number of leases that one scan queues for revocation, and also the maximum that it checkpoints. At two
+ * scans per second, each is limited to 1,000 per second.
  */
 const perScanMax = 500
 /** Maximum number of checkpoints cleared in one entry. */
@@ -138,7 +138,10 @@ export class Lessor {
     this.#inherit(lease)
   }
 
-  /** A member becomes leader before it has applied its predecessor's last entries. */
+  /**
+   * Treats a lease as inherited if its entry is from an earlier term. This is needed because a member can become leader
+   * before it has applied its predecessor's last entries.
+   */
   #inherit(lease: Lease): void {
     const { appliesEarlierTerm, clock } = this.#options
     if (appliesEarlierTerm()) this.#expiry.inherit(lease, clock.monotonicMs())

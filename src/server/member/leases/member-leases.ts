@@ -73,7 +73,7 @@ export class MemberLeases implements LeasesPort {
     const query = (): ReturnType<LeasesPort['timeToLive']> => this.calls.timeToLive(id, keys)
     if (!this.#auth.enabled) return query()
     if (keys) return this.#auth.withLease(call, id, 'read', query)
-    await this.#auth.require(call, 'anybody')
+    await this.#auth.require(call, 'authenticated')
     return query()
   }
 

@@ -141,8 +141,8 @@ export class ClusterMembers implements ClusterPort {
 
   /**
    * True if exactly one voter remains and it is another member. Until that voter knows that the removal is committed,
-   * it needs the removed member's vote to become leader. The removed member therefore exits, and responds to its
-   * caller, only when that voter reports the removal. Two or more remaining voters form a quorum of the old
+   * it needs the removed member's vote to become leader. The removed member therefore waits for that voter to report
+   * the removal before it responds to its caller and exits. Two or more remaining voters form a quorum of the old
    * configuration on their own.
    */
   #lastVoterIsAnother(): boolean {

@@ -101,7 +101,7 @@ export class MemberChanges {
     const needsLeader = kind === Kind.PROMOTE || (guard !== undefined && kind !== Kind.UPDATE)
     if (needsLeader && !leadership.isLeader) return this.#forward(change)
     return this.#serialize(async () => {
-      // Compared again when the change is applied.
+      // The membership digest is compared again when the change is applied.
       if (change.expected !== '' && change.expected !== membership.digest) throw new RequestError('MembersChanged')
       const changed = await this.#executeLocally(change)
       // A member that removes itself may learn of the removal from its peers instead of from its log.

@@ -29,8 +29,8 @@ export function changeCalls(member: () => Member): Record<'memberChange' | 'memb
       handle: async (_from, body, signal) => {
         // A caller with access to this port may only join as a learner. It cannot vote until it is promoted.
         const { peerUrls } = MemberAddRequest.decode(body)
-        // A member that was paused may find requests that their callers abandoned long ago. The members they add would
-        // never start.
+        // After this process has been paused, it may read requests that their callers abandoned long ago. Check that
+        // the caller is still connected, because otherwise the added member would never start.
         await member().confirmLeader()
         signal.throwIfAborted()
         return MemberAddResponse.encode(await member().cluster.addMember(peerUrls, true, undefined))

@@ -215,8 +215,8 @@ export class Peers implements PeerLink {
     const report = (ok: boolean, error?: Error): void => {
       this.#sending.delete(message.to)
       span?.end(error)
-      // Report to the current member. If it replaced the sender, it may also have requested a snapshot, and would
-      // otherwise wait for its whole term.
+      // Report to the current member. It may have replaced the sender and requested its own snapshot for this peer,
+      // which was skipped. Without a report, its Raft core would wait for the rest of the term.
       this.#options.member()?.consensus.reportSnapshot(message.to, ok)
     }
     const logFields = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }

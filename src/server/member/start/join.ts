@@ -82,8 +82,8 @@ export interface JoinInfo extends MemberIdentity {
 }
 
 /**
- * With `linearizable`, a partitioned peer does not respond. It cannot be used if the new voter is needed for a quorum,
- * because then no peer would respond.
+ * Returns the member list from the first peer that responds. With `linearizable`, a partitioned peer cannot return a
+ * stale list. Do not set it if the cluster needs this member for a quorum, because then no peer would respond.
  */
 async function listFromAny(
   client: PeerClient,

@@ -2,15 +2,16 @@
  * Verifies that a member with an empty log is really new.
  *
  * A member that has lost its data directory looks new: with the same flags it gets the same id and an empty log. It
- * could vote twice in a term and forget entries that it acknowledged. Together with one lagging member, it would form a
- * majority of three that has lost writes.
+ * could vote twice in a term and forget entries that it acknowledged. In a cluster of three, it could form a majority
+ * with one lagging member and lose acknowledged writes.
  *
  * A new member therefore queries its peers before it participates. If it has ever served clients, its client URLs were
  * published through the log, so a majority knows them. Enough peers must respond to form a majority together with this
  * member. The members of a cluster that is being bootstrapped respond to each other. If too many initial members have
  * since been replaced, one linearizable response is also sufficient.
  *
- * The result is recorded in the WAL as a vote for itself in the bootstrap term, in which no leader is elected.
+ * The member records a passed check in the WAL by voting for itself in the bootstrap term. That vote has no other
+ * effect, because no leader is elected in that term.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'

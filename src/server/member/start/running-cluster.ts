@@ -24,8 +24,8 @@ export interface RunningClusterOptions {
 }
 
 /**
- * A member that keeps its data but advertises other peer URLs is a deliberate copy, which the running cluster never
- * contacts.
+ * Checks that the old cluster is no longer running. A member that advertises different peer URLs only gets a warning:
+ * it is a deliberate copy, and the running cluster never contacts it.
  * @throws StartupError if this member was removed and a former peer responds, or if the other members have a quorum
  * without it
  */

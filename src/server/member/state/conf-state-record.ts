@@ -30,9 +30,9 @@ export function decodeConfState(bytes: Buffer): ConfState {
 }
 
 /**
- * Embeds a copy of the applied proposals table in an outgoing snapshot. Release 0.1 stores a received snapshot before
- * it finds that it is too old to use it. It drops the end of the applied record but keeps these bytes, so the table is
- * available after it is upgraded.
+ * Embeds a copy of the applied proposals table in an outgoing snapshot. A member on release 0.1 stores a received
+ * snapshot before it detects that the snapshot needs a newer release. That member drops the table from the end of the
+ * applied record but keeps the configuration bytes, so this copy is still there after an upgrade.
  */
 export function withProposals(record: Buffer, proposals: Buffer | undefined): Buffer {
   if (proposals === undefined) return record

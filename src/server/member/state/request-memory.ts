@@ -1,7 +1,7 @@
 /**
  * Estimates the heap that a request needs while it runs. A range holds an object for each key that it returns, and a
  * delete holds a row, an undo record and a watch event for each key. One request over millions of keys could otherwise
- * crash a member; a delete would crash all members, and again when they replay it.
+ * crash a member; a delete would crash all members, and crash them again when they replay the log.
  */
 import { keyRange } from '../../../base/bytes.ts'
 import type { KeyIndex } from '../../../state/mvcc/key-index.ts'
@@ -12,7 +12,10 @@ import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '..
 const foundKeyHeapBytes = 120
 const foundValueHeapBytes = 120
 
-/** The number of keys in a range, or an upper bound. `past`: keys that are deleted now may count. */
+/**
+ * The number of keys in a range, or an upper bound. With `past`, the count includes deleted keys, which a read at an
+ * earlier revision may return.
+ */
 export type CountKeys = (key: string, rangeEnd: string, past: boolean) => number
 
 /** Exact for the current revision; walks the leaves of the range. */

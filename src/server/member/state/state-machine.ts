@@ -234,7 +234,7 @@ export class StateMachine {
 
   /**
    * The uncompressed size of the key history and the leases, plus the membership record. The record keeps the size
-   * above 0, which JSON would omit although clients expect the field.
+   * above 0, because JSON output omits a zero and clients expect the field.
    */
   get logicalBytes(): number {
     return this.store.rowBytes + this.leases.size * leaseRowBytes + this.#confStateRecord.length
@@ -387,8 +387,8 @@ export class StateMachine {
   }
 
   /**
-   * Stops with the entry's index if the entry cannot be decoded. Other members may be able to decode it, so skipping it
-   * would make this member diverge permanently.
+   * Throws an error that names the entry's index if the entry cannot be decoded. Other members may be able to decode
+   * it, so skipping it would make this member diverge permanently.
    */
   #applyOrStop(entry: Entry): PausedEntry | undefined {
     try {
@@ -456,7 +456,8 @@ export class StateMachine {
   }
 
   #applyCommand(request: CommandRequest | undefined, index: number): Outcome<unknown> {
-    // Written by a newer member. The cluster version in the log decides when such commands may be proposed.
+    // An unknown command, written by a newer release. The cluster version in the log decides when such commands may be
+    // proposed.
     if (request === undefined) return { ok: undefined }
     const rejection = checkBlockingAlarm(this.alarms, request)
     if (rejection !== undefined) return { failed: rejection }

@@ -2,7 +2,7 @@
 import type { Attributes, Tracer } from '../../../platform/telemetry/tracing.ts'
 import type { MemberObserver, TimedWork } from '../observer.ts'
 
-/** Plain `compact` is etcd's name for the request's span. */
+/** Span names. Compaction uses `mvcc.compact`, because etcd already uses `compact` for the span of the request. */
 const names: { readonly [Work in TimedWork]?: string } = {
   compaction: 'mvcc.compact',
   defragment: 'defrag',
