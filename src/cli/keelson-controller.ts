@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `keelson-controller`: reconciles the cluster's members with a StatefulSet whose `spec.replicas` is owned by someone
- * else.
+ * `keelson-controller`: keeps the cluster's membership in step with a StatefulSet's `spec.replicas`, which the operator
+ * sets.
  */
 import '../platform/process/process-defaults.ts'
 import { readFileSync } from 'node:fs'

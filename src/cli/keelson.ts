@@ -23,7 +23,8 @@ let translated: DeferredLogLine | undefined
 if (first === 'vault' || first === 'meta' || first === 'mini' || first === 'rbkv') {
   const { listenToSignals } = await import('../platform/process/early-signals.ts')
   const { translate } = await import('../protocols/stores/commands/stores.ts')
-  // The translation may wait for a cluster to join. Nothing needs cleaning up yet, so a signal exits immediately.
+  // Translating the command line may have to wait for the cluster that this member joins. Nothing needs cleaning up
+  // yet, so a signal exits the process immediately.
   listenToSignals(() => process.exit(0))
   const own = await translate(first, process.argv.slice(3))
   if ('code' in own) {

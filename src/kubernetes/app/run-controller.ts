@@ -156,7 +156,10 @@ function findPodAddress(host: string, kube: KubeClient): string | undefined {
   return kube.seen().pods.find((pod) => pod.name === name)?.ip || undefined
 }
 
-/** Each connection uses the current certificates, either those that this controller renews or freshly read files. */
+/**
+ * Each new connection uses the current certificates: those that this controller issues, or else the certificate files,
+ * which are read again.
+ */
 function peerTls(
   { peerUrl, peerTls: { caFile, certFile, keyFile }, certificates }: ControllerConfig,
   getCredentials: () => CertificateKeeper['peerCredentials'],

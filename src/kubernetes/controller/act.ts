@@ -28,7 +28,7 @@ export interface ActOptions {
   readonly kube: Kube
   readonly lifecycle: Lifecycle
   readonly statefulSet: string
-  /** The step's span, under which members record their part of the change. */
+  /** The W3C trace context of the step's span. Members record their spans as its children. */
   readonly traceparent?: string | undefined
 }
 

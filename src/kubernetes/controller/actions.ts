@@ -13,12 +13,15 @@ export type RemovalCause = 'scaleDown' | 'dataLost' | 'corrupt' | 'unreachable' 
 
 /** `slot` is a pod ordinal. `expected` is the digest of the member list that the step was planned on. */
 export type Step =
-  /** Sets the replica count once if the manifest omits it. Rejected if the count is no longer `from`. */
+  /**
+   * Sets the initial replica count of a StatefulSet whose manifest omits it. Fails if the count is no longer `from`.
+   */
   | { readonly kind: 'scale'; readonly from: number; readonly to: number }
   /** Writes the bootstrap record. `from` is the record as it was read, or undefined if there was none. */
   | { readonly kind: 'latch'; readonly latch: BootstrapRecord; readonly from: BootstrapRecord | undefined }
   /** Clears the bootstrap record at the operator's request, so that a new cluster can be bootstrapped. */
   | { readonly kind: 'forget'; readonly from: BootstrapRecord }
+  /** Sends the bootstrap permit to the pod that has this volume. */
   | { readonly kind: 'permit'; readonly slot: number; readonly volumeId: string; readonly token: string }
   | {
       readonly kind: 'addLearner'
@@ -56,6 +59,7 @@ export type Step =
   | { readonly kind: 'copySet'; readonly volume: VolumeSpec }
   | { readonly kind: 'recreateSet' }
   | { readonly kind: 'moveLeader'; readonly slot: number; readonly to: bigint }
+  /** Forces a single-member cluster after the quorum was lost. `code` is the operator's confirmation code. */
   | { readonly kind: 'recover'; readonly slot: number; readonly memberId: bigint; readonly code: string }
 
 /** Returns the same key for steps that Kubernetes would reject for the same reason. */
@@ -141,14 +145,19 @@ export interface Condition {
 
 /** The next step, which is currently blocked. */
 export interface BlockedStep {
-  /** Used as a metric label, so the set of values is small. */
+  /**
+   * What the step waits for: enough active voters (`quorum`), a member to join or catch up (`catchUp`), or the
+   * promotion of another learner (`learner`). This is a metric label. `frozen` exists only as a series that stays at 0.
+   */
   readonly reason: 'quorum' | 'catchUp' | 'learner' | 'frozen'
+  /** The pod ordinal. */
   readonly slot: number
   readonly text: string
 }
 
 export interface Plan {
   readonly step: Step | undefined
+  /** The step that is due next but has to wait, if any. */
   readonly held: BlockedStep | undefined
   readonly pods: readonly PodView[]
   readonly notices: readonly Notice[]

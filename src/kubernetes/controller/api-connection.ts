@@ -1,12 +1,13 @@
 /**
- * Sends requests to the API server. Each request is a row of `kube-calls.ts`.
+ * Sends requests to the API server. Each kind of request is defined in the table in `kube-calls.ts`.
  *
- * The generated clients of `@kubernetes/client-node` are not used: they open a TLS connection for each call, which a small CPU
- * limit cannot afford, they drop unknown fields from an object that is written back, and a watch cannot be cancelled while it
- * waits for the response headers.
+ * The generated clients of `@kubernetes/client-node` are not used, for three reasons. They open a TLS connection for
+ * each call, which is too expensive under a small CPU limit. They drop unknown fields from an object that is written
+ * back. And they cannot cancel a watch that is still waiting for its response headers.
  *
- * A 429 or 5xx response with `Retry-After` is retried after that delay, up to ten times as in client-go, while the call's timeout
- * allows. The delay also applies to later calls of the same kind, so that a caller's own retry loop cannot bypass it.
+ * A 429 or 5xx response with `Retry-After` is retried after that delay, up to ten times as in client-go, within the
+ * call's timeout. The delay also applies to later calls of the same kind, so that a caller's own retry loop cannot
+ * bypass it.
  */
 import { type IncomingMessage, request as plainRequest } from 'node:http'
 import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
@@ -72,7 +73,7 @@ const methods = {
 export class ApiConnection {
   readonly #options: ApiConnectionOptions
   readonly #credentials: KubeCredentials
-  /** Undefined selects the kubeconfig's agent, which can use a proxy. */
+  /** The keep-alive agent for direct HTTPS connections. If undefined, requests use the kubeconfig's agent. */
   readonly #agent: Agent | undefined
   readonly #running = new Set<AbortController>()
   /** The latest response with `Retry-After` for each kind of call, and when its delay ends. */
@@ -241,7 +242,7 @@ export async function ignoreStatus<T>(codes: readonly number[], call: Promise<T>
   }
 }
 
-/** Returns false if another client updated or created the object first. */
+/** Returns true if the write succeeds, and false on a conflict: another client updated or created the object first. */
 export async function orConflict(call: Promise<unknown>): Promise<boolean> {
   return (await ignoreStatus([409], call)) !== undefined
 }

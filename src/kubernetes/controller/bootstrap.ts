@@ -23,7 +23,7 @@ import {
   type ObservedState,
 } from './observed.ts'
 
-/** Returns every observed cluster id with its source. */
+/** Maps each observed cluster ID to a description of where it was seen, such as `pod 2`. */
 export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint, string> {
   const { bootstrapRecord, cluster, byOrdinal } = observed
   const ids = new Map<bigint, string>()
@@ -38,6 +38,7 @@ export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint,
   return ids
 }
 
+/** Plans the next bootstrap step. Returns undefined if there is nothing to do or to report. */
 export function bootstrap(
   observed: ObservedState,
   set: ObservedSet,
@@ -70,7 +71,10 @@ function bootstrapRecordName({ phase, clusterId, nonce }: BootstrapRecord): stri
   return phase === 'cluster' ? clusterId.toString(16) : nonce
 }
 
-/** The token from which all ids of the cluster are derived, so that a wiped volume never reuses old ids. */
+/**
+ * The initial cluster token, from which the cluster ID and the first member's ID are derived. It includes the nonce, so
+ * that a cluster that is bootstrapped again gets new IDs.
+ */
 export function permitToken({ uid }: Pick<ObservedSet, 'uid'>, { nonce }: Pick<BootstrapRecord, 'nonce'>): string {
   return `${uid}-${nonce}`
 }

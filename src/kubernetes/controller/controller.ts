@@ -128,7 +128,7 @@ export class Controller {
   trigger(): void {
     this.#trace?.onChange()
     if (this.#reconciling) this.#rerunRequested = true
-    // Never postpone a pass that is already due sooner, or a stream of changes would delay it forever.
+    // Keep a pass that is already due sooner. Otherwise a steady stream of changes would postpone it forever.
     else if (!this.leading || this.#dueMs > this.#options.clock.monotonicMs() + immediateMs) this.#schedule(immediateMs)
   }
 
@@ -276,7 +276,7 @@ export class Controller {
   }
 }
 
-/** Converts a step to log fields. */
+/** Formats a step's fields for logging: IDs in hex, and objects by their name or their field names. */
 function toLogFields(step: Step): Record<string, unknown> {
   const { kind: _, ...rest } = step
   return Object.fromEntries(

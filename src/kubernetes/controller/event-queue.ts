@@ -41,7 +41,8 @@ export class EventQueue {
       drop(`the queue is full (${maxQueuedEvents} events)`)
       return
     }
-    // Timestamps are unique. They order the events and form their names, which distinguishes a retry from a new event.
+    // Give each event a unique timestamp. It is part of the event's name, so the API server rejects a retry of an event
+    // that it has already stored.
     this.#lastTimestampMs = Math.max(clock.wallMs(), this.#lastTimestampMs + 1)
     const body = this.#body(event, setUid, this.#lastTimestampMs)
     this.#waiting++

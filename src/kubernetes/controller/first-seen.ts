@@ -1,6 +1,6 @@
 /**
- * Tracks how long each observed value has been unchanged. This is the controller's only state, and it is lost on
- * restart.
+ * Tracks how long each observed value has been unchanged. The times are kept in memory, so they start again from 0 when
+ * the controller restarts.
  */
 
 export class FirstSeen {

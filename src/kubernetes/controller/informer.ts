@@ -1,7 +1,8 @@
 /**
- * Caches objects of one kind, as client-go's reflector does: a paged list, then consecutive watches, each starting at the resource
- * version where the previous one ended. A failure is followed by exponential back-off and a new list. If the API server only
- * throttled the watch or refused the connection, the watch resumes instead, because a list is far more expensive for the API server.
+ * Caches objects of one kind, as client-go's reflector does: a paged list, then consecutive watches, each starting at
+ * the resource version where the previous one stopped. After a failure, the informer backs off exponentially and lists
+ * again. If the API server only throttled the watch or refused the connection, the informer resumes the watch instead,
+ * because a list is far more expensive for the API server.
  */
 import type { KubernetesListObject, KubernetesObject, V1ListMeta, V1Status } from '@kubernetes/client-node'
 import { backOffMs } from '../../base/back-off.ts'
@@ -50,6 +51,7 @@ export class Informer<T extends KubernetesObject, Cached> {
     this.#query = options.query
   }
 
+  /** True once a complete list has been loaded into the cache. */
   get listed(): boolean {
     return this.#listed
   }

@@ -58,7 +58,7 @@ export class KubeClient implements Kube, KubeSecrets {
   readonly #sets: Informer<V1StatefulSet, KubeSet>
   readonly #pods: Informer<V1Pod, KubePod>
   readonly #claims: Informer<V1PersistentVolumeClaim, KubeClaim>
-  /** The full object behind each read, so that a write preserves other writers' fields. */
+  /** Maps each result of `readMembership` to the full ConfigMap, so that a write preserves other writers' fields. */
   readonly #stored = new WeakMap<KubeMembership, V1ConfigMap>()
 
   /** @throws Error if the kubeconfig or the pod's service account cannot be read */
@@ -88,7 +88,8 @@ export class KubeClient implements Kube, KubeSecrets {
       query: { labelSelector: podSelector({}) },
       keep: (pod: V1Pod) => (isPodOf(name, pod) ? toPod(pod) : undefined),
     })
-    // Without a selector: a claim that was created by hand, as for a restore, may lack the StatefulSet's labels.
+    // Claims are listed without a label selector, because a claim that was created by hand, as for a restore, may lack
+    // the StatefulSet's labels.
     this.#claims = new Informer({
       ...shared,
       list: 'listClaims',
@@ -253,8 +254,8 @@ function nameWithoutOrdinal({ metadata }: KubernetesObject): string {
 }
 
 /**
- * Matches by the label that a StatefulSet sets on its pods, because they have no owner while the StatefulSet is being
- * recreated.
+ * Identifies a pod by its pod-name label, not by its owner reference. Pods have no owner while their StatefulSet is
+ * being recreated.
  */
 function isPodOf(set: string, pod: V1Pod): boolean {
   return nameWithoutOrdinal(pod) === set && pod.metadata?.labels?.[podNameLabel] === pod.metadata?.name

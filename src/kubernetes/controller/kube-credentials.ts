@@ -48,7 +48,8 @@ export class KubeCredentials {
     this.server = cluster.server.replace(/\/+$/, '')
     this.usesProxy = Boolean(cluster.proxyUrl)
 
-    // The library applies the cluster's CA only if there is a user, and rejects http:// unless verification is off.
+    // The library applies the cluster's CA only if there is a user, so supply an anonymous one. It also rejects http://
+    // URLs unless TLS verification is off.
     const { exec, ...user }: User = loaded.getCurrentUser() ?? { name: 'anonymous' }
     const skipTLSVerify = cluster.skipTLSVerify || this.server.startsWith('http:')
     this.#config.loadFromClusterAndUser({ ...cluster, skipTLSVerify }, kubeconfig === '' ? { name: user.name } : user)
@@ -94,7 +95,7 @@ export class KubeCredentials {
       if (token === '') throw new Error('the file is empty')
       return { token, expiresMs: this.#clock.monotonicMs() + tokenFileTtlMs }
     } catch (cause) {
-      // The file may be in the middle of a rotation. The previous token serves until the API server rejects it.
+      // The file may be in the middle of a rotation. Keep using the previous token until the API server rejects it.
       if (this.#cached !== undefined) return this.#cached
       throw new Error(`cannot read a token from ${path}`, { cause })
     }

@@ -6,7 +6,7 @@ import { type ApiConnection, ignoreStatus, orConflict } from './api-connection.t
 import type { LeaseClient, LeaseRecord } from './lease.ts'
 
 export function kubeLease(api: ApiConnection, name: string, clock: Clock): LeaseClient {
-  /** The full object behind each read, so that a write preserves other writers' fields. */
+  /** Maps each result of `read` to the full Lease, so that a write preserves other writers' fields. */
   const stored = new WeakMap<LeaseRecord, V1Lease>()
   return {
     async read() {

@@ -9,7 +9,10 @@ export interface VolumeSpec {
   readonly accessModes: readonly string[]
 }
 
-/** Why a pod is not running. `text` is a phrase that follows the pod's name. */
+/**
+ * Why a pod is not running: it has not started (`pending`), or a container has failed (`ended`). `text` is a phrase
+ * that follows the pod's name in a message.
+ */
 export interface PodProblem {
   readonly kind: 'pending' | 'ended'
   readonly text: string
@@ -21,11 +24,12 @@ export type Recreation = 'underWay' | 'done' | 'outdated'
 export interface KubeSet {
   readonly uid: string
   readonly createdMs: number
+  /** The first pod ordinal. */
   readonly start: number
   readonly replicas: number
   readonly deleting: boolean
   readonly serviceName: string
-  /** '' while the status is older than the spec. */
+  /** The revision of the current pod template, or '' while the StatefulSet's status is older than its spec. */
   readonly updateRevision: string
   /** Name of the first claim template; '' for none. */
   readonly claimTemplate: string
@@ -42,6 +46,7 @@ export interface KubePod {
   readonly ip: string
   readonly running: boolean
   readonly ready: boolean
+  /** The deletion timestamp in Unix milliseconds. Undefined unless the pod is terminating. */
   readonly deletionMs: number | undefined
   readonly problem?: PodProblem | undefined
   readonly labels: Readonly<Record<string, string>>
@@ -62,7 +67,10 @@ export interface KubeClaim {
 
 /** Why the expansion of a volume does not finish. */
 export interface StalledExpansion {
-  /** `infeasible`: the driver has given up. `failing`: it retries. `awaitingNode`: only the file system has yet to grow. */
+  /**
+   * `infeasible`: the storage driver has given up. `failing`: the driver is retrying after an error. `awaitingNode`:
+   * the volume has grown, but its file system has not.
+   */
   readonly state: 'infeasible' | 'failing' | 'awaitingNode'
   /** The size that the driver tried, which can lag behind the claim's request. */
   readonly size: string

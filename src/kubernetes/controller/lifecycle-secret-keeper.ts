@@ -46,7 +46,7 @@ export class LifecycleSecretKeeper {
   /** Reads or creates the Secret if a check is due. A failure is reported once, and the next call retries. */
   async reconcile(): Promise<void> {
     const { clock, kube } = this.#options
-    // A new secret is reported differently if members are running, so the pods must be known first.
+    // Wait for the pod list, because `#create` warns if it generates a new secret while members are running.
     if (!kube.seen().synced || clock.monotonicMs() - this.#checkedMs < checkIntervalMs) return
     try {
       if ((await this.#read()) || (await this.#create())) this.#checkedMs = clock.monotonicMs()

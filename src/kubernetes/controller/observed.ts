@@ -60,7 +60,8 @@ export interface ObservedSet {
   /** The template revision for new pods, or '' until Kubernetes has observed the latest spec. */
   readonly updateRevision: string
   /**
-   * The spec that new claims get, and the spec that all claims should have. Undefined if there is no claim template.
+   * `template` is the spec that new claims get, and `wanted` is the spec that all claims should have. Undefined if
+   * there is no claim template.
    */
   readonly volumes?: { readonly template: VolumeSpec; readonly wanted: VolumeSpec } | undefined
 }
@@ -86,7 +87,7 @@ export interface ObservedReplica {
   readonly claim: KubeClaim | undefined
   /** Undefined if the pod did not respond. */
   readonly status: ObservedStatus | undefined
-  /** How long the same pod has reported a volume other than its member's. 0 if it does not. */
+  /** How long the same pod has reported an empty volume although its member has run before. Otherwise 0. */
   readonly lostForMs: number
   /** How long the learner has made no progress. 0 while it is progressing. */
   readonly stuckForMs: number

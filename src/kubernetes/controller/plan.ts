@@ -47,7 +47,9 @@ import { recover } from './recover.ts'
 import { planRollingUpdate, replaceBroken } from './rolling-update.ts'
 import { checkVoterStillNeeded, growVolume, replaceVolume, volumeNotices } from './volumes.ts'
 
-/** A surplus pod with more grace period left than this can wait until a lost replica has been replaced. */
+/**
+ * The removal of a terminating surplus pod can be postponed while the pod has more than this much grace period left.
+ */
 const minGraceLeftMs = 120_000
 /** A learner without progress for this long is reported but not removed. */
 const stuckAfterMs = 10 * 60_000
@@ -105,7 +107,7 @@ function scaleHeld(ordinal: number, action: string, text: string): { held: Block
 
 function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: boolean): Decision {
   const { set, cluster } = observed
-  // Recreation has top priority, because no pod is replaced while there is no StatefulSet.
+  // Finish recreating the StatefulSet first, because Kubernetes replaces no pod while the StatefulSet is missing.
   if (observed.recreating && observed.policy.replaceVolumes) return { step: { kind: 'recreateSet' } }
   // In these states the controller only reports and changes nothing.
   if (set === undefined || set.deleting || splitBrain) return {}
@@ -139,7 +141,10 @@ const rules: readonly Rule[] = [
   reclaim,
 ]
 
-/** Removes members that no pod can claim, because they block other pods from joining. */
+/**
+ * Removes a member that will never start, because its volume is gone or its pod is no longer desired. Such a member
+ * blocks other pods from joining.
+ */
 function removeOrphan(context: PlanContext): Decision | undefined {
   const orphan = context.pods.find(({ state }) => state === 'orphan')
   if (orphan !== undefined) return remove(context, orphan, 'orphan')
@@ -165,7 +170,7 @@ function isReplaceableUnreachable({ observed }: PlanContext, { seen: { pod, sile
 
 const replacingStates: ReadonlySet<PodState> = new Set(['vacant', 'joining', 'catchingUp'])
 
-/** Replaces lost replicas before removing surplus ones, as long as the surplus pods can wait. */
+/** Adds missing voters before removing surplus ones, as long as the surplus pods have enough grace period left. */
 function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
   const surplus = context.pods.filter(({ state }) => state === 'surplusLive')
   if (surplus.length === 0) return undefined
@@ -177,7 +182,8 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
   const decision = context.pods.some((view) => view.wanted && replacingStates.has(view.state))
     ? grow(context)
     : undefined
-  // Wait for a learner that is catching up, but do not let a change that the guard blocks delay the removals.
+  // Wait for a learner that is catching up. But if the quorum guard blocks the addition or promotion, do not let that
+  // delay the removals.
   if (decision !== undefined && decision.held?.reason !== 'quorum') return decision
   const incoming = context.pods.find(({ wanted, state }) => wanted && (state === 'pending' || state === 'joining'))
   if (incoming === undefined || context.voters.voters.length > wanted) return undefined
@@ -248,8 +254,8 @@ function update({ observed, set, cluster, pods, voters }: PlanContext): Decision
 }
 
 /**
- * Deletes the volume of an undesired ordinal, or one that no node can reach, once a quorum confirms that no member uses
- * it.
+ * Deletes a volume once the member list confirms that no member uses it. This applies to the volume of a scaled-down
+ * pod, and to that of a pod that has long been unschedulable.
  */
 function reclaim(context: PlanContext): Decision | undefined {
   const { observed, cluster, pods } = context

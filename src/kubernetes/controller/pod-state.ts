@@ -17,7 +17,7 @@ export const podStates = [
   'voter',
   /** An unreachable voter. The controller waits for it indefinitely. */
   'away',
-  /** The member was added for a volume that no longer exists, so its entry can never be claimed. */
+  /** The member was added for a volume that no longer exists, so it can never start. */
   'orphan',
   /** A member whose volume was lost. */
   'dataLost',
@@ -45,7 +45,10 @@ export const lostAfterMs = 10_000
 /** A missing pod counts as permanently gone after this long. */
 export const goneAfterMs = 30_000
 
-/** One pod ordinal with its observations, its member and the resulting state. The pod itself may not exist. */
+/**
+ * One pod ordinal with its observations, its member and the resulting state. The pod itself may not exist. `wanted` is
+ * true if the StatefulSet should have a pod with this ordinal.
+ */
 export interface PodView {
   readonly ordinal: number
   readonly wanted: boolean

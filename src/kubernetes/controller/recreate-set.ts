@@ -21,8 +21,8 @@ type Api = Pick<ApiConnection, 'call'>
 export async function copySet(api: Api, name: string, volume: VolumeSpec): Promise<string> {
   const { status: _, ...copy } = await api.call<V1StatefulSet>('readSet', { name })
   if (copy.metadata?.deletionTimestamp !== undefined) throw new Error('it is being deleted')
-  // The StatefulSet owns such claims, and whether they survive its deletion would depend on a race between two
-  // Kubernetes controllers.
+  // With this policy the StatefulSet owns its claims. A race between two Kubernetes controllers would then decide
+  // whether the claims survive its deletion.
   if (copy.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete') {
     throw new Error(
       'its volumes would be at risk: set persistence.retention.whenDeleted=Retain until they are replaced',
@@ -33,8 +33,8 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
   spec.resources = { ...spec.resources, requests: { storage: volume.size } }
   spec.accessModes = [...volume.accessModes]
   if (volume.storageClass !== '') spec.storageClassName = volume.storageClass
-  // "Already exists" is checked last, after authorization, validation and admission, so a conflict means that the
-  // create would succeed.
+  // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks that
+  // only after authorization, validation and admission, so the conflict shows that the real create would succeed.
   await orConflict(api.call('createSet', { query: { dryRun: 'All' }, body: asNew(copy) }))
   await orConflict(api.call('deleteSet', { name, body: { ...deletion(copy), dryRun: ['All'] } }))
   return JSON.stringify(copy)
@@ -50,8 +50,8 @@ export async function recreateSet(api: Api, name: string, saved: string): Promis
   }
   const { uid, resourceVersion, managedFields } = copy.metadata ?? {}
   if (live.metadata?.uid !== uid) {
-    // Restore the field managers. The creator of an object owns all its fields, so the next server-side apply, such as
-    // Helm 4's, would conflict.
+    // Restore the original field managers. Otherwise the controller, which created the copy, would own all its fields,
+    // and the next server-side apply (by Helm 4, for example) would conflict.
     await api.call('annotateSet', { name, body: { metadata: { managedFields } } })
     return 'done'
   }

@@ -21,7 +21,9 @@ export interface CertificateLifetimes {
 
 /** The stored certificates and keys, in PEM. */
 export interface StoredCertificates {
+  /** The CA's certificate and its key. */
   readonly authority: KeyPair | undefined
+  /** The members' certificate and its key. */
   readonly pair: KeyPair | undefined
   readonly trusted: TrustBundle
   /** True if the operator has requested a new certificate regardless of the current one's age. */
@@ -66,7 +68,7 @@ export function planRenewal(
   const isNew = others.length === known.length || Number.isNaN(trusted.sinceMs)
   const next = { pem: [authority, ...others].join(''), sinceMs: isNew ? nowMs : trusted.sinceMs }
   const certificate = findUsableCertificate(stored.pair, known, nowMs)
-  // Without a usable certificate no members are connected, so there is no reason to wait.
+  // Without a usable certificate the members cannot connect anyway, so do not wait for the CA to reach them.
   if (certificate === undefined) return { toIssue: 'certificate', trusted: next }
   const due = stored.renewalRequested || isDue(certificate, nowMs) || !coversHosts(certificate, hosts)
   // A member that accepts the current certificate also accepts a new one from the same CA.

@@ -43,8 +43,8 @@ function findMismatches(observed: ObservedState, pods: readonly PodView[]): Clai
     const growth: Step | undefined = needsOtherRequest(claim, wanted.size)
       ? { kind: 'growClaim', slot: view.ordinal, claim, size: wanted.size }
       : undefined
-    // Match the message of the PersistentVolumeClaimResize admission plugin. An exceeded quota has the same status
-    // code, but would reject a new claim too.
+    // Recognize a storage class without expansion by the message of the PersistentVolumeClaimResize admission plugin.
+    // The status code is not enough: an exceeded quota has the same code, and a new volume would not help with that.
     const cannotExpand = getRejectionReason(observed, growth)?.includes('must support resize') === true
     const replaceReason =
       describeKindMismatch(claim.volume, wanted) ??
@@ -66,7 +66,10 @@ function isInfeasible({ expansion }: KubeClaim): boolean {
   return expansion?.state === 'infeasible'
 }
 
-/** Kubernetes accepts a lower request only if it is still above the volume's capacity. */
+/**
+ * True if the claim's requested size should be changed to `size`: the request is smaller, or it is larger and
+ * infeasible. Kubernetes accepts a lower request only if it is still above the volume's capacity.
+ */
 function needsOtherRequest(claim: KubeClaim, size: string): boolean {
   if (claim.capacity === undefined || claim.deleting || !isSmaller(claim.capacity, size)) return false
   return isSmaller(claim.volume.size, size) || (isInfeasible(claim) && isSmaller(size, claim.volume.size))
@@ -119,6 +122,7 @@ interface VolumePlanInput {
   readonly voters: VoterActivity
 }
 
+/** Plans the next step towards replacing the volumes that cannot be changed in place. */
 export function replaceVolume(input: VolumePlanInput): Step | undefined {
   const { observed, set, cluster, pods } = input
   if (!observed.policy.replaceVolumes || set.volumes === undefined) return undefined
@@ -130,8 +134,8 @@ export function replaceVolume(input: VolumePlanInput): Step | undefined {
   }
   const inProgress = pods.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
   if (inProgress !== undefined) return releaseClaim(input, inProgress)
-  // An unbound claim, such as one whose class does not exist, is deleted first. Otherwise the order depends only on the
-  // ordinal, so a controller that has not yet observed its last deletion picks the same claim again.
+  // Delete an unbound claim first, such as one whose storage class does not exist. Otherwise choose by ordinal alone,
+  // so that a controller whose cache does not show its last deletion yet picks the same claim again, not a second one.
   const unbound = toReplace.find(
     ({ claim, view }) => claim.capacity === undefined && isUnscheduled(view) && !isFromDesiredTemplate(set, claim),
   )
@@ -149,8 +153,8 @@ function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): 
 }
 
 /**
- * Restarts the pod of a deleted claim. The claim exists as long as its pod does, and Kubernetes reliably creates a new
- * claim only for a new pod.
+ * Restarts a pod whose claim was deleted. Kubernetes keeps a deleted claim until its pod is gone, and reliably creates
+ * a new claim only for a new pod.
  */
 function releaseClaim(input: VolumePlanInput, view: PodView): Step | undefined {
   const { pod, claim, silentForMs } = view.seen

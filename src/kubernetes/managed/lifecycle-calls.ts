@@ -23,7 +23,7 @@ import type { Member } from '../../server/member/member.ts'
 import { AlarmType } from '../../server/member/member-port.ts'
 import type { RestartPermits } from './restart-permits.ts'
 
-/** The part of the status that does not come from the running member. */
+/** The status fields that a pod can report even while no member is running in it. */
 export interface LocalPodStatus {
   /** The pod name. */
   readonly slot: string

@@ -49,7 +49,9 @@ export interface ManagedOptions {
   readonly signal: AbortSignal
   /** Requests that the process exit so that its supervisor restarts it. */
   readonly onRestart: (why: string) => void
-  /** Called if the termination signal arrived before this process could handle it. */
+  /**
+   * Called if the pod is terminating but this process missed the signal, which arrived before a handler was installed.
+   */
   readonly onLostSignal: () => void
 }
 
@@ -364,9 +366,9 @@ export class ManagedPod {
   }
 
   /**
-   * A pod that is deleted just as it starts misses its signal, because a container's first process has no default
-   * signal handler while it loads. Therefore poll the controller until it responds once, to learn whether the pod is
-   * terminating.
+   * Detects a missed termination signal. A container's first process ignores SIGTERM until it has installed a handler,
+   * so a pod that is deleted just as it starts never sees the signal. This method polls the controller until the first
+   * response, which states whether the pod is terminating.
    */
   async #detectLostSignal(): Promise<void> {
     const { host, controllerUrls, signal, onLostSignal } = this.#options

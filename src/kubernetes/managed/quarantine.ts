@@ -176,7 +176,7 @@ function decideAdmission(
       ({ peerUrls, volumeId }) =>
         volumeId === volume.volumeId && peerUrls.some((url) => advertisePeerUrls.includes(url)),
     )
-    // An empty volume must not take over an entry that has already been claimed.
+    // A member that has a name has already run. An empty volume must not take over its identity.
     return own === undefined || own.name !== '' ? undefined : { kind: 'admitted', clusterId, memberId: own.id, members }
   }
   // Only the member's own cluster can confirm its removal.

@@ -28,8 +28,8 @@ export class RestartPermits {
     for (const [other, at] of this.#requestedAtMs) if (now - at > requestTtlMs) this.#requestedAtMs.delete(other)
     for (const [other, at] of this.#granted) if (this.#isPermitFinished(other, at, now)) this.#granted.delete(other)
     const leaving = new Set([...this.#requestedAtMs.keys(), ...this.#granted.keys()].filter((other) => other !== id))
-    // Members without a permit keep running, so they count as staying. If every member wants to stop, there is no
-    // reason to wait.
+    // A member that is waiting for a permit keeps running, so normally only permit holders count as leaving. But if all
+    // active voters want to stop, waiting would not help, so they all count as leaving and the permit is granted.
     const allLeaving = [...activity.active].every((voter) => voter === id || leaving.has(voter))
     const rejection = checkTemporaryLeave(activity, id, allLeaving ? leaving : new Set(this.#granted.keys()))
     if (rejection === undefined) this.#granted.set(id, now)

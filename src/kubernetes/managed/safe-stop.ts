@@ -38,9 +38,15 @@ export interface SafeStopOptions {
 const pollIntervalMs = 1_000
 /** If the controller does not respond for this long, the member queries the leader instead. */
 const controllerTimeoutMs = 5_000
-/** A decommissioned member requests its own removal this long before the kill. */
+/**
+ * If the controller stops responding after `decommission`, the member requests its own removal this long before the
+ * grace period expires.
+ */
 const removeSelfBeforeMs = 120_000
-/** A member that does not know the intent stops this long before the kill. */
+/**
+ * If the controller does not respond and the leader grants no permit, the member stops this long before the grace
+ * period expires.
+ */
 const giveUpBeforeMs = 30_000
 
 /** Resolves when the process may exit. */

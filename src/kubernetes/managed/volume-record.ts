@@ -1,7 +1,7 @@
 /**
  * The identity of a volume, stored in `DATA/volume.json`. It is the first file written to an empty volume.
  *
- * Membership is bound to the volume's random ID: only this volume can claim its entry in the member list, and a pod
+ * Membership is bound to the volume's random ID: a member can run only on the volume that it was added for, and a pod
  * that starts with an empty volume is recognized as new.
  */
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ export interface VolumeRecord {
   readonly beginning: boolean
   /** The member was notified of its removal. A quorum must confirm that before the data is moved aside. */
   readonly removed: boolean
-  /** The code of a pending request to force a single-member cluster at the next start. */
+  /** The confirmation code of a request to force a single-member cluster at the next start, or '' if there is none. */
   readonly recover: string
 }
 

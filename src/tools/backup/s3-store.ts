@@ -20,7 +20,7 @@ import { completeUrl, thisMachine } from '../../base/address.ts'
 import { badArguments } from '../command-line/failure.ts'
 import type { SnapshotStore, StoredSnapshot, StoreFlags } from './snapshot-store.ts'
 
-/** S3 allows 10,000 parts, so the limit is 320 GB. Each part in flight is buffered in memory. */
+/** S3 allows 10,000 parts, so a snapshot can have about 320 GB. Each part in flight is buffered in memory. */
 const partBytes = 32 << 20
 const maxPartsInFlight = 2
 const connectTimeoutMs = 10_000
@@ -56,8 +56,8 @@ export class S3Store implements SnapshotStore {
     // The SDK's Node.js version warning is meant for developers, not for operators running a backup.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
     const client = new S3Client({
-      // Without a region, the SDK reads its configuration files. Other services ignore the region, but signing needs
-      // one.
+      // If no region is given, the SDK looks for one in its configuration files. Non-AWS services ignore the region,
+      // but request signing needs one, so they get a placeholder.
       ...(region ? { region } : endpoint ? { region: 'us-east-1' } : {}),
       ...(endpoint ? { endpoint, ...compatibleChecksumOptions(environment) } : { followRegionRedirects: true }),
       forcePathStyle: style === 'path' || (style === 'auto' && endpoint !== ''),

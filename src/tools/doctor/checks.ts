@@ -154,7 +154,7 @@ function leader({ view }: Evidence): readonly Finding[] {
   ]
 }
 
-/** Undefined until the member has been up for an hour, because every startup involves an election. */
+/** Undefined until the member has been up for an hour. Before that, the election at startup would inflate the rate. */
 function changesPerHour(view: MemberView): number | undefined {
   const changes = view.metrics?.sum(checkedMetrics.leaderChanges)
   const hours = hoursUp(view)
@@ -459,7 +459,7 @@ function files({ view: { members } }: Evidence): readonly Finding[] {
   })
 }
 
-/** Connections are capped below the limit of open files, so `files` does not notice a leak. */
+/** A member caps its connections below its open file limit, so the `files` check would miss a connection leak. */
 function connections({ view: { members } }: Evidence): readonly Finding[] {
   return members.flatMap(({ member, metrics }) =>
     (metrics?.samples(checkedMetrics.connectionsLimit) ?? []).flatMap(

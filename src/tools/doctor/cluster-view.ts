@@ -7,7 +7,7 @@ import type { MetricsText } from './metrics-text.ts'
 export interface ClockReading {
   /** The member's clock in Unix milliseconds, truncated to the second. Undefined without a `Date` header. */
   readonly memberMs: number | undefined
-  /** The local time at which the response started. `roundTripMs` is how long that took. */
+  /** The local time, in Unix milliseconds, at which the response headers arrived, `roundTripMs` after the request. */
   readonly localMs: number
   readonly roundTripMs: number
 }
@@ -23,6 +23,7 @@ export interface MemberView {
   readonly roundTripMs: number
   /** Undefined if the metrics page is unavailable. */
   readonly metrics: MetricsText | undefined
+  /** The member's clock, as read from its HTTP response. Undefined if there was no response. */
   readonly http: ClockReading | undefined
 }
 

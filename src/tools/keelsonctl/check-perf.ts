@@ -45,7 +45,8 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
     using clients = await openClients(session, load.clients)
     await requireEmptyPrefix(clients.first, prefix)
     using interrupt = new Interrupt()
-    // Avoid AbortSignal.timeout: if only AbortSignal.any references it, it is garbage collected and never fires.
+    // Do not use AbortSignal.timeout here. If only AbortSignal.any references that signal, it can be garbage-collected
+    // and then never fires.
     const deadline = new AbortController()
     setTimeout(() => deadline.abort(), flags.duration).unref()
     const signal = AbortSignal.any([interrupt.signal, deadline.signal])

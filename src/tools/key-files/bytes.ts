@@ -72,7 +72,7 @@ export function hexDump(bytes: Bytes): string {
   return lines.join('\n')
 }
 
-/** A download name with no characters that are special to file systems or shells. */
+/** Builds a file name for a download from a key, without characters that are special to file systems or shells. */
 export function fileName(key: Bytes, extension: string): string {
   const words = key.slice(-80).match(/[A-Za-z0-9]+/g) ?? []
   return `${['keelson', ...words].join('-')}.${extension}`

@@ -61,7 +61,8 @@ function convertScalar({ range: [at], type, tag, value }: Scalar.Parsed, inFlow:
 
 /** Empty documents are omitted. @throws PositionError */
 export function parseYaml(text: string): SyntaxNode[] {
-  // The library's check for duplicate keys takes quadratic time, and the library does not treat CR as a line break.
+  // Disable the library's check for duplicate keys, which takes quadratic time. Also convert each lone CR to LF,
+  // because the library does not treat CR as a line break.
   const options = { schema: 'failsafe', logLevel: 'error', uniqueKeys: false, prettyErrors: false } as const
   return parseAllDocuments(text.replace(/\r(?!\n)/g, '\n'), options).flatMap(({ errors: [error], contents }) => {
     if (error !== undefined) throw new PositionError(error.pos[0], `not valid YAML: ${error.message}.`)

@@ -58,9 +58,9 @@ async function resolveTargets(
 }
 
 /**
- * Rejects an endpoint that is the gateway itself, which would open connections in an endless loop. Only an endpoint on
- * the gateway's own port can do that, so other names are not resolved here: a dead member's missing DNS record must not
- * keep the gateway from starting.
+ * Rejects an endpoint that is the gateway itself, which would open connections in an endless loop. Only endpoints with
+ * the gateway's own port can cause that. The others are not resolved here, so that a dead member's missing DNS record
+ * does not keep the gateway from starting.
  */
 async function rejectSelfEndpoint(listen: { host: string; port: number }, targets: readonly Target[]): Promise<void> {
   const listenAddresses = await resolveAddresses(listen.host, 'failed to resolve listen host')

@@ -13,7 +13,10 @@ const readTimeoutMs = 1_000
 const watchTimeoutMs = 3_000
 const scrapeTimeoutMs = 10_000
 
-/** The proxy has no credentials of its own. These errors still prove that the cluster is reachable. */
+/**
+ * The proxy has no credentials of its own, so its health checks may get these errors. They still prove that the cluster
+ * is reachable.
+ */
 const authErrorReasons: ReadonlySet<Reason> = new Set(['PermissionDenied', 'UserEmpty'] as const)
 
 /** Tries a linearizable read. Returns the reason for failure, or undefined on success. */

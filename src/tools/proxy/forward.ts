@@ -79,7 +79,8 @@ async function forwardCall(
   const cancellation = new AbortController()
   call.onCancel(() => cancellation.abort(new RequestError('Canceled')))
   try {
-    // Try every member, then one of them again. After that, a client without a deadline applies its own retry policy.
+    // Allow one attempt per member, plus one. Then return the error, so that a client without a deadline does not wait
+    // forever and can apply its own retry policy.
     const triesMax = transport.endpoints.length + 1
     const options = { ...inheritCallOptions(call), triesMax, atOnce: true, signal: cancellation.signal }
     const response = await transport.call(method, request as never, options)

@@ -61,7 +61,10 @@ function digestContent({ lease, value }: KeyValue): string {
   return createHash('sha256').update(`${lease} `).update(value).digest('base64')
 }
 
-/** Reads the keys with a prefix at a point. With `exact`, reads only the key that equals the prefix. */
+/**
+ * Reads the keys under a prefix as they were at the given time or revision. With `exact`, reads only the key that
+ * equals the prefix.
+ */
 export async function readPrefix<T>(
   archive: Archive,
   point: Point,

@@ -45,7 +45,9 @@ export async function openArchive(location: string, flags: StoreFlags, session: 
   return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment)
 }
 
-/** Runs `use` on a replay. Ctrl-C stops it and removes its temporary files. */
+/**
+ * Replays the archive up to `point` and passes the replay to `use`. Ctrl-C stops it and removes its temporary files.
+ */
 export async function withReplay<T>(archive: Archive, point: Point, use: (replay: Replay) => Promise<T>): Promise<T> {
   const { Replay } = await import('../../archive/replay.ts')
   using interrupt = new Interrupt({ once: true })

@@ -57,7 +57,7 @@ export class ClusterObserver {
 
   async #list(): Promise<Members> {
     try {
-      // One member's view is enough, and is available without a quorum.
+      // A serializable read is accurate enough here, and works without a quorum.
       this.#known = await this.#client.cluster.list({ serializable: true, timeoutMs: this.#timeoutMs })
     } catch (error) {
       if (this.#known === undefined) throw error

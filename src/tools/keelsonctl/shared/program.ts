@@ -103,7 +103,7 @@ function getExitCode(error: unknown): number {
 
 function formatErrorMessage(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  // Errors from the server's libraries are not among etcd's named errors, so they are printed with their gRPC status.
+  // An error that is not one of etcd's named errors is printed with its gRPC status, as etcdctl prints it.
   const isUnnamed =
     error instanceof RequestError && error.code === Code.Unknown && !error.message.startsWith('etcdserver: ')
   return isUnnamed ? `rpc error: code = Unknown desc = ${error.message}` : error.message

@@ -26,7 +26,7 @@ export interface LoadResult {
   readonly errors: ReadonlyMap<string, number>
 }
 
-/** How far back to catch up on puts that were due while all clients were busy. */
+/** Puts that were due while all clients were busy are still sent if they are at most this late. */
 const catchUpMs = 10
 
 /** Puts random keys until the count is reached or the signal aborts, then waits for the puts in flight. */

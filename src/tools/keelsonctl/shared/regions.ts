@@ -44,8 +44,8 @@ export async function fetchRegions(
     const { regions } = await client.call(RegionsService.methods.regionList, {}, options)
     return regions.length > 0 ? regions : undefined
   } catch (error) {
-    // etcd, single-region clusters and proxies each reject the unknown service differently, and their status is
-    // complete without it.
+    // etcd, single-region clusters and proxies do not have this service, and each returns a different error. So treat
+    // any gRPC error as "no regions".
     if (codeOf(error) !== undefined) return undefined
     throw error
   }

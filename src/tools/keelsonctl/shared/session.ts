@@ -14,6 +14,7 @@ import { type Table, writeTable } from './table.ts'
 const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
 export type Format = (typeof formats)[number]
 
+/** Text or raw bytes to write to stdout. */
 export type Piece = string | Uint8Array
 
 /** A result in each output format that it supports. */
@@ -96,7 +97,7 @@ export class Session implements AsyncDisposable {
     return new Client({ ...options, credentials: await this.credentials(globals.user, globals.password) })
   }
 
-  /** Connection options that apply to any cluster. */
+  /** The timeouts and size limits from the global flags, without endpoints, TLS settings or credentials. */
   get connection(): Omit<ClientOptions, 'endpoints'> {
     const { globals } = this
     return {

@@ -15,6 +15,7 @@ interface Column {
   readonly cell: (member: MemberFigures) => string
   /** Columns with a higher value are dropped first when space runs out. 0 means never. */
   readonly dropOrder: number
+  /** True if the column is left-aligned. */
   readonly left?: boolean
 }
 

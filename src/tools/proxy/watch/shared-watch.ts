@@ -80,12 +80,13 @@ export class SharedWatch {
   /** Pending progress requests, at most one per requester. */
   #progressRequests = new Map<object, (revision: number) => void>()
   #next: number
+  /** True once the watch has caught up with the member's current revision. */
   #live = false
   #watch: Watch | undefined
   #timer: Timer | undefined
   #ended = false
 
-  /** Starts at the next revision of `first`. */
+  /** Opens the watch at `first.next`, with `first` as its only watcher. */
   constructor(first: Watcher, ports: SharedWatchPorts) {
     this.range = first.range
     this.#ports = ports

@@ -135,8 +135,8 @@ class WatchCall {
    */
   async #checkAccess({ key, rangeEnd }: WatchedRange, fromNow: boolean): Promise<RangeResponse | undefined> {
     try {
-      // The current revision must not be older than anything the client has seen on any member, so this read is
-      // linearizable.
+      // A watch without a start revision begins after the current revision. That must not be older than anything the
+      // client has seen on any member, so in this case the read is linearizable.
       const request = { key, rangeEnd, countOnly: true, limit: 1, serializable: !fromNow }
       return await this.#ports.transport.call(KvService.methods.range, request, inheritCallOptions(this.#stream))
     } catch (error) {
