@@ -52,7 +52,7 @@ export class ConnectionLimit {
   }
 }
 
-/** Each kind has a limit of its own, so that clients cannot lock out peers or probes. */
+/** Each kind of listener has its own limit, so that clients cannot lock out peers or probes. */
 export const connectionLimits = {
   client: new ConnectionLimit(fileShares.clientConnections),
   peer: new ConnectionLimit(fileShares.peerConnections),

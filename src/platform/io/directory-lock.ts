@@ -10,9 +10,10 @@
  * 2. It then lists the directory. If it finds the file of another running process, it deletes its own file and fails.
  * 3. It deletes the files of dead processes (kill -9, power loss).
  *
- * Of two concurrent contenders, at least the later one to list sees the other, so they never both succeed, even without
- * kernel locks. Both may fail, which the supervisor's next restart resolves. All information is in the file name, so a
- * crash cannot leave partial content, and deleting a file never affects another process's lock.
+ * If two processes try at the same time, the one that lists the directory last sees the other's file. They therefore
+ * never both succeed, even without kernel locks. Both may fail, which the supervisor's next restart resolves. All
+ * information is in the file name, so a crash cannot leave partial content, and deleting a file never affects another
+ * process's lock.
  */
 import { join } from 'node:path'
 import { errorCode, type FileLock, FileLocksUnsupported, type Files } from './files.ts'
@@ -36,7 +37,10 @@ export class DirectoryLocked extends Error {
 }
 
 export interface DirectoryLock extends AsyncDisposable {
-  /** Why the lock excludes only processes that can see this one, or undefined if it excludes all processes. */
+  /**
+   * Why the kernel lock is unavailable, or undefined if it is held. The PID file alone cannot exclude processes in
+   * other containers or on other machines.
+   */
   readonly limitation: string | undefined
   release(): Promise<void>
 }

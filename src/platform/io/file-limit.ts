@@ -14,7 +14,7 @@ export interface FileShares {
 }
 
 /**
- * Used if the system does not report the limit. This is macOS's OPEN_MAX, to which Node.js raises the soft limit there.
+ * Used if the system does not report the limit. On macOS, Node.js raises the soft limit to this value (OPEN_MAX).
  */
 const assumedLimit = 10_240
 

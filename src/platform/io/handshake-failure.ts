@@ -43,7 +43,7 @@ export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket
   return `tls: ${error.reason}`
 }
 
-/** Call before the handshake. A closed socket has an address only if the address was read earlier. */
+/** Call before the handshake. A closed socket reports its remote address only if that was read while it was open. */
 export function rememberAddress(socket: Socket): void {
   void socket.remoteAddress
 }

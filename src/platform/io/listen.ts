@@ -2,8 +2,8 @@
  * Listens on a local address, waiting for the port if it is only temporarily in use.
  *
  * A port can be in use without a listener. The kernel takes source ports from `net.ipv4.ip_local_port_range` and keeps
- * each for a minute after its connection closes. A server whose port is in that range waits for it. If another server
- * is listening on the port, `listen` fails immediately.
+ * each for a minute after its connection closes. If an outgoing connection has taken the requested port, `listen` waits
+ * until the port is free. If another server is listening on the port, `listen` fails immediately.
  */
 import { connect, type ListenOptions, type Server, type Socket } from 'node:net'
 import { realClock, sleep } from './clock.ts'

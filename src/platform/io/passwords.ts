@@ -16,7 +16,7 @@ export interface Passwords {
   /** The number of jobs waiting for a thread. */
   readonly waiting: number
   /**
-   * Returns a salted hash. `wanted` is called when the job is dequeued, and cancels it by returning false.
+   * Returns a salted hash. `wanted` is called when the job is dequeued; if it returns false, the job is canceled.
    * @throws RequestError `PasswordTooLong`, or `TooManyRequests` if the queue is full
    */
   hash(password: string, wanted: () => boolean): Promise<string>

@@ -5,7 +5,7 @@
 import type { Duplex } from 'node:stream'
 
 export interface ResponseBacklog {
-  /** True if the client has so many unsent responses that a large one must wait. */
+  /** True if so many responses are waiting to be sent to this client that a large response must wait. */
   readonly isBehind: boolean
   /** Calls `next` once the client has caught up, and never if it disconnects. */
   whenDrained(next: () => void): void

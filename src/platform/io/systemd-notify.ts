@@ -4,11 +4,11 @@
  *
  * A notification is a datagram to a Unix socket, which Node cannot create. By default systemd also accepts it only from
  * the process that it started. Therefore a Python child creates the socket and passes it over Node's IPC channel, and
- * this process writes to it. Node does not recognize the socket type and leaves the descriptor open as long as the
- * channel is open, so we find the descriptor by its inode.
+ * this process writes to it. Node does not recognize the socket type, so it does not expose the descriptor, but leaves
+ * it open as long as the channel is open. This module finds the descriptor by its inode.
  *
- * Without Python, `systemd-notify` sends the notification. systemd accepts that if it runs as root or the unit has
- * `NotifyAccess=all`.
+ * Without Python, `systemd-notify` sends the notification. systemd accepts that if this process runs as root or the
+ * unit has `NotifyAccess=all`.
  */
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
@@ -32,7 +32,7 @@ with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
     channel.recv(1)
 `
 
-/** Minimal Red Hat installations have only the second. */
+/** Minimal Red Hat installations have only `platform-python`. */
 const pythons = ['python3', '/usr/libexec/platform-python']
 
 /**

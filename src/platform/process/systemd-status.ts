@@ -7,7 +7,7 @@ import { notifySystemd } from '../io/systemd-notify.ts'
 import type { Logger } from '../telemetry/log.ts'
 
 const extendIntervalMs = 3000
-/** Far longer than the interval, because a step of the start may block the event loop on a slow disk. */
+/** Far longer than the interval, because a startup step may block the event loop on a slow disk. */
 const extensionUsec = 300_000_000
 
 function hasNotifySocket(): boolean {

@@ -1,8 +1,8 @@
 /**
  * Log outputs. Writes are synchronous, but an output that cannot take a line never blocks or stops the member.
  *
- * When a write fails (a full pipe, a full disk, a reader that is gone), the rest is buffered and retried. Once the buffer is full,
- * new lines are dropped and counted, and a later line reports the count.
+ * When a write fails (a full pipe, a full disk, a closed reader), the unwritten bytes are buffered and retried. Once
+ * the buffer is full, new lines are dropped and counted, and a later line reports the count.
  */
 import { closeSync, constants, openSync, statSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'

@@ -120,7 +120,10 @@ export class Logger {
   }
 }
 
-/** Samples floods of identical lines. The counters reset every second, which also bounds their number. */
+/**
+ * True if this line should be written, given how many identical lines preceded it. The counters reset every second,
+ * which also bounds their number.
+ */
 function shouldSample(target: Target, level: Level, msg: string, wallMs: number): boolean {
   const second = Math.floor(wallMs / 1000)
   if (second !== target.samplingSecond) {

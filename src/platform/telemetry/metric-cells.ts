@@ -1,5 +1,6 @@
 /**
- * Metric values, stored in plain fields that are read at scrape time.
+ * Metric values, stored in plain fields that are read at scrape time. A cell is the `Counter`, `Gauge` or `Histogram`
+ * that holds one series.
  *
  * prom-client's counters cost 325 ns per increment once they have labels, which it hashes every time, and its
  * histograms cost at least 130 ns. A field update costs 3 ns and a bucket search 13 ns. So these classes do the

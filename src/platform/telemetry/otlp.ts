@@ -22,8 +22,8 @@ export interface EndedSpan {
   readonly endMs: number
   readonly attributes: Attributes
   /**
-   * Attributes set after the start. The initial ones are often shared between spans, and copying them would add a tenth
-   * to a span's cost.
+   * Attributes set after the span started. They are kept separately because `attributes` is often shared between spans,
+   * and copying it would add 10% to a span's cost.
    */
   readonly more: Attributes | undefined
   readonly events: readonly SpanEvent[] | undefined

@@ -49,7 +49,7 @@ function ownAttributes({ serviceName, serviceVersion, instanceId }: TracingOptio
   }
 }
 
-/** Keeps only scalar attributes. The only list is the process's command line. */
+/** Keeps only scalar attributes. The only non-scalar attribute is the process's command line. */
 function scalarAttributes(detected: Readonly<Record<string, unknown>>): Attributes {
   const attributes: Record<string, string | number | boolean> = {}
   for (const [key, value] of Object.entries(detected)) {

@@ -72,7 +72,7 @@ export interface TracingOptions {
   readonly serviceVersion: string
   /** Distinguishes members. May be ''. */
   readonly instanceId: string
-  /** The number of requests traced per million that have no sampled parent. */
+  /** The sampling rate, per million, for requests that carry no sampling decision. */
   readonly samplesPerMillion: number
 }
 

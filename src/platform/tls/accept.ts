@@ -17,8 +17,8 @@ export interface AcceptOptions {
  * Makes `server` reload its certificates, verify clients, and close every connection whose handshake fails or times
  * out.
  *
- * The `secureConnection` listeners that the server has at this point are called for accepted connections only. Do not
- * add others later.
+ * Add all `secureConnection` listeners before this call. They then run only for accepted connections, whereas a
+ * listener added later would also run for rejected ones.
  */
 export function guardTlsServer(server: Server, { options, verifyClient, onRejected }: AcceptOptions): void {
   let loaded: TlsOptions | undefined
@@ -36,10 +36,10 @@ export function guardTlsServer(server: Server, { options, verifyClient, onReject
   server.prependListener('tlsClientError', (error, socket) => reject(socket, handshakeFailure(error, socket)))
   if (verifyClient === undefined) return
 
-  // `rejectUnauthorized` has two effects. OpenSSL sends the "certificate required" alert to a client without a
-  // certificate, which is wanted, and Node closes the connection when OpenSSL distrusts a chain, which is not. `keylog`
-  // is the only event that exposes the socket between the two. If Node ever renames the field, chains are verified
-  // twice and none is accepted wrongly.
+  // `rejectUnauthorized` has two effects. First, OpenSSL sends the "certificate required" alert to a client without a
+  // certificate. Later, Node closes the connection if OpenSSL distrusts the chain. Only the first is wanted, so clear
+  // the flag in `keylog`, the only event that exposes the socket in between. If Node ever renames the field, a chain
+  // must pass both OpenSSL and `verifyClient`, so none is accepted wrongly.
   server.on('keylog', (_line, socket) => Object.assign(socket, { _rejectUnauthorized: false }))
   const protocols = server.listeners('secureConnection')
   server.removeAllListeners('secureConnection')

@@ -1,4 +1,4 @@
-/** Parses X.509 certificates (RFC 5280). What Go's `x509.ParseCertificate` rejects is rejected here too. */
+/** Parses X.509 certificates (RFC 5280). Rejects every certificate that Go's `x509.ParseCertificate` rejects. */
 import { isUtf8 } from 'node:buffer'
 import { CertificateError, DerReader, type Element, malformed, Tag } from './der.ts'
 import { type NameConstraints, parseNameConstraints } from './name-constraints.ts'
@@ -13,7 +13,7 @@ export interface Certificate extends Extensions {
   /** Encoded names, as Latin-1 text. Go compares them byte by byte. */
   readonly issuer: string
   readonly subject: string
-  /** The last one in the subject; empty if there is none. */
+  /** The last common name in the subject; empty if there is none. */
   readonly commonName: string
   readonly notBeforeMs: number
   readonly notAfterMs: number
@@ -24,7 +24,7 @@ export interface Certificate extends Extensions {
 /** A missing extension leaves its field undefined or empty. */
 interface Extensions {
   readonly basicConstraints?: { readonly isCa: boolean; readonly pathLengthMax: number }
-  /** The key usage extension lists some usage, but not keyCertSign. No other key usage is ever checked. */
+  /** True if the key usage extension is not empty and lacks keyCertSign. No other key usage is ever checked. */
   readonly forbidsSigningCertificates?: boolean
   readonly extendedKeyUsages: readonly string[]
   readonly names: Names

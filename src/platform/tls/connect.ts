@@ -12,13 +12,13 @@ import { systemTrustStore, TrustStore } from './trust-store.ts'
  */
 export interface DialTlsOptions extends ConnectionOptions {
   /**
-   * Replaces OpenSSL's verification. Returns why the DER certificates that `host` sent are rejected; undefined if they
-   * are accepted.
+   * Replaces OpenSSL's verification. Returns the reason for rejecting the DER certificates that `host` sent, or
+   * undefined to accept them.
    */
   readonly verifyServer?: (presented: readonly Buffer[], host: string) => string | undefined
 }
 
-/** PEM. Without `ca`, the system's CAs are trusted. */
+/** Certificates and key in PEM format. Without `ca`, the system's CAs are trusted. */
 export interface ClientCredentials {
   readonly ca?: Buffer | string | undefined
   readonly cert?: Buffer | string | undefined

@@ -21,9 +21,9 @@ const signatureSchemes = [
 /**
  * Settings for every secure context.
  *
- * OpenSSL's security level differs between versions of Node.js, and stops it from loading certificates that Go accepts,
- * such as a trust anchor signed with SHA-1. Level 0 turns that off; `verifyChain` and the list of signature schemes
- * enforce Go's limits instead.
+ * OpenSSL's default security level differs between versions of Node.js, and can stop OpenSSL from loading certificates
+ * that Go accepts, such as a trust anchor signed with SHA-1. Level 0 turns those checks off; `verifyChain` and the list
+ * of signature schemes enforce Go's limits instead.
  *
  * Renegotiation is off, as in Go, because it would let a peer replace its certificate after the check.
  */
@@ -48,8 +48,8 @@ export const requireClientCertificate = {
 } as const
 
 /**
- * Why the presented certificates are rejected, as Go's error message; undefined if they are accepted.
- * @param furtherProblem applies to a chain that was verified
+ * Verifies the presented certificates. Returns Go's error message if they are rejected, and otherwise undefined.
+ * @param furtherProblem an additional check, run only if the chain is valid
  */
 export function chainProblem(
   presented: readonly Buffer[],

@@ -1,4 +1,4 @@
-/** A strict reader for DER (X.690), as far as certificates need it. */
+/** A strict reader for DER (X.690), limited to the types that certificates use. */
 
 export const Tag = {
   boolean: 0x01,
@@ -10,7 +10,7 @@ export const Tag = {
   generalizedTime: 0x18,
   sequence: 0x30,
   set: 0x31,
-  /** Add the number of a context-specific tag. */
+  /** The base of context-specific tags: `[n]` is `Tag.context + n`. */
   context: 0x80,
   contextConstructed: 0xa0,
 } as const
@@ -21,7 +21,7 @@ export class CertificateError extends Error {}
 export interface Element {
   readonly tag: number
   readonly content: Buffer
-  /** With tag and length. */
+  /** The whole element, including tag and length. */
   readonly encoded: Buffer
 }
 
@@ -77,7 +77,7 @@ export class DerReader {
     return items
   }
 
-  /** False if the next element is not a boolean. */
+  /** Reads a boolean. If the next element has another type, returns false and consumes nothing. */
   optionalBoolean(): boolean {
     if (!this.isNext(Tag.boolean)) return false
     const { content } = this.element()
@@ -123,7 +123,7 @@ export class DerReader {
     return [top, first - 40n * top, ...rest].join('.')
   }
 
-  /** Unix milliseconds. */
+  /** Reads a time as Unix milliseconds. */
   time(): number {
     const { tag, content } = this.element()
     const text = content.toString('latin1')

@@ -10,7 +10,7 @@ export interface Names {
   readonly uris: readonly string[]
   /** 4 or 16 bytes. In a constraint, a mask of the same length follows. */
   readonly ips: readonly Buffer[]
-  /** There are names of other types, such as directory names. */
+  /** True if there are names of other types, such as directory names. */
   readonly hasOthers: boolean
 }
 

@@ -2,7 +2,7 @@
  * Certificate policy processing (RFC 5280, 6.1) for a verifier that accepts any policy.
  *
  * Such a verifier only needs to know whether some policy survives down to the leaf, and only if a CA requires an
- * explicit policy. So the deepest level of the policy tree is kept, not the tree.
+ * explicit policy. This module therefore keeps only the deepest level of the policy tree.
  */
 import type { Certificate } from './certificate.ts'
 

@@ -1,22 +1,23 @@
 /**
  * Reads the certificates that the peer of a TLS connection sent.
  *
- * Only `getPeerX509Certificate` returns all of them, and before Node.js 24 each call leaks every certificate after the
- * leaf. `getPeerCertificate(true)` does not leak, but returns just the one chain that OpenSSL would link. That is
- * enough for ordinary chains, and not for cross-signed ones. So on the older versions:
+ * Only `getPeerX509Certificate` returns all of them, and before Node.js 24 each call leaks the memory of every
+ * certificate after the leaf. `getPeerCertificate(true)` does not leak, but returns just the one chain that OpenSSL
+ * would link. This linked chain is enough for ordinary certificates, but not for cross-signed ones. So on the older
+ * versions:
  *
- *  1. The complete list of an accepted peer is remembered under its linked chain, and a reconnect leaks nothing.
+ *  1. An accepted peer's certificates are cached by linked chain, so that a reconnect leaks nothing.
  *  2. Once the leak reaches `leakedBytesMax`, which unauthenticated peers can cause, only the linked chain
  *     of a new peer is checked.
  */
 import { createHash } from 'node:crypto'
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
 
-/** Returns why a peer that sent these DER certificates, leaf first, is rejected; undefined if it is accepted. */
+/** Checks a peer's DER certificates, leaf first. Returns the reason for rejecting them, or undefined. */
 export type ChainCheck = (presented: readonly Buffer[]) => string | undefined
 
 const isLeaking = Number.parseInt(process.versions.node, 10) < 24
-/** Counted in DER; OpenSSL's copies take several times as much. */
+/** Measured as DER bytes. The leaked OpenSSL objects are several times larger. */
 const leakedBytesMax = 4 * 1024 * 1024
 const rememberedMax = 4096
 

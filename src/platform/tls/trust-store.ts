@@ -8,7 +8,7 @@ import { type Certificate, parseCertificate } from './certificate.ts'
 import { CertificateError, DerReader } from './der.ts'
 
 export class TrustStore {
-  /** Why certificates in the file are not trusted: Go cannot parse them. */
+  /** The parse error of each certificate that was skipped. Go cannot parse these certificates either. */
   readonly skipped: readonly string[]
   readonly #bySubject = new Map<string, Certificate[]>()
 

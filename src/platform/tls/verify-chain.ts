@@ -24,12 +24,12 @@ export type Chain = readonly [Certificate, ...Certificate[]]
 export interface VerifyOptions {
   readonly anchors: TrustStore
   readonly nowMs: number
-  /** The name or address that was dialed. Undefined: the chain is a client's. */
+  /** The name or address that was dialed. Undefined when verifying a client. */
   readonly serverHost?: string | undefined
 }
 
 const extendedKeyUsages = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2', any: '2.5.29.37.0' }
-/** Bounds the search, whose input comes from an unauthenticated peer. */
+/** Bounds the path search, because its input comes from an unauthenticated peer. */
 const signatureChecksMax = 100
 
 /**

@@ -136,11 +136,11 @@ interface Assembly {
 async function readDisk(engine: Engine, log: OpenedLog, options: OpenMemberOptions): Promise<Disk> {
   const { logger } = options
   const { memberId, clusterId } = decodeIdentity(log.metadata)
-  if (log.cut !== undefined) {
+  if (log.tornTail !== undefined) {
     logger.warn('truncated a torn WAL record', {
-      file: log.cut.file,
-      offset: log.cut.offset,
-      bytes: log.cut.bytes,
+      file: log.tornTail.file,
+      offset: log.tornTail.offset,
+      bytes: log.tornTail.bytes,
     })
   }
   if (log.needsFastPath && !walOptions(options).fastPath) {

@@ -82,7 +82,7 @@ export class AuthStore {
     return grants.allow(access, key, rangeEnd) ? undefined : 'PermissionDenied'
   }
 
-  /** The caller's permissions; undefined if the caller may access every key; a reason if the caller may access none. */
+  /** Returns the caller's permissions, undefined if it may access every key, or a reason if it is denied. */
   grantsFor(caller: Caller | undefined): Grants | Reason | undefined {
     if (!this.#enabled) return undefined
     if (caller === undefined || caller.revision === 0) return 'UserEmpty'
@@ -304,7 +304,10 @@ export class AuthStore {
     }
   }
 
-  /** The memory engine used to accept keys of any length, which cannot be sent to other engines. */
+  /**
+   * Moves a row with an oversized key to `to`. Earlier builds of the memory engine stored such keys, but RocksDB
+   * cannot.
+   */
   #moveIfTooLong({ key, value }: Row, to: Buffer): void {
     if (key.length > maxKeyBytes) this.#ops.push({ key, value: undefined }, { key: to, value })
   }
@@ -349,7 +352,7 @@ const revisionKey = spaceKey('authSettings', 'revision')
 
 /**
  * Returns the row key for a name, which normally contains the name itself. Logs from earlier builds contain names that
- * are too long for a key. Those use a digest, after a byte that never occurs in UTF-8.
+ * are too long for a key. Their key is the byte 0xff, which never occurs in UTF-8, followed by the name's SHA-256.
  */
 function nameKey(space: 'users' | 'roles', name: string | Buffer): Buffer {
   const bytes = Buffer.from(name)

@@ -63,7 +63,7 @@ function laterEnd(a: string | undefined, b: string | undefined): string | undefi
 export class Grants {
   readonly #read: RangeSet
   readonly #write: RangeSet
-  /** These functions keep their identity for the lifetime of the grants, so that their results can be cached. */
+  /** Created once per instance, because `LeaseKeys.every` caches results by function identity. */
   readonly allowsKey = {
     read: (key: string): boolean => this.#read.covers(key, ''),
     write: (key: string): boolean => this.#write.covers(key, ''),

@@ -1,8 +1,9 @@
 /**
  * Simple tokens: 16 random letters, a dot, and the index of the log entry that replicated the token.
  *
- * If a member does not know a token, the index tells it whether it must apply that entry first. A token expires one TTL
- * after its last use. Each member tracks that separately, in memory only.
+ * A member that does not know a token compares that index with its applied index, to tell an invalid token from one
+ * whose entry it has not applied yet. A token expires one TTL after its last use. Each member tracks expiry separately,
+ * in memory only.
  */
 import type { Caller } from './auth-store.ts'
 import type { Login, Now, TokenProvider } from './tokens.ts'

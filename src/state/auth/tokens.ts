@@ -26,7 +26,7 @@ export interface Login {
 }
 
 export interface TokenProvider {
-  /** Returns the value to put in the log, from which all members derive the token. */
+  /** Returns the random part of a new token. It goes into the Raft log, so all members derive the same token. */
   newPrefix(): string
   /** Called on every member for every login. */
   remember(login: Login, now: Now): void

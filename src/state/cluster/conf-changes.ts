@@ -108,7 +108,7 @@ export function checkStrictReconfig(
   }
 }
 
-/** @param newcomersStarted 1 if the new voter is already running, as a learner */
+/** @param newcomersStarted 1 if the new voter is already running as a learner, and otherwise 0 */
 function checkStartedQuorum(voters: readonly Member[], newcomersStarted: 0 | 1): Reason | undefined {
   const started = voters.filter(isStarted).length + newcomersStarted
   const votersAfter = voters.length + 1

@@ -212,8 +212,8 @@ export class Membership implements Members {
   /** Sets the cluster version. `version` is encoded with its protocol level. */
   setVersion(version: string): { readonly from: string | undefined; readonly to: string } {
     const from = this.version
-    // A leader that has not applied the real version yet proposes the lowest one. Early 0.1 builds accept it, so the
-    // initial level must too.
+    // A leader that has not applied the current version yet may propose `lowestClusterVersion`. Ignore that proposal,
+    // except at the initial protocol level: early 0.1 builds apply it, and all members must agree.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)

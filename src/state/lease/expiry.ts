@@ -1,7 +1,7 @@
 /**
- * Tracks when each lease expires. Only the primary (the leader) does this: the deadlines are not replicated, and the
- * clock is empty on other members. Only the previous primary knew about renewals, so a new primary restarts the TTL of
- * every replicated lease.
+ * Tracks when each lease expires. Only the primary (the leader) does this: the deadlines are not replicated, and other
+ * members track nothing. Only the previous primary knew about renewals, so a new primary restarts the TTL of every
+ * replicated lease.
  *
  * A renewal only updates a deadline, and the heap is corrected when the old deadline is reached. A renewal therefore
  * costs one lookup regardless of the number of leases: one minute of 10,000 renewals per second over 100,000 leases
@@ -122,7 +122,8 @@ export class LeaseClock {
     if (entry === undefined) return 'unknown'
     if (entry.expiresMs <= nowMs) return 'expired'
     const ttlMs = entry.ttlSeconds * 1000
-    // Keep any time that the previous primary may still grant, and drop only the time gained from spreading.
+    // A renewal cancels any delay added by `ExpirySpreader`, but keeps the time that the previous primary may still
+    // grant.
     entry.expiresMs = Math.max(nowMs + ttlMs, Math.min(entry.expiresMs, this.#overlapEndMs + ttlMs))
     if (entry.expiresMs < entry.at) this.#heap.move(entry, entry.expiresMs)
     return { renewed: entry.ttlSeconds }

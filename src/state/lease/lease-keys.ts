@@ -3,9 +3,9 @@ import { LargeSet } from '../../base/large-set.ts'
 /** A test on keys that always gives the same result for the same key. */
 export type KeyPredicate = (key: string) => boolean
 
-/** Up to this many keys are simply tested each time. */
+/** A lease with at most this many keys is scanned on every check, without caching. */
 const scannedKeysMax = 16
-/** Each remembered predicate costs one call per attach and detach. The least recently used one is dropped. */
+/** Capacity of the LRU cache of predicates. Each cached predicate is called on every attach and detach. */
 const predicatesMax = 64
 
 /**

@@ -6,8 +6,9 @@
  * `--compaction-batch-limit` and `--compaction-sleep-interval`). Heartbeats and puts therefore wait for at most one
  * slice, and the disk stays available for other work.
  *
- * A key's rows are deleted oldest first, so a crash never leaves a put whose tombstone is gone. If a restart finds the
- * scheduled marker ahead of the finished marker, the compaction runs again.
+ * A key's rows are deleted oldest first, so a crash never leaves a put whose tombstone is gone. Two markers store the
+ * revisions of the last scheduled and the last finished compaction. If a restart finds the scheduled marker ahead, the
+ * compaction runs again.
  */
 import { type CompactionCursor, compactStart, type DroppedRows } from './key-index.ts'
 import { finishedCompactionKey } from './row-log.ts'

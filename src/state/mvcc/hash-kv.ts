@@ -3,10 +3,11 @@
  * same rows.
  *
  * The hash is CRC-32C over the name of etcd's bucket, "key", followed by each row's revision key and bytes, in order.
- * Members differ in how far compaction has progressed, so a row at or below the compact revision is skipped unless the
- * index references it at the hashed revision. If the index references no row at all, etcd includes all such rows. In
- * that case we hash the rows that survive compaction, which is the value that etcd converges to. A tombstone at exactly
- * the compact revision is never hashed, because old etcd versions dropped it and later ones keep it.
+ * Members differ in how far compaction has progressed, so a row at or below the compact revision is skipped unless it
+ * is its key's visible value at the hashed revision. If no key is visible at that revision, etcd skips nothing, and its
+ * hash changes as compaction proceeds. In that case Keelson hashes the rows that survive compaction, which gives etcd's
+ * final value. A tombstone at exactly the compact revision is never hashed, because old etcd versions dropped it and
+ * later ones keep it.
  */
 
 import { keyRange } from '../../base/bytes.ts'
@@ -60,8 +61,7 @@ export async function hashStoredRows(
 /**
  * Hashes the rows up to `revision`. The caller must have validated and pinned it and flushed its rows to the storage
  * engine.
- * @param compacting true if `revision` is about to be compacted; its tombstones survive, so they count as referenced by
- * the index
+ * @param compacting true if `revision` is about to be compacted; its tombstones survive, so they count as visible
  */
 export async function hashRows(
   state: HashSource,

@@ -67,10 +67,10 @@ function dumpIndex({ store, found }: Pick<TestStore, 'store' | 'found'>): unknow
 async function restarted(before: TestStore): Promise<TestStore> {
   await before.store.close()
   const { engine } = before
-  const { kept } = engine
-  delete engine.kept
+  const { checkpointStorage } = engine
+  delete engine.checkpointStorage
   const fromRows = dumpIndex(await TestStore.open({ engine, resumed: false }))
-  if (kept !== undefined) engine.kept = kept
+  if (checkpointStorage !== undefined) engine.checkpointStorage = checkpointStorage
   const again = await TestStore.open({ engine, resumed: false })
   assert.deepEqual(dumpIndex(again), fromRows)
   again.store.resumeCompaction()
@@ -92,7 +92,7 @@ for (let seed = 1; seed <= 12; seed++) {
   test(`starting from a checkpoint equals starting from rows, across writes, compactions and crashes (seed ${seed})`, async () => {
     const draw = draws(seed)
     const engine = new TestEngine()
-    engine.kept = new TestCheckpoint()
+    engine.checkpointStorage = new TestCheckpoint()
     let store = await TestStore.open({ engine })
     let used = 0
     for (let life = 0; life < 25; life++) {
@@ -121,7 +121,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
   const draw = draws(5)
   const copy = new TestCheckpoint()
   const engine = new TestEngine()
-  engine.kept = copy
+  engine.checkpointStorage = copy
   const test = await TestStore.open({ engine })
   for (let i = 0; i < 300; i++) change(test, draw)
   await test.flush()
@@ -139,7 +139,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
 
   // Repeat the same changes, and flush all of them this time.
   const sameDraw = draws(5)
-  const whole = await TestStore.open({ engine: Object.assign(new TestEngine(), { kept: copy }) })
+  const whole = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
   for (let i = 0; i < 300 + 50 * blocks.length; i++) change(whole, sameDraw)
   await whole.flush()
   copy.blocks = blocks
@@ -149,7 +149,7 @@ test('a checkpoint written during writes is complete, and valid only if those wr
 })
 
 test('a checkpoint written during an apply lacks the leases that it detached, and is invalid without that apply', async () => {
-  const engine = Object.assign(new TestEngine(), { kept: new TestCheckpoint() })
+  const engine = Object.assign(new TestEngine(), { checkpointStorage: new TestCheckpoint() })
   const test = await TestStore.open({ engine, steps: tinySteps })
   for (const key of ['a', 'b', 'c']) test.store.applyPut(putOf(key, key, { lease: 1n }))
   await test.flush()
@@ -162,7 +162,7 @@ test('a checkpoint written during an apply lacks the leases that it detached, an
 
 test('a key whose revisions span several blocks is restored completely, despite puts between blocks', async () => {
   const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { kept: copy }) })
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
   const put = (key: string, lease = 0n) => test.store.applyPut(putOf(key, 'x', { lease }))
   for (let i = 0; i < 10_000; i++) {
     put('often', BigInt(i % 3))
@@ -216,7 +216,7 @@ test('key order is restored, and new keys are inserted in the right position', (
 
 test('a checkpoint without leaf blocks, as written by earlier versions, is read as sorted', async () => {
   const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { kept: copy }) })
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
   for (let i = 100; i < 300; i++) test.store.applyPut(putOf(`key ${i}`, 'x'))
   await test.flush()
   await test.store.writeFinalCheckpoint()
@@ -230,7 +230,7 @@ test('a checkpoint without leaf blocks, as written by earlier versions, is read 
 })
 
 test('a checkpoint written during a transaction that is rolled back detaches no key from its lease', async () => {
-  const engine = Object.assign(new TestEngine(), { kept: new TestCheckpoint() })
+  const engine = Object.assign(new TestEngine(), { checkpointStorage: new TestCheckpoint() })
   const test = await TestStore.open({ engine, steps: tinySteps })
   for (const key of ['a', 'b', 'c']) test.store.applyPut(putOf(key, key, { lease: 1n }))
   await test.flush()
@@ -337,7 +337,7 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
 
 test('a checkpoint written by another version is ignored', async () => {
   const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { kept: copy }) })
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
   copy.blocks = [Buffer.of(9)]
@@ -348,7 +348,7 @@ test('a checkpoint written by another version is ignored', async () => {
 
 test('a checkpoint is written once there are many rows, and again after 50% growth or a compaction past it', async () => {
   const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { kept: copy }) })
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
   const { state } = test.store
@@ -356,7 +356,7 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
   const keeper = new IndexCheckpointer(state, {
     rows: () => rows,
     finishedCompactRevision: () => test.store.finishedCompactRevision,
-    onNotKept: (error) => assert.fail(error),
+    onCheckpointFailed: (error) => assert.fail(error),
     onFailure: (error) => assert.fail(error),
   })
   const isMade = async (): Promise<boolean> => {
@@ -384,7 +384,7 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
 
 test('a failed checkpoint write is tolerated, but an engine failure during it is a disk failure', async () => {
   const copy = new TestCheckpoint()
-  const engine = Object.assign(new TestEngine(), { kept: copy })
+  const engine = Object.assign(new TestEngine(), { checkpointStorage: copy })
   const test = await TestStore.open({ engine })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
@@ -392,7 +392,7 @@ test('a failed checkpoint write is tolerated, but an engine failure during it is
   const keeper = new IndexCheckpointer(test.store.state, {
     rows: () => 60_000,
     finishedCompactRevision: () => test.store.finishedCompactRevision,
-    onNotKept: (error) => heard.push(`not kept: ${error.message}`),
+    onCheckpointFailed: (error) => heard.push(`not kept: ${error.message}`),
     onFailure: (error) => heard.push(`failed: ${error.message}`),
   })
   const { log } = test.store.state
@@ -411,7 +411,7 @@ test('a failed checkpoint write is tolerated, but an engine failure during it is
 test('a checkpoint that takes too long at shutdown is abandoned, and the previous one is used', async () => {
   const copy = new TestCheckpoint()
   const told: string[] = []
-  const engine = Object.assign(new TestEngine(), { kept: copy })
+  const engine = Object.assign(new TestEngine(), { checkpointStorage: copy })
   const test = await TestStore.open({ engine, onCheckpointFailed: ({ message }) => told.push(message) })
   const fill = async (): Promise<void> => {
     for (let i = 0; i < 5_000; i++) test.store.applyPut(putOf(`${i}`, 'x'))

@@ -3,8 +3,9 @@
  *
  * A checkpoint describes the index at one revision. At startup, later rows are read from the engine and a later
  * compaction is replayed, so a checkpoint stays usable until a compaction passes its revision. It is written
- * concurrently with other work. Concurrent writes are omitted, but they overwrite a key's earlier lease. The reader
- * must therefore find rows at least up to the store's revision when the checkpoint was finished.
+ * concurrently with other work. Writes made in the meantime are omitted. However, the index keeps only each key's
+ * newest lease, so the checkpoint lacks the lease of a key that such a write changed. The checkpoint is therefore
+ * usable only if the engine also holds the rows of those writes.
  *
  * Keys are written in slot order, followed by the tree leaves that define their sort order. Visiting them in key order
  * would be several times slower, for both writing and reading, because of random memory access. For two million keys
@@ -51,8 +52,8 @@ export interface IndexCheckpointSource {
   readonly compactRevision: number
   /**
    * Returns the revision of the newest change in the index, or `unreachableRevision` if that change may be rolled back.
-   * After a rollback, a reader could not tell whether the rows stored at that revision are the ones that overwrote the
-   * leases.
+   * After a rollback, a reader could not tell whether the rows stored at that revision come from that change or from a
+   * later one that reused the revision.
    */
   readonly revisionNow: () => number
 }

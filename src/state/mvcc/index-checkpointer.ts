@@ -4,7 +4,7 @@
  *
  * A checkpoint costs about 0.5 microseconds per key and is written in slices between other work. A new one is written:
  * - when the store has grown by half, which keeps the total cost low
- * - when a compaction has passed the last one
+ * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
  */
 import { type IndexCheckpointSource, unreachableRevision, writeIndex } from './index-checkpoint.ts'
@@ -24,12 +24,15 @@ export interface IndexCheckpointerOptions {
   /** The revision of the last compaction whose rows have all been deleted. */
   readonly finishedCompactRevision: () => number
   /** Called when a checkpoint could not be written. The next attempt may succeed. */
-  readonly onNotKept: (error: Error) => void
+  readonly onCheckpointFailed: (error: Error) => void
   /** Called when the storage engine failed while syncing for or writing a checkpoint. It accepts no further writes. */
   readonly onFailure: (error: Error) => void
 }
 
-/** `rowsAdded` counts from startup, as in `RowLog`. It is negative for a checkpoint from an earlier run. */
+/**
+ * `rowsAdded` is the value of `RowLog.rowsAdded` at the checkpoint. It is negative if rows were added between the
+ * checkpoint and startup.
+ */
 interface LastCheckpoint {
   readonly revision: number
   readonly compactRevision: number
@@ -88,7 +91,7 @@ export class IndexCheckpointer {
     await this.#running
     const { failure } = this.#state.engine
     if (failure !== undefined) throw failure
-    if (this.#timeoutError !== undefined) this.#options.onNotKept(this.#timeoutError)
+    if (this.#timeoutError !== undefined) this.#options.onCheckpointFailed(this.#timeoutError)
   }
 
   /** A placeholder for when there is no checkpoint: every row counts as newer. */
@@ -103,9 +106,9 @@ export class IndexCheckpointer {
   #write(): void {
     const state = this.#state
     const { engine, index, log, pins, compactRevision } = state
-    const { kept } = engine
+    const { checkpointStorage } = engine
     // Skip while a compaction has deleted only some of its rows. The next startup has to scan them.
-    if (kept === undefined || compactRevision !== this.#options.finishedCompactRevision()) return
+    if (checkpointStorage === undefined || compactRevision !== this.#options.finishedCompactRevision()) return
     let usable = true
     const checkpoint: IndexCheckpointSource = {
       index,
@@ -122,13 +125,13 @@ export class IndexCheckpointer {
     const unpin = pins.pin(0) // keep compaction from deleting rows in the meantime
     this.#running = engine
       .sync()
-      .then(() => kept.write(this.#withDeadline(writeIndex(checkpoint))))
+      .then(() => checkpointStorage.write(this.#withDeadline(writeIndex(checkpoint))))
       .then(() => {
         if (!usable) this.#last = this.#noCheckpoint()
       })
       .catch((error: Error) => {
         if (engine.failure !== undefined) this.#options.onFailure(engine.failure)
-        else if (error !== this.#timeoutError) this.#options.onNotKept(error)
+        else if (error !== this.#timeoutError) this.#options.onCheckpointFailed(error)
       })
       .finally(() => {
         unpin()

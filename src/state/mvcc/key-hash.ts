@@ -3,7 +3,7 @@
  *
  * It takes 11 to 21 bytes per key, whereas a `Map` takes 28 to 56 and is limited to 2^24 keys. Sharding limits a resize
  * pause to a few milliseconds. A key that finds no bucket within `probesMax` probes goes into an overflow `Map`, whose
- * hash is unpredictable. Keys chosen to collide in our hash therefore cost memory, but not time.
+ * hash is unpredictable. Keys chosen to collide in `hashKey` therefore cost memory, but not time.
  */
 import { assert } from '../../base/assert.ts'
 import type { KeySlots } from './key-slots.ts'

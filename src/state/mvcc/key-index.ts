@@ -1,5 +1,6 @@
 /**
- * The in-memory key index: the revisions of each key. Values are stored separately.
+ * The in-memory key index: the revisions of each key. Values are stored separately. As in etcd, `main` is the revision
+ * that clients see, and `sub` numbers the changes within it.
  *
  * etcd keeps generations (create, versions, tombstone) for each key. Here, a key's newest revision is stored in the
  * columns of its slot, and older revisions in one flat array, oldest first, with five numbers per revision:
@@ -18,7 +19,10 @@ import { cell, KeySlots, pageOffset } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 import { KeyTree, type LeafPart, type Span } from './key-tree.ts'
 
-/** A record locates one revision of a key: `newest` (in the columns), `none`, or an offset into the history. */
+/**
+ * A record is a number that locates one revision of a key: `newest` (in the columns), `none`, or an offset into the
+ * history.
+ */
 export const newest = -1
 export const none = -2
 
@@ -95,7 +99,7 @@ export class KeyIndex {
     return this.putNew(key, main, sub)
   }
 
-  /** `put` for a key that is not in the index. */
+  /** Like `put`, for a key that is not in the index. */
   putNew(key: string, main: number, sub: number): number {
     const slot = this.#add(key, main, sub, main, 1)
     this.#tree.insert(key, slot, true)
@@ -103,7 +107,7 @@ export class KeyIndex {
     return slot
   }
 
-  /** `put` for a key that already has a slot. */
+  /** Like `put`, for a key that already has a slot. */
   putAt(slot: number, main: number, sub: number): void {
     this.#pushHistory(slot, main, sub)
     const page = this.slots.page(slot)
@@ -277,12 +281,12 @@ export class KeyIndex {
     return slot
   }
 
-  /** `restore` for a key's oldest revision. Does not set the lease. */
+  /** Like `restore`, for a key's oldest revision. Does not set the lease. */
   restoreNew(key: string, main: number, sub: number, createRevision: number, version: number): number {
     return this.#add(key, main, sub, createRevision, version)
   }
 
-  /** `restore` for a key's next revision. Does not set the lease. */
+  /** Like `restore`, for a key's next revision. Does not set the lease. */
   restoreNext(slot: number, main: number, sub: number, createRevision: number, version: number): void {
     this.#pushHistory(slot, main, sub)
     const page = this.slots.page(slot)

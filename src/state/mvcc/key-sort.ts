@@ -44,7 +44,7 @@ export function sortSlots(table: KeySlots, count: number): Int32Array {
     for (let i = start; i < end; i++) words[2 * i + upper] = packKeyHead(keyAt(i), skip)
     pairs.subarray(start, end).sort()
     if (words[2 * start + upper] === words[2 * (end - 1) + upper]) {
-      // All heads are equal only if the keys differ by ending or continuing with zero bytes. Compare the strings
+      // All heads can be equal only if one key ends where another continues with zero bytes. Compare the strings
       // instead.
       const slots = Array.from({ length: end - start }, (_, i) => slotAt(start + i))
       slots.sort((a, b) => (table.keyOf(a) < table.keyOf(b) ? -1 : 1))

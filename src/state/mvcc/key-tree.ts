@@ -202,7 +202,7 @@ export class KeyTree {
     }
   }
 
-  /** Builds an empty tree from sorted parts. */
+  /** Loads sorted parts into an empty tree. */
   loadParts(parts: readonly LeafPart[]): void {
     assert(this.#size === 0, 'only an empty tree is loaded', this.#size)
     if (parts.length === 0) return
@@ -222,7 +222,7 @@ export class KeyTree {
       if (leaf.skip !== this.#sharedPrefixLength(at)) this.#recomputeHeads(at)
   }
 
-  /** Builds an empty tree from slots in key order, leaving free space in each leaf. */
+  /** Loads slots, given in key order, into an empty tree, leaving free space in each leaf. */
   load(inOrder: ArrayLike<number>): void {
     assert(this.#size === 0, 'only an empty tree is loaded', this.#size)
     const fill = leafSlots - leafSlots / 8

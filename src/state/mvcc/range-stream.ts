@@ -46,8 +46,8 @@ export async function* streamRange(
 /**
  * Streams a range that has a sort target other than the key. The chunks add up to the result of a plain Range.
  *
- * Such a range cannot be resumed from a key, so the order is determined first. Only the keys are kept meanwhile, and each
- * value is read again when its chunk is due.
+ * Such a range cannot be resumed from a key, so the order is determined first. Only the sorted keys stay in memory, and
+ * each value is read when its chunk is built.
  */
 export async function* streamSortedRange(
   read: ReadRange,

@@ -1,8 +1,8 @@
 /**
  * Executes a Range request: collects the keys at a revision, then filters, sorts and limits them as etcd does.
  *
- * Most results are small and in memory, and `tryNow` returns them synchronously. Otherwise `steps` continues where
- * `tryNow` stopped. The revision being read does not change between steps.
+ * Most results are small and in memory, and `trySync` returns them synchronously. Otherwise `steps` continues where
+ * `trySync` stopped. The revision being read does not change between steps.
  */
 import { defined } from '../../base/assert.ts'
 import { type KeyRange, keyRange } from '../../base/bytes.ts'

@@ -112,7 +112,7 @@ export interface RowRef {
   readonly sub: number
 }
 
-/** The result of an apply. `failed` is part of the deterministic result. */
+/** The result of an apply. A failure is a result too, and is the same on every member. */
 export type Outcome<T> =
   | { readonly ok: T; readonly failed?: never; readonly pause?: never }
   | { readonly failed: Reason; readonly ok?: never; readonly pause?: never }

@@ -53,15 +53,15 @@ export async function restore(
   counts: Counts,
   yieldToLoop: StoreState['yieldToLoop'],
 ): Promise<RestoredIndex & { readonly index: KeyIndex; readonly checkpoint: CheckpointLoadResult }> {
-  const { kept } = engine
+  const { checkpointStorage } = engine
   let checkpoint: CheckpointLoadResult
-  if (kept !== undefined) {
+  if (checkpointStorage !== undefined) {
     const index = new KeyIndex()
-    const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, kept, counts)
+    const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, checkpointStorage, counts)
     if (found !== undefined && 'checkpoint' in found) return { ...found, index }
     // Remove the checkpoint before any write: although it does not match the current state, it could appear to match a
     // later one.
-    if (found !== undefined) await kept.remove()
+    if (found !== undefined) await checkpointStorage.remove()
     checkpoint = found
   }
   const index = new KeyIndex()
@@ -93,7 +93,7 @@ export async function restoreIndex(
 async function restoreFromCheckpoint(
   { index, yieldToLoop }: RestoreTarget,
   engine: Engine,
-  kept: CheckpointStorage,
+  checkpointStorage: CheckpointStorage,
   counts: Counts,
 ): Promise<
   (RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly unusable: string } | undefined
@@ -102,7 +102,7 @@ async function restoreFromCheckpoint(
   const { scheduled, finished } = compaction
   const reader = new IndexCheckpointReader(index)
   let counting: Promise<number> | undefined
-  const read = await kept.read((block) => {
+  const read = await checkpointStorage.read((block) => {
     const unusable = reader.take(block)
     if (unusable !== undefined) return unusable
     if (scheduled !== finished) return 'a compaction was interrupted'

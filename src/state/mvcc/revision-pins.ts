@@ -1,6 +1,6 @@
 /**
  * Tracks the revisions that multi-step reads are using. Compaction does not delete rows until no read is pinned below
- * its revision. The compaction marker itself takes effect immediately, so no new read can start there.
+ * its revision. The compaction marker itself takes effect immediately, so no new read can start below it.
  */
 export class RevisionPins {
   readonly #pins = new Map<number, number>()

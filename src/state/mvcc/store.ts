@@ -44,7 +44,10 @@ import { type ChangeListener, Writer } from './writer.ts'
 export interface StoreOptions {
   readonly engine: Engine
   readonly leases: LeaseAttachments
-  /** Row counts. The store adds the rows found at startup, and later changes in step with `takeOps`. */
+  /**
+   * Row counts. The store adds the rows found at startup, and then keeps the counts consistent with the writes that
+   * `takeOps` returns.
+   */
   readonly counts: Counts
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
@@ -119,7 +122,7 @@ export class Store {
     this.#checkpointer = new IndexCheckpointer(this.#state, {
       rows: () => options.counts.of('revisions'),
       finishedCompactRevision: () => this.finishedCompactRevision,
-      onNotKept: options.onCheckpointFailed,
+      onCheckpointFailed: options.onCheckpointFailed,
       onFailure: options.onFailure,
     })
     if (checkpoint !== undefined && 'revision' in checkpoint) this.#checkpointer.found(checkpoint)

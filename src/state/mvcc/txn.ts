@@ -3,7 +3,7 @@
  *
  * All compares, including those of nested transactions, see the state before the first operation. So does validation
  * (leases and keys exist, revisions are readable), which makes the transaction all-or-nothing. Most transactions are
- * short and find everything in memory, and `tryNow` executes them synchronously. The others run in steps (see
+ * short and find everything in memory, and `trySync` executes them synchronously. The others run in steps (see
  * `steps.ts`).
  */
 import { defined } from '../../base/assert.ts'
@@ -47,7 +47,7 @@ export class TxnExecution {
   readonly #revision: number
   #decision: Decision | undefined = undefined
   readonly #responses: OpResult[] = []
-  /** The number of operations that `tryNow` has executed. */
+  /** The number of operations that `trySync` has executed. */
   #done = 0
   /** True if a put uses `ignoreValue` or `ignoreLease`, which fails if an earlier operation deletes its key. */
   #mayFail = false

@@ -161,7 +161,8 @@ export class HubStream implements WatchStream {
     this.#blocked.clear()
     for (const watcher of [...this.#watchers.values()]) {
       host.countWatcher(watcher, 1)
-      // `next` of a synced watcher advances only with its own events, but the watcher has missed nothing since.
+      // A synced watcher's `next` advances only when it receives events, but it is up to date as of
+      // `publishedRevision`.
       if (watcher.place === 'synced') watcher.next = Math.max(watcher.next, publishedRevision + 1)
       // The new hub cancels a watcher whose next revision is compacted.
       if (watcher.place !== 'compacted') host.place(watcher)

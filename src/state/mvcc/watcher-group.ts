@@ -132,8 +132,8 @@ export class WatcherGroups {
   }
 
   /**
-   * Like `routeChanges`, but yields to the event loop, for very many changes. A group added in the meantime misses some
-   * of them.
+   * Like `routeChanges`, but yields to the event loop periodically. A group added in the meantime misses some of the
+   * changes.
    */
   async routeChangesIncrementally(
     changes: readonly Change[],

@@ -2,10 +2,11 @@
  * The applied record stores the applied index of the state in the storage engine. It is written in the same batch as
  * the state itself, so a crash never leaves an entry half applied: the log is replayed from exactly `index`.
  *
- * The record also counts the rows in each key space, because RocksDB can lose data silently. It opens a truncated
- * MANIFEST, which lists fewer files, and it opens a log that is corrupt in the middle by stopping there. If only the
- * newest writes are lost, the record is equally old, and the Raft log restores them. Any other loss leaves fewer rows
- * than the record counted, and the member must not start.
+ * The record also counts the rows in each key space, because RocksDB can lose data silently. RocksDB accepts a
+ * truncated MANIFEST and ignores the files that are no longer listed. It also accepts corruption in the middle of its
+ * own log and ignores the rest. If only the newest writes are lost, their applied records are lost with them, and
+ * replaying the Raft log restores those writes. Any other loss leaves fewer rows than the record counted, and the
+ * member must not start.
  */
 import { assert, defined } from '../../base/assert.ts'
 import type { Engine, EngineView } from './engine.ts'
@@ -31,7 +32,10 @@ export interface Applied {
 
 const spacePositions = new Map(replicatedSpaces.map((space, position) => [space, position]))
 
-/** The exact row count of each replicated key space. Writers maintain it, because only they know which rows are new. */
+/**
+ * The exact row count of each replicated key space. Each state module updates its own counts, because the engine cannot
+ * tell an insert from an overwrite.
+ */
 export class Counts {
   readonly #rows: number[]
 

@@ -24,7 +24,7 @@ export interface WriteOp {
  */
 export interface PackedRow {
   readonly packed: Buffer
-  /** Up to 64 KiB of extra data stored with the row. Only for engines that implement `note`, which reads it. */
+  /** Up to 64 KiB of extra data stored with the row. Allowed only if the engine implements `note`. */
   readonly note?: Buffer
   readonly key?: undefined
   readonly value?: undefined
@@ -120,9 +120,9 @@ export interface Engine extends AsyncDisposable {
   get(key: Buffer): Promise<Buffer | undefined>
 
   /**
-   * Returns a row's note (see `PackedRow`), or undefined if the row is missing or has none. Implemented by engines in
-   * which it is expensive to keep rewriting a row far from all others. Such data can be stored as a note on another row
-   * instead.
+   * Returns a row's note (see `PackedRow`), or undefined if the row is missing or has none. In RocksDB, repeatedly
+   * rewriting a row that sorts far from the other writes causes extra compactions. Such data can be stored as a note on
+   * a newly written row instead.
    */
   note?(key: Buffer): Promise<Buffer | undefined>
 
@@ -163,7 +163,7 @@ export interface Engine extends AsyncDisposable {
   stats?(): EngineStats
 
   /** A checkpoint file stored next to the rows. Provided by engines whose rows are slow to read at startup. */
-  readonly kept?: CheckpointStorage
+  readonly checkpointStorage?: CheckpointStorage
 
   /** Closes scans and views and waits for calls in flight. Idempotent. Does not imply `sync`. */
   close(): Promise<void>

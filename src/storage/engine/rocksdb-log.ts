@@ -3,9 +3,9 @@
  *
  * That log is not synced on every write, so a power loss can leave arbitrary contents in unsynced pages, such as zeros
  * followed by intact pages. The `rocksdb` package opens the database without `paranoid_checks`, so RocksDB skips
- * unreadable records and continues. The state would then have a hole that no replay can fill. Truncating at the hole
- * makes the state merely older, and the Raft log is replayed from its applied index. Synced data is intact, so the
- * truncation point always follows the last `sync`.
+ * unreadable records and continues. The state would then lack some writes from the middle of its history (a hole),
+ * which no replay can restore. Truncating at the hole only makes the state older, and the Raft log is replayed from its
+ * applied index. Synced data is intact, so the truncation never removes it.
  *
  * The log and the MANIFEST share a format (RocksDB's `db/log_format.h`): 32 KiB blocks that contain records.
  *

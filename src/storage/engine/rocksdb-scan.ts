@@ -46,7 +46,8 @@ export async function countAll(cursor: Cursor, directory: string): Promise<numbe
 }
 
 /**
- * Uses a single cursor for all reads, because an iterator is the only way to hold a snapshot in the `rocksdb` package.
+ * Uses a single cursor for all reads, because an iterator is the only way to hold a point-in-time view in the `rocksdb`
+ * package.
  */
 export class RocksDbView implements EngineView {
   readonly #cursor: Cursor

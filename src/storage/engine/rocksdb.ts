@@ -1,8 +1,8 @@
 /**
  * The on-disk storage engine: RocksDB 6.17 through the `rocksdb` package.
  *
- * This module adds what the package lacks. Rows carry their own checksum (`row-envelope.ts`), a closed handle is never
- * called (`rocksdb-handle.ts`), writes stay in order, and errors include a remedy.
+ * This module adds what the package lacks. Rows carry their own checksum (`row-envelope.ts`), no call reaches a closed
+ * database (`rocksdb-handle.ts`), writes stay in order, and errors include a remedy.
  *
  * RocksDB's own log is not synced on every write. After a power loss, the state may be an older prefix of the writes
  * (`rocksdb-log.ts` ensures this), and the Raft log is replayed from its applied index.
@@ -40,7 +40,10 @@ import { StorageError, writeFailed } from './storage-error.ts'
 const MiB = 1 << 20
 const failureCheckMs = 500
 
-/** What a cursor fetches. Both columns are never needed, because a value contains its key (see row-envelope.ts). */
+/**
+ * What a cursor fetches. It never needs both keys and values, because each value contains its key (see
+ * row-envelope.ts).
+ */
 type Columns = 'keys' | 'values' | 'none'
 
 export interface RocksDbTuning {
@@ -65,7 +68,7 @@ const defaultTuning: RocksDbTuning = {
   infoLogLevel: 'none',
 }
 
-/** The key that `sync` writes until a packed row has been written. */
+/** The key that `sync` writes if no packed row has been written yet. */
 const syncMarkerKey = spaceKey('engine', 'sync')
 
 /** Covers every key space. */
@@ -137,7 +140,7 @@ function openOptions(tuning: RocksDbTuning): OpenOptions {
 class RocksDbEngine implements Engine {
   readonly kind = 'rocksdb'
   readonly directory: string
-  readonly kept: CheckpointStorage
+  readonly checkpointStorage: CheckpointStorage
   readonly #handle: RocksDbHandle
   readonly #reads: ReadBatcher
   readonly #sealer = new RowSealer()
@@ -153,7 +156,7 @@ class RocksDbEngine implements Engine {
   constructor(handle: RocksDbHandle, directory: string, name: Buffer) {
     this.#handle = handle
     this.directory = directory
-    this.kept = new CheckpointFile(realFiles, directory, {
+    this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailed(directory, error.message, error)),
     })

@@ -1,5 +1,5 @@
 /**
- * The checksummed on-disk format of a row.
+ * The checksummed on-disk format of a row. Sealing a row adds its checksum, and opening a row verifies it.
  *
  *   | value | key | key length u16le | crc32c u32le of all preceding bytes |
  *
@@ -88,9 +88,9 @@ export function sealPackedRow(packed: Buffer): void {
 }
 
 /**
- * A class, because V8 pretenures object literals: once a collection has found a whole chunk of rows alive, it allocates
- * all later ones in the old generation. Their Buffers then live until a full collection, and each long scan causes
- * several of those.
+ * This is a class because V8 pretenures object literals: once a garbage collection finds a whole chunk of rows alive,
+ * V8 allocates all later rows in the old generation. Their Buffers would then be freed only by a full collection, and
+ * each long scan would cause several.
  */
 class OpenedRow implements Row {
   readonly key: Buffer

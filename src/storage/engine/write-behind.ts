@@ -1,6 +1,6 @@
 /**
- * The write-behind buffer. Applies run ahead in memory, and the storage engine follows in order, a bounded number of
- * bytes behind.
+ * The write-behind buffer. Entries are applied in memory first. Their writes reach the storage engine later, in order,
+ * and the backlog is bounded in bytes.
  *
  * One write is in flight at a time, and batches pushed in the meantime are merged into the next. A small write is
  * delayed briefly to collect more ops, because no request waits for it and every write costs two thread handoffs
@@ -69,7 +69,7 @@ interface Pending extends AppliedBatch {
 }
 
 interface Waiter {
-  /** The total number of batches, counted from the first push, that must have been written. */
+  /** The waiter resolves once this many batches have been written since startup. */
   readonly batches: number
   readonly resolve: () => void
   readonly reject: (error: Error) => void

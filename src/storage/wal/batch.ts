@@ -1,8 +1,9 @@
 /**
  * Collects encoded records in one buffer while the previous flush is being written.
  *
- * The CRC chain links records and skips flush markers. A record is therefore final as soon as it is added, although the
- * length, offset and segment of its flush are known only when the flush starts.
+ * Each record's CRC is seeded with that of the previous record (the CRC chain), never with that of a flush marker. A
+ * record can therefore be encoded as soon as it is added, although the length, offset and segment of its flush are
+ * known only when the flush starts.
  */
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMarker } from './entry.ts'
 import { flushAlignment, flushMarkBytes, putFlushMark } from './flush-mark.ts'
@@ -97,7 +98,7 @@ export class Batch {
     return flush
   }
 
-  /** Returns the buffer for reuse by the batch after next, or undefined if it has grown too large. */
+  /** Returns the buffer for reuse by a later batch, or undefined if it has grown too large. */
   takeBuffer(): Buffer | undefined {
     return this.#bytes.length <= maxReusedBufferBytes ? this.#bytes : undefined
   }

@@ -66,7 +66,7 @@ async function start(files: ReadonlyMap<string, Buffer>): Promise<Outcome> {
     await opened.wal.close()
     const again = await Wal.open({ files: disk.start(), clock: new SimulatedClock(), directory, preparedBytes: 0 })
     assert.equal(again.entries.length, opened.entries.length + 1)
-    assert.equal(again.cut, undefined)
+    assert.equal(again.tornTail, undefined)
     return { opened }
   } catch (error) {
     if (!(error instanceof WalCorruptError)) throw error
@@ -114,13 +114,13 @@ for (const preparedBytes of [0, 2048]) {
         missing.every((value) => value === 0) ? small.slice(0, whole + 1).flat().length : wanted,
         `byte ${byte}`,
       )
-      if (opened.cut !== undefined) {
-        assert.deepEqual(opened.cut, {
+      if (opened.tornTail !== undefined) {
+        assert.deepEqual(opened.tornTail, {
           file: join(directory, log.last),
           offset: log.ends[whole],
-          bytes: opened.cut.bytes,
+          bytes: opened.tornTail.bytes,
         })
-        assert.ok(opened.cut.offset + opened.cut.bytes <= byte)
+        assert.ok(opened.tornTail.offset + opened.tornTail.bytes <= byte)
       }
     }
   })
@@ -151,7 +151,7 @@ test('wal: the last flush is truncated unless all of its sectors were written', 
     const { opened, refused } = await start(left)
     assert.equal(refused, undefined, `sectors ${arrived.toString(2)}`)
     assert.equal(opened?.entries.length, isWhole ? total + 4 : total)
-    assert.equal(opened?.cut?.offset, isWhole || isEmpty ? undefined : from)
+    assert.equal(opened?.tornTail?.offset, isWhole || isEmpty ? undefined : from)
   }
 })
 
@@ -164,7 +164,7 @@ test('wal: a zeroed sector is corruption if anything was written after its flush
     const { opened, refused } = await start(
       changed(log, log.last, (bytes) => bytes.fill(0, sector, Math.min(end, sector + sectorBytes))),
     )
-    if (sector >= lastFlush) assert.equal(opened?.cut?.offset, lastFlush, `sector at ${sector}`)
+    if (sector >= lastFlush) assert.equal(opened?.tornTail?.offset, lastFlush, `sector at ${sector}`)
     else assert.ok(refused !== undefined && refused.offset < sector + sectorBytes, `sector at ${sector}`)
     if (refused !== undefined && sector + sectorBytes <= lastFlush) {
       refusals++
@@ -199,7 +199,7 @@ test('wal: any flipped byte is rejected with its offset, unless it looks like a 
         ?.subarray(position, Math.min(end, position - (position % sectorBytes) + sectorBytes))
       assert.ok(
         position >= lastFlush && sector?.every((byte) => byte === 0),
-        `${where}: accepted, ${opened?.cut?.bytes}`,
+        `${where}: accepted, ${opened?.tornTail?.bytes}`,
       )
     }
   }

@@ -14,8 +14,8 @@
  *   bad bytes.
  * - `zero tails` is the total number of trailing zeros over all sectors of the flush. The space held zeros before the
  *   flush, so a torn write leaves the end of some sector zeroed and increases the total. A flipped byte leaves the
- *   total unchanged or decreases it. Bad bytes in the last flush are therefore a torn write, to be truncated, if the
- *   total grew, and corruption otherwise.
+ *   total unchanged or decreases it. So if the last flush is invalid and the total grew, the flush is torn and can be
+ *   truncated. Otherwise it is corrupt.
  *
  * Flushes start at multiples of 32, so a marker never spans two sectors. Its last byte is never zero.
  */

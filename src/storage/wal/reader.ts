@@ -66,7 +66,7 @@ export interface RecoveredLog {
   /** The valid bytes of the last segment. The next flush is written after them. */
   readonly lastBytes: Buffer
   readonly chain: number
-  readonly cut: TornTail | undefined
+  readonly tornTail: TornTail | undefined
 }
 
 /** The segment being read. */
@@ -86,7 +86,7 @@ interface ReadPosition {
 interface FlushesRead {
   readonly segment: Segment
   readonly position: ReadPosition
-  readonly cut: TornTail | undefined
+  readonly tornTail: TornTail | undefined
 }
 
 /** Returns the log's segment names in order, or an empty list if there is no log. */
@@ -120,7 +120,7 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
     const segment = { file: path, bytes, sequence: header.sequence, isLast: name === names.at(-1) }
     const read = readFlushes(segment, { offset: end, chain: header.chain }, replay)
     position = read.position
-    tornTail = read.cut
+    tornTail = read.tornTail
     fastPath.lastHeader = header.fastPath
     fastPath.anywhere ||= header.fastPath || replay.sawFastPath
     lastBytes = read.segment.bytes.subarray(0, position.offset)
@@ -144,7 +144,7 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
     segments,
     lastBytes,
     chain: position.chain,
-    cut: tornTail,
+    tornTail,
   }
 }
 
@@ -206,14 +206,14 @@ function readFlushes(found: Segment, start: ReadPosition, replay: Replay): Flush
   let position = start
   while (!isZero(segment.bytes, position.offset, segment.bytes.length)) {
     const mark = tryReadMark(segment.bytes, position.offset, segment.sequence, position.chain)
-    if (mark === undefined) return { segment, position, cut: classifyBadMarker(segment, position.offset) }
+    if (mark === undefined) return { segment, position, tornTail: classifyBadMarker(segment, position.offset) }
     segment = padWithZeros(segment, mark.offset + mark.bytes)
     const { records, bad } = readRecords(segment.bytes, mark, position.chain)
-    if (bad !== undefined) return { segment, position, cut: classifyBadFlush(segment, mark, bad) }
+    if (bad !== undefined) return { segment, position, tornTail: classifyBadFlush(segment, mark, bad) }
     for (const record of records) replayRecord(segment, record, replay)
     position = { offset: position.offset + mark.bytes, chain: records.at(-1)?.crc ?? position.chain }
   }
-  return { segment, position, cut: undefined }
+  return { segment, position, tornTail: undefined }
 }
 
 /**
@@ -254,8 +254,8 @@ function replayRecord(segment: Segment, raw: RawRecord, replay: Replay): void {
 }
 
 /**
- * Handles an invalid marker with non-zero data after `offset`. Returns the truncation for a torn write, and throws for
- * corruption.
+ * Handles an invalid marker with non-zero data after `offset`. Returns the tail to truncate if the write was torn, and
+ * otherwise throws.
  */
 function classifyBadMarker(segment: Segment, offset: number): TornTail {
   const later = findLaterMark(segment.bytes, offset, segment.sequence)
@@ -269,8 +269,8 @@ function classifyBadMarker(segment: Segment, offset: number): TornTail {
 }
 
 /**
- * Handles a flush with a valid marker and an invalid record at `bad`. Returns the truncation for a torn write, and
- * throws for corruption.
+ * Handles a flush with a valid marker and an invalid record at `bad`. Returns the tail to truncate if the write was
+ * torn, and otherwise throws.
  */
 function classifyBadFlush(segment: Segment, mark: FlushMark, bad: number): TornTail {
   const { bytes, isLast } = segment

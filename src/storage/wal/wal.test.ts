@@ -62,7 +62,7 @@ test('wal: a new log is empty and returns its metadata', async () => {
   assert.deepEqual(found.metadata, metadata)
   assert.deepEqual(found.hardState, hardState(0, 0))
   assert.deepEqual(found.snapshot, { index: 0, term: 0, data: Buffer.alloc(0) })
-  assert.deepEqual([found.entries, found.cut], [[], undefined])
+  assert.deepEqual([found.entries, found.tornTail], [[], undefined])
 })
 
 test('wal: create fails if a log exists, and open fails if none does', async () => {
@@ -169,7 +169,7 @@ test('wal: an empty append waits for the previous one and writes nothing', async
   const wal = await create(disk)
   await wal.append(write({}))
   assert.equal(wal.stats.flushCount, 0)
-  assert.equal((await reopened(disk)).cut, undefined)
+  assert.equal((await reopened(disk)).tornTail, undefined)
 })
 
 test('wal: append copies its data before returning', async () => {
@@ -329,7 +329,7 @@ test('wal: a full disk loses no acknowledged write, and the member continues onc
   assert.ok(acknowledged > 3)
   const full = await reopened(disk)
   assert.equal(full.entries.length, acknowledged, 'it starts on a full disk, too')
-  assert.equal(full.cut?.offset, disk.peek(full.cut?.file ?? '').length)
+  assert.equal(full.tornTail?.offset, disk.peek(full.tornTail?.file ?? '').length)
   await assert.rejects(full.wal.append(write({ entries: [entry(acknowledged + 1, 'x'.repeat(700))] })), {
     diskFull: true,
   })
@@ -439,7 +439,7 @@ test('wal: works on real files across several segments and restarts', async () =
       const found = await Wal.open(options)
       assert.equal(found.entries.length, 15)
       assert.deepEqual(found.entries.at(-1), entry((start + 1) * 200, `entry ${(start + 1) * 200} of term 1`))
-      assert.equal(found.cut, undefined)
+      assert.equal(found.tornTail, undefined)
       wal = found.wal
     }
     await wal.close()

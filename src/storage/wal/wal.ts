@@ -87,7 +87,7 @@ export interface OpenedWal {
   /** True if a release without the fast path would reject this log. */
   readonly needsFastPath: boolean
   /** The torn last flush that was truncated, if any. */
-  readonly cut: TornTail | undefined
+  readonly tornTail: TornTail | undefined
 }
 
 /** The first four fields are counters, and the last three are gauges. */
@@ -187,10 +187,19 @@ export class Wal {
     await removeUnfinished(files, directory)
     const current = await continueSegment(options, found)
     const wal = new Wal(options, { ...found, current })
-    const { metadata, state, entries, slots, cut } = found
+    const { metadata, state, entries, slots, tornTail } = found
     try {
       const needsFastPath = await wal.#convert(found)
-      return { wal, metadata, hardState: state.hardState, snapshot: state.snapshot, entries, slots, needsFastPath, cut }
+      return {
+        wal,
+        metadata,
+        hardState: state.hardState,
+        snapshot: state.snapshot,
+        entries,
+        slots,
+        needsFastPath,
+        tornTail,
+      }
     } catch (error) {
       await wal.#current.file.close()
       throw wal.#fail(error)
@@ -294,8 +303,8 @@ export class Wal {
   }
 
   /**
-   * Replaces all segments with a new one. `entries` overwrite themselves in a single flush, so a crash at any point
-   * loses nothing.
+   * Replaces all segments with a new one. `entries` are appended to the new segment in a single flush before the old
+   * segments are deleted, so a crash at any point loses nothing.
    */
   async #rewrite(entries: readonly LogEntry[]): Promise<void> {
     const old = this.#segments.length
@@ -332,7 +341,7 @@ export class Wal {
         // An empty batch only had to wait for the previous flush.
         if (!batch.isEmpty) await this.#flush(batch)
         batch.resolve()
-        // Switch after resolving the waiters, because it takes a few milliseconds.
+        // Resolve the waiters first, because switching segments takes a few milliseconds.
         if (this.#current.end >= this.#segmentBytes) await this.#switchSegment()
       }
     } catch (error) {

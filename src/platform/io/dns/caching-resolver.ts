@@ -1,12 +1,12 @@
 /**
- * Keeps connections possible while DNS is slow, silent or has lost a name.
+ * Keeps connections possible while DNS is slow or unresponsive, or no longer knows a name.
  *
  * Every lookup queries the name service, so a changed address takes effect at once. Concurrent lookups of one name
  * share a query. If the response takes longer than `freshWaitMs`, the caller gets the last known result, and the query
  * continues in the background.
  *
- * Connecting to an outdated address is harmless: whatever listens there has another certificate, or another member or
- * cluster ID.
+ * Connecting to an outdated address is harmless: a different server at that address is rejected because of its
+ * certificate, member ID or cluster ID.
  */
 import type { Clock } from '../clock.ts'
 import { isNotFound, type NameService } from './name-service.ts'
@@ -24,7 +24,7 @@ export class CachingResolver implements NameService {
     this.#names = new LastKnownResults((address) => service.namesOf(address), clock)
   }
 
-  /** Addresses that DNS has confirmed and not withdrawn since. Use these to verify who a caller is. */
+  /** Addresses from DNS, excluding hints and names that no longer exist. Use these to verify a caller's identity. */
   addressesOf(host: string): Promise<readonly string[]> {
     return this.#addresses.get(host, 'confirmed')
   }
@@ -34,8 +34,8 @@ export class CachingResolver implements NameService {
   }
 
   /**
-   * Addresses to connect to. They may be a hint, or belong to a name that is gone, such as that of a deleted headless
-   * Service.
+   * Addresses to connect to. They may come from `hint`, or belong to a name that no longer exists, such as that of a
+   * deleted headless Service.
    */
   addressesToDial(host: string): Promise<readonly string[]> {
     return this.#addresses.get(host, 'any')

@@ -28,7 +28,8 @@ export const lookup: LookupFunction = (host, options, done) => {
 
 /**
  * Routes `dns.lookup` through `resolver` for the whole process. This covers libraries that open their own connections:
- * `fetch`, the S3 client, the Kubernetes client and the trace exporters. Programs call it; the client library must not.
+ * `fetch`, the S3 client, the Kubernetes client and the trace exporters. Only Keelson's executables call this function,
+ * never the client library.
  */
 export function replaceDnsLookup(): void {
   type Done = Parameters<LookupFunction>[2]

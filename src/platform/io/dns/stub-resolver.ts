@@ -13,7 +13,7 @@ import { type ResolvConf, type SystemConfig, searchNames } from './system-config
 
 /** After this long without a response, the query is sent to the next server. The interval doubles with each round. */
 const retransmitMs = 1_000
-/** How long addresses of one family wait for the other family. Some firewalls drop AAAA queries. */
+/** Once the A or AAAA query has succeeded, how long to wait for the other. Some firewalls drop AAAA queries. */
 const otherFamilyMs = 500
 
 type Query = (channel: Resolver) => Promise<readonly string[]>
@@ -60,7 +60,7 @@ export class StubResolver implements NameService {
     )
   }
 
-  /** One at a time, so that at most one of libuv's threads is ever held. */
+  /** Runs one lookup at a time, so that at most one of libuv's threads is ever held. */
   #queryLibc(host: string): Promise<readonly string[]> {
     const result = this.#libcQueue.then(() => this.#libc.addressesOf(host))
     this.#libcQueue = Promise.allSettled([result])
@@ -72,7 +72,7 @@ export class StubResolver implements NameService {
  * Returns the first positive response of any server. "No such name" counts only once all earlier servers have failed: a
  * public server that is listed as a fallback does not know internal names.
  *
- * Each transmission has a channel of its own, because c-ares discards a late response once it has retransmitted the
+ * Each transmission uses its own c-ares channel, because c-ares discards a late response once it has retransmitted the
  * query.
  */
 async function queryServers({ servers, deadlineMs }: ResolvConf, query: Query): Promise<readonly string[]> {

@@ -18,7 +18,7 @@ import type { StoreState } from '../state.ts'
 
 /** About 0.1 ms of work. A put needs several event loop iterations and waits for one slice in each. */
 export const sliceKeys = 256
-/** A list is cut off at this size regardless of its limit, because a single key or value can be a megabyte. */
+/** A list is truncated at this size regardless of its limit, because a single key or value can be a megabyte. */
 export const listBytesMax = 1024 * 1024
 
 export function prefixSpan(prefix: string): Span {

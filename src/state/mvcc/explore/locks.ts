@@ -9,7 +9,7 @@ import { excerpt, type KeyspaceReader, listBytesMax, prefixSpan } from './keyspa
 export interface LockQueue {
   readonly name: string
   readonly claims: readonly KeyValue[]
-  /** When the first claim acquired the lock. If that revision is compacted, when the claim was created. */
+  /** The revision at which the holder acquired the lock. If that is compacted, the holder's create revision. */
   readonly acquiredRevision: number
 }
 

@@ -42,7 +42,7 @@ export async function measurePrefixUsage(survey: KeyspaceReader, query: PrefixUs
 }
 
 /**
- * Adds the key's record at revision `at` to `weight`. Returns the revision just before that record was written, or 0 if
+ * Adds the key's record at revision `at` to `usage`. Returns the revision just before that record was written, or 0 if
  * there is no record.
  */
 function addRevision(

@@ -21,7 +21,7 @@ export interface ScanQuery {
 
 /** One point lookup costs about as much as scanning this many rows. */
 const scannedRowsPerLookup = 4
-/** About 0.25 ms of work with small rows. With chunks this small, backing off for writes brought no further benefit. */
+/** About 0.25 ms of work with small rows. Chunks this small delay writes so little that the scan needs no backoff. */
 const chunkBytes = 16 * 1024
 /** Matters only for the memory engine: each RocksDB chunk already arrives in its own event loop iteration. */
 const chunksPerYield = 4

@@ -105,6 +105,7 @@ export class BoltWriter {
     return shape
   }
 
+  /** Returns the pages completed since the last call, in file order. */
   take(): Buffer[] {
     const written = this.#written
     this.#written = []

@@ -76,7 +76,7 @@ interface Parts {
 class JournaledEngine implements Engine {
   readonly kind = 'rocksdb'
   readonly directory: string
-  readonly kept: CheckpointFile
+  readonly checkpointStorage: CheckpointFile
   failure: StorageError | undefined
   readonly #journal: EngineJournal
   readonly #rows: Engine
@@ -89,7 +89,7 @@ class JournaledEngine implements Engine {
     this.#journal = journal
     this.#rows = rows
     this.#later = later
-    this.kept = new CheckpointFile(files, directory, {
+    this.checkpointStorage = new CheckpointFile(files, directory, {
       owner: Buffer.alloc(16),
       onSyncFailed: (error) => this.#fail(error),
     })
