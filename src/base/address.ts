@@ -1,8 +1,8 @@
 /**
  * The one parser for network addresses in flags, variables, config files and client options.
  *
- * An address is `[scheme://][host]:port` or `unix[s]:[//]path`. A missing scheme means `http`. A missing host means every
- * interface for a listener and this machine for a client. Error messages are etcd's.
+ * An address is `[scheme://][host]:port` or `unix[s]:[//]path`. A missing scheme means `http`. A missing host means
+ * every interface for a listener and this machine for a client. Error messages are etcd's.
  */
 
 export type Scheme = 'http' | 'https' | 'unix' | 'unixs'
@@ -66,8 +66,9 @@ export function parseTcpAddress(text: string, options?: AddressOptions): Address
 }
 
 /**
- * Fills in the scheme and the host where they are missing, and lowercases the scheme. Everything else keeps its spelling, because peer URLs
- * are hashed into member ids. Does not validate: text that is not an address is returned as it is.
+ * Fills in the scheme and the host where they are missing, and lowercases the scheme. Everything else keeps its
+ * spelling, because member ids are hashes of peer URLs. Does not validate: text that is not an address is returned as
+ * it is.
  */
 export function completeUrl(given: string, defaultHost: string, defaultScheme: 'http' | 'https' = 'http'): string {
   const text = given.trim()

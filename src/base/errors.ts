@@ -1,8 +1,8 @@
 /**
  * The table of errors that a request can fail with, shared by the server, the client, the CLI and the docs.
  *
- * The messages match etcd's exactly. Clients map the message back to a typed error, so it matters more than the code.
- * Messages that start with `keelson:` are for errors that etcd does not have.
+ * The messages match etcd's exactly. Clients map the message back to a typed error, so the message matters more than
+ * the code. Messages that start with `keelson:` are for errors that etcd does not have.
  */
 
 /** gRPC status codes (https://grpc.io/docs/guides/status-codes). */

@@ -97,8 +97,8 @@ export class GoSort<T> {
     }
     if (part.wasBalanced && part.wasPartitioned && order === 'sorted' && this.#partialInsertionSort(start, end))
       return true
-    // No item before this part is greater than any item in it. So a pivot that is not greater than the preceding item
-    // is the part's minimum.
+    // Every item in this part is at least as large as the item just before the part. So if the pivot is not greater
+    // than that item, the pivot is the part's minimum.
     if (start > 0 && !this.#isLess(start - 1, pivot)) part.start = this.#partitionEqual(start, end, pivot)
     else this.#divide(part, pivot)
     return false

@@ -13,7 +13,7 @@ const datePattern =
 
 /** Parses a Go duration, and also `3d`, `2 hours` and `1 hour 30 minutes`. Returns undefined for anything else. */
 export function parseLongDuration(text: string): number | undefined {
-  // Elsewhere `6M` means six months.
+  // Reject `6M` instead of reading it as minutes, because other tools read it as six months.
   if (/\d\s*M\b/.test(text)) return undefined
   const parts = [...text.toLowerCase().matchAll(/\s*(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gy)]
   if (parts.length === 0 || parts.map(([whole]) => whole).join('').length !== text.length) return undefined
@@ -48,7 +48,7 @@ export function parseTime(given: string, nowMs: number): number {
   }
   const local = `${year}-${month}-${day}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}`
   const ms = Date.parse(`${local}${offsetHours ?? '+00'}:${offsetMinutes ?? '00'}`)
-  // Date.parse turns February 30 into March 2.
+  // Date.parse turns February 30 into March 2, so format the result and compare it with the input.
   if (Number.isNaN(ms) || formatTime(Date.parse(`${local}Z`)) !== `${local}Z`) throw invalid('no such date or time')
   return ms
 }

@@ -1,5 +1,5 @@
 /**
- * A pod's position in a StatefulSet, identified by its ordinal. Different members may occupy it over time.
+ * A pod of a StatefulSet, identified by its ordinal. Over time, different members may run in the same pod.
  *
  *   https://keelson-10.keelson-peers.db.svc.cluster.local:2380   ->   { set: 'keelson', ordinal: 10 }
  */

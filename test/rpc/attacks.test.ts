@@ -110,32 +110,32 @@ const floodAttacks: readonly {
   },
   {
     name: 'made-you-reset (CVE-2025-8671): requests that make the server reset them',
-    costMicros: costs.droppedRequest + costs.idleFrame,
+    costMicros: costs.droppedRequest + costs.noOpFrame,
     next: (raw, id) => [raw.callHead(id, putPath), frame(FrameType.WindowUpdate, 0, id, uint32(0))],
   },
   {
     name: 'SETTINGS flood (CVE-2019-9515)',
-    costMicros: costs.idleFrame + costs.toldStream,
+    costMicros: costs.noOpFrame + costs.settingsPerStream,
     ...thousand(settingsFrame([[Setting.InitialWindowSize, 9]])),
   },
   {
     name: 'empty DATA flood (CVE-2019-9518)',
-    costMicros: costs.idleFrame,
+    costMicros: costs.noOpFrame,
     ...thousand(frame(FrameType.Data, 0, 1)),
   },
   {
     name: 'PRIORITY flood (CVE-2019-9513)',
-    costMicros: costs.idleFrame,
+    costMicros: costs.noOpFrame,
     ...thousand(frame(FrameType.Priority, 0, 1, Buffer.alloc(5))),
   },
   {
     name: 'data dribble (CVE-2019-9511): one-byte window updates',
-    costMicros: costs.idleFrame,
+    costMicros: costs.noOpFrame,
     ...thousand(frame(FrameType.WindowUpdate, 0, 0, uint32(1))),
   },
   {
     name: 'unknown frame flood',
-    costMicros: costs.idleFrame,
+    costMicros: costs.noOpFrame,
     ...thousand(frame(0xfa, 0, 0, Buffer.alloc(8))),
   },
 ]
@@ -199,7 +199,7 @@ for (const { is, piece, most } of continuations) {
 
 attack('HPACK bomb (CVE-2016-6581): one long table entry, referenced a thousand times with one byte each', () => {
   const raw = nothing()
-  const long = { name: 'x', value: 'x'.repeat(4_000), often: true }
+  const long = { name: 'x', value: 'x'.repeat(4_000), indexed: true }
   raw.send(raw.callHead(1, watchPath, { more: [long] }))
   const block = Buffer.concat([raw.encoder.encode(callFields(watchPath)), Buffer.alloc(16_000, 0xbe)])
   const before = process.memoryUsage().heapUsed

@@ -152,7 +152,7 @@ const anyHeaders = fc.array(
       fc.record({
         name: fc.constantFrom('token', 'x', 'hasleader'),
         value: fc.constantFrom('', 'true', 'abc'),
-        often: fc.boolean(),
+        indexed: fc.boolean(),
       }),
       { maxLength: 3 },
     ),

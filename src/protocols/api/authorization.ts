@@ -30,7 +30,10 @@ export function whenAuthorized(
   }
 }
 
-/** Only a key permission check detects a JWT that was issued before the last change to users and roles. */
+/**
+ * A read permission that is checked in order to detect an outdated JWT: one issued before the last change to users and
+ * roles. Only checks of key permissions reject such a token.
+ */
 export const probeKeyRead: RequiredPermission = { read: '\0', rangeEnd: '' }
 
 /** Like authorizing for `admin`, but also rejects an outdated JWT, which etcd's admin RPCs accept. */

@@ -99,7 +99,7 @@ export class CallAdmission implements CallInterceptor {
     return requiresLeader(call) && !isFollowingLeader(this.#backend) ? new RequestError('NoLeader') : undefined
   }
 
-  /** Until the cluster has agreed on a version, assume that all members run this one. */
+  /** True if the cluster version is v3. Until the members agree on a version, this member's version is assumed. */
   #isCapable(): boolean {
     const version = this.#backend.clusterVersion()
     if (version !== this.#clusterVersion) {

@@ -6,8 +6,8 @@ import { Code, type Reason, RequestError } from '../../base/errors.ts'
 import { failure, type UnaryCall } from './service.ts'
 
 /**
- * These errors concern the call or the member, not the request. They keep their code so that Keelson's client can try
- * another member.
+ * These errors mean that the call was interrupted or the member stopped, not that the request is invalid. They keep
+ * their code so that Keelson's client can try another member.
  */
 const passthroughReasons: ReadonlySet<Reason> = new Set<Reason>(['Canceled', 'DeadlineExceeded', 'Stopped'])
 

@@ -71,7 +71,7 @@ export class DescriptorIndex {
       const known = this.#extensions.get(message) ?? new Map<number, DescriptorFile>()
       this.#extensions.set(message, known.set(number, file))
     }
-    /** Reads a definition whose name (field 1) precedes its parts and is their scope. */
+    /** Reads a definition. Its name (field 1) comes first, and becomes the scope of the names nested in it. */
     const scoped = (reader: Reader, parts: Readonly<Record<number, () => void>>): void => {
       const outer = scope
       fields(reader, {

@@ -1,6 +1,6 @@
 /**
- * The Election service (v3electionpb). The client at the head of the queue for a name is the leader, and its key's
- * value is its proclamation.
+ * The Election service (v3electionpb). The client at the head of the queue for a name is the leader, and its key holds
+ * the value that the leader has proclaimed.
  */
 import { Code } from '../../base/errors.ts'
 import { DeleteRangeRequest, PutRequest, type RequestOpInit } from '../../generated/etcdserverpb/kv.ts'
@@ -77,7 +77,7 @@ async function campaign(
   }
   if (!enqueued.isOldest) {
     const firstHeader = await queue.waitUntilFirst(name, position, call)
-    // etcd skips this check and lets the client believe that it is the leader.
+    // The candidate's key was deleted while it waited. etcd does not check this, and reports the client as leader.
     if (firstHeader === undefined) throw failure(Code.Unknown, 'election: session is expired')
   }
   return { header, leader: { name, key: position.key, rev: position.revision, lease: position.lease } }

@@ -60,8 +60,8 @@ export function checkDeleteRange(request: DeleteRangeRequest): RequestError | un
 const maxTxnDepth = 49
 
 /**
- * The operation limit shrinks with nesting: a nested transaction gets what remains after its parent's longest list.
- * Duplicate keys are checked last, in both branches.
+ * The operation limit shrinks with nesting: a nested transaction's limit is its parent's limit minus the length of the
+ * parent's longest list (compare, success or failure). Duplicate keys are checked last, in both branches.
  */
 export function checkTxn(request: TxnRequest, opsMax: number): RequestError | undefined {
   const error = checkTxnOps(request, opsMax, maxTxnDepth)

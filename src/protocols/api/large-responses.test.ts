@@ -123,7 +123,7 @@ test("responses that cannot be reread stay buffered and delay only the same clie
   const source = await opened(keys * valueBytes)
   const began: string[] = []
   const [one, other] = [{}, {}]
-  const begin = (connection: object, name: string, expected: SizeClass = SizeClass.Lists): void => {
+  const begin = (connection: object, name: string, expected: SizeClass = SizeClass.Unbounded): void => {
     source.answers.whenMemoryAvailable(
       callOver(connection),
       undefined,
@@ -135,7 +135,7 @@ test("responses that cannot be reread stay buffered and delay only the same clie
   const sorted = await range(source, { sortOrder: 2 }, one)
   begin(one, 'second')
   begin(one, 'third')
-  begin(one, 'a value', SizeClass.Values)
+  begin(one, 'a value', SizeClass.Bounded)
   begin(other, 'another client')
   assert.deepEqual(began, ['first', 'a value', 'another client'])
   const plain = await range(source, {}, one)

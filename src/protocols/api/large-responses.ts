@@ -7,7 +7,7 @@
  *
  * The total held by all responses is bounded:
  * - A resumable range can be reread at its revision with the same result. Over the limit, the oldest such ranges are
- *   evicted and reread as they are sent, so no client waits for another slow client.
+ *   evicted and reread as they are sent, so a slow client delays no other client.
  * - A result that cannot be reread (a sorted range, a transaction) stays in memory. If a client holds too much, its
  *   next such request waits until some of that is sent. Streamed ranges are limited in the same way.
  */
@@ -68,8 +68,8 @@ export class LargeResponses {
   ): void {
     const client = getClientKey(call)
     const isOverBudget = !this.#pinnedBudget.hasCapacity(client)
-    const expected = isOverBudget || call.isBehind === true ? estimateSize(request) : SizeClass.Little
-    if (expected === SizeClass.Little) {
+    const expected = isOverBudget || call.isBehind === true ? estimateSize(request) : SizeClass.Small
+    if (expected === SizeClass.Small) {
       next()
       return
     }
@@ -77,7 +77,7 @@ export class LargeResponses {
       if (!call.canceled) runOrFail(call, next)
     }
     const waitForClient = (): void => (call.isBehind === true ? call.whenDrained?.(proceed) : proceed())
-    if (isOverBudget && expected === SizeClass.Lists) this.#pinnedBudget.whenCapacity(client, waitForClient)
+    if (isOverBudget && expected === SizeClass.Unbounded) this.#pinnedBudget.whenCapacity(client, waitForClient)
     else waitForClient()
   }
 

@@ -1,6 +1,7 @@
 /**
  * The Lease service. Grants and revocations go through the Raft log. Renewals and TTL queries are handled by the
- * primary alone, and report a missing lease in the response instead of as an error.
+ * primary (the member that tracks lease expiry) alone, and report a missing lease in the response instead of as an
+ * error.
  */
 import { assert } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'

@@ -157,7 +157,7 @@ export class LockQueue {
           const deleted = await this.#waitForDeletion([olderKey, position.key], older.revision + 1, wait)
           if (deleted === olderKey) continue
         }
-        // Check the caller's own key last, or the lock could be granted after its lease has expired.
+        // Check the caller's own key last. Otherwise the lock could be granted to a caller whose lease has expired.
         const own = await this.read(position.key, call)
         if (own.kv?.createRevision !== position.revision) return undefined
         if (olderKey === undefined) return own.header

@@ -32,7 +32,8 @@ const probeRequest: RangeRequest = {
 
 export function createProbe(backend: MemberPort, timers: Timers): Probe {
   const serializableRead = async (): Promise<void> => {
-    // A member that is installing a snapshot is alive. Restarting it would only restart the transfer.
+    // A member that is installing a snapshot cannot read, but must pass the liveness check: restarting the member would
+    // only restart the transfer.
     if (backend.installing === undefined) await backend.keys.range(probeRequest, undefined)
   }
   return {

@@ -7,16 +7,16 @@ import { checkRangeStream } from './kv-check.ts'
 /** Response size classes in increasing order. A transaction has the largest class of its operations. */
 export const SizeClass = {
   /** A few numbers. */
-  Little: 0,
+  Small: 0,
   /** The values of a limited number of keys. */
-  Values: 1,
+  Bounded: 1,
   /** An unbounded number of values, held until the client has received them. */
-  Lists: 2,
+  Unbounded: 2,
 } as const
 export type SizeClass = (typeof SizeClass)[keyof typeof SizeClass]
 
 export function estimateRangeSize(request: RangeRequest): SizeClass {
-  return isResumableRange(request) && !request.countOnly ? SizeClass.Values : estimateBufferedRangeSize(request)
+  return isResumableRange(request) && !request.countOnly ? SizeClass.Bounded : estimateBufferedRangeSize(request)
 }
 
 /** True if reading can resume at a later key and yield the remainder of the same result. */
@@ -25,18 +25,18 @@ export function isResumableRange(request: RangeRequest): boolean {
 }
 
 function estimateBufferedRangeSize({ rangeEnd, limit, countOnly }: RangeRequest): SizeClass {
-  if (countOnly) return SizeClass.Little
-  return rangeEnd !== '' && limit <= 0 ? SizeClass.Lists : SizeClass.Values
+  if (countOnly) return SizeClass.Small
+  return rangeEnd !== '' && limit <= 0 ? SizeClass.Unbounded : SizeClass.Bounded
 }
 
 /** The size class of a write, which returns previous values if `prevKv` is set. */
 export function estimateWriteSize({ prevKv, rangeEnd = '' }: { prevKv: boolean; rangeEnd?: string }): SizeClass {
-  if (!prevKv) return SizeClass.Little
-  return rangeEnd === '' ? SizeClass.Values : SizeClass.Lists
+  if (!prevKv) return SizeClass.Small
+  return rangeEnd === '' ? SizeClass.Bounded : SizeClass.Unbounded
 }
 
 export function estimateTxnSize({ success, failure }: TxnRequest): SizeClass {
-  let largest: SizeClass = SizeClass.Little
+  let largest: SizeClass = SizeClass.Small
   for (const ops of [success, failure]) {
     for (const op of ops) {
       const size = estimateOpSize(op)
@@ -56,7 +56,7 @@ function estimateOpSize({ request }: RequestOp): SizeClass {
     case 'requestTxn':
       return estimateTxnSize(request.value)
     case undefined:
-      return SizeClass.Little
+      return SizeClass.Small
   }
 }
 

@@ -45,8 +45,8 @@ export interface ServicePorts {
 
 export interface Services {
   readonly hosted: readonly HostedService[]
-  readonly exploring: Readonly<ExplorerCallCounts>
-  readonly longAnswers: Pick<LargeResponses, 'reservedBytes'>
+  readonly explorerCalls: Readonly<ExplorerCallCounts>
+  readonly largeResponses: Pick<LargeResponses, 'reservedBytes'>
   /** Sets the grpc.health.v1 status. False means that the member is up but should not receive requests. */
   setServing(serving: boolean): void
   /**
@@ -56,9 +56,12 @@ export interface Services {
   stop(): void
   /** Closes all long-lived streams; their clients reconnect. */
   interrupt(): void
-  /** A snapshot replaces the member's state. Closes the long-lived streams except watches, which continue on the new state. */
+  /**
+   * Called when a snapshot replaces the member's state. Closes the long-lived streams except watches, which continue on
+   * the new state.
+   */
   onSnapshotInstall(): void
-  /** A disk write has failed: grpc.health.v1 reports NOT_SERVING, while reads are still served. */
+  /** Called after a disk write fails: grpc.health.v1 reports NOT_SERVING, while reads are still served. */
   onReadOnly(): void
 }
 
@@ -68,9 +71,9 @@ export function createServices(
 ): Services {
   const admission = new CallAdmission(backend, timers, observer)
   const health = new Health()
-  const exploring = { surveys: 0, searches: 0 }
-  const longAnswers = new LargeResponses(backend)
-  const kv = kvHandlers(backend, new LargeReadPacer(), longAnswers)
+  const explorerCalls = { surveys: 0, searches: 0 }
+  const largeResponses = new LargeResponses(backend)
+  const kv = kvHandlers(backend, new LargeReadPacer(), largeResponses)
   const lease = leaseHandlers(backend)
   const lockQueue = new LockQueue({ backend, kv, lease })
   const reflection = reflectionHandlers(() =>
@@ -85,7 +88,7 @@ export function createServices(
     hostService(AuthService, authHandlers(backend), admission),
     hostService(LockService, lockHandlers(kv, lockQueue), admission),
     hostService(ElectionService, electionHandlers(backend, lockQueue), admission),
-    hostService(ExplorerService, explorerHandlers({ backend, timers, times }, exploring), admission),
+    hostService(ExplorerService, explorerHandlers({ backend, timers, times }, explorerCalls), admission),
     ...(more?.(admission) ?? []),
     hostService(HealthService, health.handlers, admission),
     hostService(ServerReflectionService, reflection, admission),
@@ -93,8 +96,8 @@ export function createServices(
   ]
   return {
     hosted: startSpan === undefined ? hosted : tracedServices(hosted, startSpan),
-    longAnswers,
-    exploring,
+    largeResponses,
+    explorerCalls,
     setServing: (serving) => {
       health.setServing(serving)
       lockQueue.setOpen(serving)

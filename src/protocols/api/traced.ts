@@ -35,7 +35,7 @@ const serverErrors: ReadonlySet<Code> = new Set([
 class TracedCall<Response> implements UnaryCall<Response> {
   readonly span: CallSpan
   readonly #call: UnaryCall<Response>
-  /** Set only if the host supports them. */
+  /** These two methods exist only if the wrapped call has them. */
   readonly whenDrained?: NonNullable<UnaryCall<Response>['whenDrained']>
   readonly replyInChunks?: NonNullable<UnaryCall<Response>['replyInChunks']>
   #ended = false

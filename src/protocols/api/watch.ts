@@ -45,12 +45,14 @@ class WatchCall {
   readonly #observer: WatchObserver
   readonly #openedMs: number
   #progressTimer: Timer | undefined
-  /** Reading requests is paused while either of these is true. */
+  /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
   #authorizing = false
   /** Messages queued behind a large message that is being encoded. Undefined otherwise. */
   #queuedBehindLarge: WatchMessage[] | undefined
-  /** True while the progress timer is sending, which distinguishes its messages from requested ones. */
+  /**
+   * True while the progress timer is sending, so that metrics can tell periodic progress messages from requested ones.
+   */
   #ticking = false
 
   constructor(
@@ -129,14 +131,16 @@ class WatchCall {
     if (installing !== undefined) return installing.then(() => this.#authorize(key, rangeEnd))
     const verdict = this.#backend.auth.authorize(this.#stream, { read: key, rangeEnd })
     if (!(verdict instanceof Promise)) return verdict
-    // A snapshot install fails the wait with `Stopped`. Clients do not retry a watch that is canceled with that reason,
-    // so authorize again.
+    // If a snapshot install starts in the meantime, authorization fails with `Stopped`. Clients do not retry a watch
+    // that is canceled with that reason, so authorize again after the install.
     return verdict.then((refused) =>
       this.#backend.installing === undefined ? refused : this.#authorize(key, rangeEnd),
     )
   }
 
-  /** The member must catch up before it can verify the token. Later requests on the stream wait too. */
+  /**
+   * Creates the watch once the member has caught up enough to verify the token. Later requests on the stream wait too.
+   */
   #createLater(request: HubRequest, verdict: Promise<RequestError | undefined>): void {
     this.#authorizing = true
     this.#stream.pause()

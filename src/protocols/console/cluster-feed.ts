@@ -173,7 +173,7 @@ function collectFindings(view: ClusterView, seen: readonly PolledMember[], nowMs
   const findings = checks.flatMap((check) => check({ view, certificates, hashes: undefined, nowMs }))
   const older = seen.filter(({ isOlder }) => isOlder).map(({ member }) => getMemberDisplayName(member))
   if (older.length === 0) return findings
-  // The checks would treat a member without a status as down.
+  // A member on an older release reports no status, so the checks treat it as down. Drop the findings that this causes.
   const advice = 'finish the upgrade; until then, use keelsonctl doctor to check quorum and versions'
   return [
     ...older.map((member): Finding => ({ check: 'versions', severity: 'note', member, finding: olderText, advice })),

@@ -74,7 +74,7 @@ export class ConsoleApi {
     const method = route === routes.session || route === routes.snapshot ? 'GET' : 'POST'
     if (request.method !== method) return sendMethodNotAllowed(response, method)
     if (method === 'POST' && !this.#sessions.hasPageToken(request)) throw noPageToken
-    // Only the session identifies the caller.
+    // Ignore credentials in headers: only the session cookie identifies the caller.
     for (const name of ['authorization', 'grpc-metadata-authorization', 'grpc-metadata-token'])
       delete request.headers[name]
     const session = this.#sessions.of(request)
@@ -150,7 +150,8 @@ export class ConsoleApi {
     if (loginReasons.has(await this.#checkPermission(response, session, need))) throw logInFirst
     if (session !== undefined) response.req.headers.authorization = session.token
     const { host } = this.#options
-    // A stream closes as soon as its user loses read access to any key. The page then opens it again, if still allowed.
+    // A stream closes as soon as its user loses any of the read permissions that they have now. The page then reopens
+    // the stream, which succeeds if the user may still read its keys.
     const readable = (session && host.auth.findIdentity(session.user)?.readable) ?? []
     const recheck = () => recheckIdentity(host, session?.identity, readable)
     if (!response.closed) this.#gateway.serve(path, response.req, response, recheck)
@@ -162,7 +163,7 @@ export class ConsoleApi {
     response.setHeader('content-type', 'application/json')
     while (!response.closed) {
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
-      // This also keeps a simple token alive while the page is open.
+      // The check also extends the TTL of a simple (non-JWT) token while the page is open.
       await this.#require(response, 'authenticated')
       if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)

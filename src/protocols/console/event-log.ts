@@ -1,7 +1,7 @@
 /**
  * Keeps a member's recent events in memory. Events are the differences between periodic observations, so Raft and the
- * state machine need no hooks. Terms and counters reveal brief elections and disconnections. An alarm or a membership
- * change that is undone between two observations is missed.
+ * state machine need no hooks. An election or disconnection between two observations is still detected, because it
+ * increments the term or a counter. An alarm or a membership change that is undone between two observations is missed.
  */
 import type { MemberEvent } from './messages.ts'
 import type { Observation } from './observation.ts'

@@ -38,8 +38,8 @@ export function checkConsoleAccess(exposure: Exposure, visit: ConsoleRequestInfo
 }
 
 /**
- * A metrics port is open to monitoring systems, which must not gain access to keys through it. With TLS, it has the
- * same requirements as the client port.
+ * A metrics port is open to monitoring systems, which must not gain access to keys through it. If clients need
+ * certificates, a metrics port with TLS requires them too.
  */
 function checkMetricsPort(
   { clients }: Exposure,
@@ -57,8 +57,8 @@ function checkMetricsPort(
 }
 
 /**
- * Defends against DNS rebinding, in which a web page points its own host name at this member. Such a page has neither a
- * certificate nor a session.
+ * Defends against DNS rebinding, in which a web page points its own host name at this member. Such a page cannot use
+ * TLS, because the member has no certificate for that name, and it has no session cookie.
  */
 function checkHost(
   { ownHosts, hostWhitelist }: Exposure,

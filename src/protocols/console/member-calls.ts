@@ -1,7 +1,7 @@
 /**
  * Requests that one member's console sends to any member, including itself. They use the peer port, where members
- * already trust each other: a member has no client certificate, and may not be able to reach the other members' client
- * URLs.
+ * already trust each other. The client port would not work: a member has no client certificate, and may not be able to
+ * reach the other members' client URLs.
  */
 
 import { hexId } from '../../base/bytes.ts'

@@ -20,7 +20,7 @@ export const routes = {
   cluster: 'api/cluster',
   /** POST: `Timeline`. */
   timeline: 'api/timeline',
-  /** POST `MemberChoice`: `{}`. Unlike etcd's RPCs, these two can be sent to any member. */
+  /** POST `MemberChoice`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
   /** GET: downloads a snapshot. Usable as a link. */
@@ -87,7 +87,10 @@ export const sampleMs = 5_000
 export interface Sample {
   /** Unix milliseconds on that member's clock. */
   readonly atMs: number
-  /** These three are per second. Every member applies every put, but reads and watch events are per member. */
+  /**
+   * `puts`, `reads` and `watchEvents` are per second. `puts` covers the whole cluster, because every member applies
+   * every put. The other two cover only this member.
+   */
   readonly puts: number
   readonly reads: number
   readonly watchEvents: number
@@ -96,8 +99,8 @@ export interface Sample {
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
   /**
-   * Committed entries that this member has not applied. The member counts only the entries that it has received. The
-   * cluster stream adds the entries that have not reached the member.
+   * Committed entries that this member has not applied. The member itself counts only the entries that it has received.
+   * In a `ClusterUpdate`, the number also includes the entries that have not reached the member.
    */
   readonly lag: number
   /** The commit index that this member knew. */
@@ -138,7 +141,7 @@ export interface MemberStatus {
   readonly dbSizeInUse: number
   readonly dbSizeQuota: number
   readonly startedMs: number
-  /** These three cover the time since the member started. */
+  /** `leaderChanges`, `diskP99Ms` and `peerP99Ms` cover the time since the member started. */
   readonly leaderChanges: number
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
@@ -161,7 +164,10 @@ export interface ClusterMember {
   readonly trouble: string
   /** Absent for a leader, while no leader responds, and under C-Raft. */
   readonly replication?: Replication | undefined
-  /** The most recent events, oldest first. If the member does not respond, those that it last reported. */
+  /**
+   * The most recent events, oldest first. For a member that does not respond, these are the events that it last
+   * reported.
+   */
   readonly events: readonly MemberEvent[]
   /** Samples not yet sent on this stream, oldest first. The first update has up to an hour of them. */
   readonly samples: readonly Sample[]
@@ -413,7 +419,7 @@ export type EditRequest = Edit & { readonly digest?: string }
 
 export interface KeyChange {
   readonly key: Base64
-  /** SKIP means that the key's lease has ended. */
+  /** SKIP means that the key's lease has expired or been revoked. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
   /**
    * The excerpts of both values start at `offset`, shortly before the first difference, and have up to 256 bytes. The

@@ -15,7 +15,7 @@ export interface UserSession {
   readonly token: string
   readonly identity: Identity | undefined
   readonly endsMs: number
-  /** Streams and calls in progress. They are closed when the session ends. */
+  /** Streams and calls in progress. They are closed when the session closes. */
   readonly open: Set<ServerResponse>
 }
 

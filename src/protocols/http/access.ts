@@ -12,7 +12,7 @@ import { sendText } from './reply.ts'
 export interface AccessRules {
   /** Exact origins, or `*` for all. If empty, any origin may read endpoints that expose no keys. */
   readonly cors: ReadonlySet<string>
-  readonly pages: OriginRules
+  readonly originRules: OriginRules
   /** Host names without a port. If empty or containing `*`, all hosts are allowed. */
   readonly hostWhitelist: ReadonlySet<string>
   /** Whether the name in a client certificate identifies the user. */
@@ -27,7 +27,7 @@ export function applyAccessRules(rules: AccessRules, request: IncomingMessage, r
     return true
   }
   const isListedOrigin = rules.cors.has('*') || rules.cors.has(request.headers.origin ?? '')
-  if (!isListedOrigin && sensitivePaths.test(request.url ?? '') && isUntrustedOrigin(rules.pages, request)) {
+  if (!isListedOrigin && sensitivePaths.test(request.url ?? '') && isUntrustedOrigin(rules.originRules, request)) {
     sendText(response, 403, crossOriginText(request.headers.origin, ', and authentication is off'))
     return true
   }
@@ -45,8 +45,9 @@ export function applyAccessRules(rules: AccessRules, request: IncomingMessage, r
 }
 
 /**
- * Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses. Elsewhere, these headers make a browser treat
- * every embedded response alike, so that load and error events do not reveal whether a key exists.
+ * Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses. On other addresses, the member cannot tell that
+ * a page is embedding a response. These headers make the browser block every embedded response, so that load and error
+ * events do not reveal whether a key exists.
  */
 const isolationHeaders = {
   'content-security-policy': "frame-ancestors 'none'",
@@ -71,10 +72,10 @@ export function applyKeyAccessRules(rules: AccessRules, request: IncomingMessage
     response.setHeader('access-control-allow-headers', keyRequestHeaders)
     response.setHeader('access-control-expose-headers', 'etag')
     response.setHeader('cross-origin-resource-policy', 'cross-origin')
-  } else if (!rules.cors.has('*') && isUntrustedOrigin({ ...rules.pages, open: () => true }, request)) {
+  } else if (!rules.cors.has('*') && isUntrustedOrigin({ ...rules.originRules, isAuthDisabled: () => true }, request)) {
     sendText(response, 403, crossOriginText(origin))
     return true
-  } else if (!rules.hostWhitelist.has(parseHostName(host)) && isPossibleRebinding(rules.pages, request)) {
+  } else if (!rules.hostWhitelist.has(parseHostName(host)) && isPossibleRebinding(rules.originRules, request)) {
     sendText(response, 403, rebindingText(host))
     return true
   }
@@ -95,14 +96,14 @@ function rejectUnknownHost(
   return true
 }
 
-/** Health, version and metrics endpoints are open to all origins. */
+/** The paths that need the origin check. Health, version and metrics endpoints are open to all origins. */
 const sensitivePaths = /^\/(?:v3|v3beta|debug)\//
 
 const nameIgnored = 'CommonName of client sending a request against gateway will be ignored and not used as expected'
 
 /**
- * The gateway ignores a certificate's common name, so reject the request instead of running it under an unexpected
- * identity.
+ * True if the client certificate has a common name. The gateway ignores that name, so such a request is rejected
+ * instead of running under an unexpected identity.
  */
 function hasCommonName(request: IncomingMessage): boolean {
   const socket = getUnderlyingConnection(request.socket)

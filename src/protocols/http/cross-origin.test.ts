@@ -53,6 +53,6 @@ const rows: Readonly<Record<string, Row>> = {
 for (const [name, { headers, foreign, secure = false, auth = false }] of Object.entries(rows)) {
   test(`pages: ${name}`, () => {
     const request = { headers, socket: { encrypted: secure } } as unknown as IncomingMessage
-    assert.equal(isUntrustedOrigin({ open: () => !auth, ownHosts }, request), foreign)
+    assert.equal(isUntrustedOrigin({ isAuthDisabled: () => !auth, ownHosts }, request), foreign)
   })
 }

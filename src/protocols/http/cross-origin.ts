@@ -10,7 +10,7 @@ import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlyi
 
 export interface OriginRules {
   /** True if keys can currently be read and written without authentication. */
-  readonly open: () => boolean
+  readonly isAuthDisabled: () => boolean
   /** The hosts that this member advertises to clients. */
   readonly ownHosts: ReadonlySet<string>
 }
@@ -19,12 +19,13 @@ export interface OriginRules {
  * True if a key request comes from a page that this member did not serve, and has no credentials that show that the
  * page is trusted.
  */
-export function isUntrustedOrigin({ open, ownHosts }: OriginRules, request: IncomingMessage): boolean {
+export function isUntrustedOrigin({ isAuthDisabled, ownHosts }: OriginRules, request: IncomingMessage): boolean {
   const { origin, host, cookie, 'sec-fetch-site': site } = request.headers
-  // Browsers send no `Origin` for embedded content and navigations, whose outcome the page can still observe.
+  // Browsers send no `Origin` for embedded content and navigations, but the page can still observe whether those
+  // succeed. `Sec-Fetch-Site` identifies such requests.
   if (origin === undefined && site !== 'cross-site' && site !== 'same-site') return false
   // Browsers attach cookies automatically, so a token in a cookie does not show that the page is trusted.
-  if (!open() && cookie === undefined) return false
+  if (!isAuthDisabled() && cookie === undefined) return false
   if (origin === undefined || !/^https?:/i.test(origin)) return true
   if (!URL.canParse(origin) || !URL.canParse(`http://${host}`)) return true
   const page = new URL(origin)
@@ -37,9 +38,9 @@ export function isUntrustedOrigin({ open, ownHosts }: OriginRules, request: Inco
  * True if a request to a member on loopback uses a host name that could come from DNS rebinding. Such a request may
  * have no `Origin`, because browsers omit it for same-origin reads.
  */
-export function isPossibleRebinding({ open, ownHosts }: OriginRules, request: IncomingMessage): boolean {
+export function isPossibleRebinding({ isAuthDisabled, ownHosts }: OriginRules, request: IncomingMessage): boolean {
   const { host } = request.headers
-  if (host === undefined || !open() || isEncrypted(request.socket)) return false
+  if (host === undefined || !isAuthDisabled() || isEncrypted(request.socket)) return false
   if (!isLoopback((getUnderlyingConnection(request.socket) as Socket).localAddress ?? '')) return false
   return !URL.canParse(`http://${host}`) || !isTrustedHost(new URL(`http://${host}`).hostname, ownHosts)
 }
@@ -56,8 +57,8 @@ export function isLoopback(host: string): boolean {
 }
 
 /**
- * True for names that an attacker cannot point at this member. Any other name could be used for DNS rebinding, which
- * only a certificate rules out.
+ * True for names that an attacker cannot point at this member. Any other name could be used for DNS rebinding, unless
+ * the connection uses TLS.
  */
 export function isTrustedHost(hostname: string, ownHosts: ReadonlySet<string>): boolean {
   const name = stripBrackets(hostname)

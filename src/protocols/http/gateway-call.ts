@@ -20,7 +20,7 @@ import type { GatewayTransport } from './gateway-transport.ts'
 import type { JsonText } from './json-text.ts'
 import { UnreadMessages } from './unread-messages.ts'
 
-/** Runs before each message of a stream is sent. A failure closes the stream instead. */
+/** Rechecks the caller's permissions before each message of a stream. If it returns a failure, the stream closes. */
 export type Recheck = () => Failure | undefined
 
 export interface GatewayCallOptions {
@@ -30,7 +30,7 @@ export interface GatewayCallOptions {
   /** Serializes a response. Stream messages are wrapped in a `result` object. */
   readonly toText: (response: unknown, shape: 'alone' | 'result') => JsonText
   /** Serializes a chunked unary response. */
-  readonly toPartedText: (chunked: ChunkedResponse<unknown>) => JsonText
+  readonly toChunkedText: (chunked: ChunkedResponse<unknown>) => JsonText
   /** Called with the status code when the call completes. */
   readonly onEnd: (code: Code, span: CallContext['span']) => void
 }
@@ -145,7 +145,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
     }
     this.finish(Code.OK)
     this.wire.onGone(() => chunked.close())
-    this.wire.respond(200, this.options.toPartedText(chunked))
+    this.wire.respond(200, this.options.toChunkedText(chunked))
   }
 
   fail(error: unknown): void {

@@ -57,7 +57,7 @@ function createServer(messageBytesMax: number): WebSocketServer {
 }
 
 class WebSocketTransport implements GatewayTransport {
-  readonly oneByOne = true
+  readonly hasMessageFraming = true
   readonly connection: object
   readonly #request: IncomingMessage
   readonly #socket: WebSocket
@@ -71,7 +71,7 @@ class WebSocketTransport implements GatewayTransport {
     this.#socket = socket
     this.#texts = new TextQueue({
       write: (piece, last) => this.#send(piece, last),
-      breakOff: (error) => {
+      abort: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         socket.close(internalError)
       },

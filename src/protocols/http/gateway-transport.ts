@@ -8,7 +8,7 @@ import { TextQueue } from './text-queue.ts'
 
 export interface GatewayTransport {
   /** True if messages arrive individually and the request ends only when the connection closes. */
-  readonly oneByOne: boolean
+  readonly hasMessageFraming: boolean
   /** The client's connection. */
   readonly connection: object
   /** Set if the connection carries other requests at the same time. */
@@ -36,7 +36,7 @@ export interface GatewayTransport {
 export const responseAbortedMessage = 'a large response was aborted'
 
 export class HttpTransport implements GatewayTransport {
-  readonly oneByOne = false
+  readonly hasMessageFraming = false
   readonly connection: object
   readonly backlog: ResponseBacklog | undefined
   readonly #request: IncomingMessage
@@ -54,7 +54,7 @@ export class HttpTransport implements GatewayTransport {
     this.#response = response
     this.#texts = new TextQueue({
       write: (piece, last) => (this.#isStream ? this.#writeLinePiece(piece, last) : response.write(piece)),
-      breakOff: (error) => {
+      abort: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         response.destroy()
       },

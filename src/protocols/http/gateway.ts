@@ -27,7 +27,7 @@ export interface GatewayOptions {
 
 export interface Gateway {
   /** True if the gateway handles this path (`/v3/…`). */
-  takes(path: string): boolean
+  handlesPath(path: string): boolean
   /** Serves the request, or returns false if the path is not the gateway's. */
   serve(path: string, request: IncomingMessage, response: ServerResponse, recheck?: Recheck): boolean
   /** Serves a WebSocket upgrade on a path that the gateway handles. */
@@ -55,7 +55,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     else serve(method, options, wire, recheck)
   }
   return {
-    takes: (path) => normalizeApiPath(path).startsWith('/v3/'),
+    handlesPath: (path) => normalizeApiPath(path).startsWith('/v3/'),
     serve(path, request, response, recheck) {
       const current = normalizeApiPath(path)
       if (!current.startsWith('/v3/')) return false
@@ -82,7 +82,7 @@ function serve(
   const { definition } = method
   const { observer, timers, log } = options
   const timeout = wire.header('grpc-timeout')
-  if (timeout !== undefined && 'wrong' in parseTimeout(timeout)) {
+  if (timeout !== undefined && 'error' in parseTimeout(timeout)) {
     sendFailure(wire, { code: Code.InvalidArgument, message: `invalid grpc-timeout: ${timeout}` })
     return
   }
@@ -101,7 +101,7 @@ function serve(
       const shaped = shape === 'result' ? { result: json } : json
       return isLong ? jsonPieces(shaped) : JSON.stringify(shaped)
     },
-    toPartedText: (chunked) => {
+    toChunkedText: (chunked) => {
       observer.onMessage(definition.path, 'sent', chunked.bytes)
       return chunkedJson(chunked, (part) => definition.response.toJson(part, whenReached))
     },
@@ -191,7 +191,7 @@ function readOne(
         },
         () => {
           text = splitter.first(chunk)
-          if (text !== undefined && wire.oneByOne) handleOnce(text)
+          if (text !== undefined && wire.hasMessageFraming) handleOnce(text)
         },
       )
     },

@@ -231,7 +231,7 @@ test('the metrics mount serves only health and metrics, without CORS', async (t)
 test('the gateway is offered each path first', async (t) => {
   const ask = await serving(t, {
     gateway: {
-      takes: (path) => path.startsWith('/v3/'),
+      handlesPath: (path) => path.startsWith('/v3/'),
       serve: (path, _request, response) => {
         if (!path.startsWith('/v3/')) return false
         response.end('{}')
@@ -256,9 +256,9 @@ test('CORS: all origins are allowed by default, and OPTIONS succeeds on any path
 })
 
 test('with authentication off, only listed origins can access keys', async (t) => {
-  const pages = { open: () => true, ownHosts: new Set<string>() }
+  const originRules = { isAuthDisabled: () => true, ownHosts: new Set<string>() }
   const headers = { origin: 'https://news.example' }
-  const closed = await serving(t, { pages })
+  const closed = await serving(t, { originRules })
   for (const path of ['/v3/kv/put', '/v3beta/kv/put', '/debug/vars']) {
     const { status, body } = await closed(path, { method: 'POST', headers })
     assert.equal(status, 403, path)
@@ -266,7 +266,7 @@ test('with authentication off, only listed origins can access keys', async (t) =
   }
   assert.equal((await closed('/health', { headers })).status, 200)
   for (const cors of [['*'], ['https://news.example']]) {
-    const named = await serving(t, { pages, cors })
+    const named = await serving(t, { originRules, cors })
     assert.equal((await named('/debug/vars', { headers })).status, 200)
   }
 })

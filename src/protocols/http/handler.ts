@@ -20,8 +20,8 @@ import { sendJson, sendMethodNotAllowed, sendNotFound, sendText } from './reply.
 /** An HTTP key-value API of another store, mounted on the paths that etcd does not use. */
 export interface PlainApi {
   /** True if the path belongs to this API. */
-  takes(path: string): boolean
-  /** Handles a request for a path that `takes` accepted. */
+  handlesPath(path: string): boolean
+  /** Handles a request for a path that `handlesPath` accepted. */
   serve(path: string, request: IncomingMessage, response: ServerResponse): void
 }
 
@@ -46,10 +46,13 @@ export interface HttpHandlerOptions {
   /** The contents of `/debug/vars`. */
   readonly debugVars: () => Readonly<Record<string, unknown>>
   readonly log: Log
-  /** Origins that may read responses. By default any origin may, but cannot access keys while authentication is off. */
+  /**
+   * Origins that may read responses. By default all origins may, except that cross-origin access to keys is denied
+   * while authentication is off.
+   */
   readonly cors?: readonly string[]
-  /** By default, authentication is assumed to be on. */
-  readonly pages?: OriginRules
+  /** Inputs for the cross-origin checks. If absent, authentication is assumed to be on. */
+  readonly originRules?: OriginRules
   /** Host names that unencrypted requests may use. By default all are allowed. */
   readonly hostWhitelist?: readonly string[]
   /** Whether the name in a client certificate identifies the user. Defaults to false. */
@@ -89,7 +92,7 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
       runRoute(options.log, () => options.console?.(path, request, response), request, response)
       return
     }
-    if (options.plain?.takes(path) === true && !isReserved(path) && routeOf(path) === undefined) {
+    if (options.plain?.handlesPath(path) === true && !isReserved(path) && routeOf(path) === undefined) {
       servePlain(request, response)
       return
     }
@@ -102,7 +105,8 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
       redirectOrNotFound(request, response)
       return
     }
-    // As in etcd, `/metrics` accepts every method, unless the client could mistake the response for a successful write.
+    // As in etcd, `/metrics` accepts every method. With the plain key API enabled, it accepts only GET and HEAD,
+    // because a client could mistake the response for a successful write of the key `metrics`.
     const ignoresMethod = path === metricsPath && (request.method === 'HEAD' || options.plain === undefined)
     if (request.method !== 'GET' && !ignoresMethod) {
       sendMethodNotAllowed(response, 'GET')
@@ -117,7 +121,7 @@ export function createPlainHandler(options: HttpHandlerOptions): RequestListener
   const servePlain = plainListener(options)
   return (request, response) => {
     toOriginForm(request)
-    if (options.plain?.takes(pathOf(request)) === true) servePlain(request, response)
+    if (options.plain?.handlesPath(pathOf(request)) === true) servePlain(request, response)
     else sendNotFound(response)
   }
 }
@@ -145,7 +149,7 @@ export function createUpgradeHandler(
   return (request, socket, head) => {
     const path = pathOf(request)
     const { gateway } = options
-    if (gateway === undefined || !gateway.takes(path) || !wantsWebSocket(request)) return false
+    if (gateway === undefined || !gateway.handlesPath(path) || !wantsWebSocket(request)) return false
     const response = new ServerResponse(request)
     response.shouldKeepAlive = false
     response.assignSocket(socket as Socket)
@@ -167,7 +171,7 @@ function createAccessCheck(
 function accessRules(options: HttpHandlerOptions): AccessRules {
   return {
     cors: new Set(options.cors ?? []),
-    pages: options.pages ?? { open: () => false, ownHosts: new Set() },
+    originRules: options.originRules ?? { isAuthDisabled: () => false, ownHosts: new Set() },
     hostWhitelist: new Set(options.hostWhitelist ?? []),
     usesCertificateAuth: options.usesCertificateAuth ?? (() => false),
   }

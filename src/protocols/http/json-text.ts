@@ -7,8 +7,8 @@ import { type JsonObject, type JsonValue, LaterList } from '../../generated/runt
 import type { ChunkedResponse } from '../api/service.ts'
 
 /**
- * Short JSON is a string, and long JSON is an iterator that produces pieces on demand. If it yields a promise, the next
- * piece is being read and may be requested once the promise resolves.
+ * Short JSON is a string, and long JSON is an iterator that produces pieces on demand. If the iterator yields a
+ * promise, data is still being read: wait for the promise before requesting the next piece.
  */
 export type JsonText = string | Iterator<Piece, void>
 export type Piece = string | Promise<void>

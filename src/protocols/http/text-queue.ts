@@ -12,7 +12,7 @@ export interface TextSink {
    */
   write(piece: string, last: boolean): boolean
   /** Aborts a partly sent message so that the client does not mistake it for a complete one. */
-  breakOff(error: unknown): void
+  abort(error: unknown): void
 }
 
 export class TextQueue {
@@ -117,6 +117,6 @@ export class TextQueue {
     if (error instanceof BrokenInvariant) throw error
     if (this.#texts.length === 0) return
     this.drop()
-    this.#sink.breakOff(error)
+    this.#sink.abort(error)
   }
 }

@@ -13,7 +13,10 @@ export class UnreadMessages {
   #paused = false
   /** True while reading is in progress or scheduled. */
   #reading = false
-  /** Counted across pauses, because a promise can end a pause within the same event loop iteration. */
+  /**
+   * Messages handled since the last yield. A pause does not reset the count, because the stream can resume within the
+   * same event loop iteration.
+   */
   #steps = 0
 
   constructor(wire: Pick<GatewayTransport, 'pause' | 'resume'>) {

@@ -40,7 +40,7 @@ export class BridgedBody implements Upload {
     } else if (this.#state !== 'waiting') this.#credit()
   }
 
-  onRoom(): void {
+  onAdmitted(): void {
     this.#state = 'admitted'
     this.#credit()
   }

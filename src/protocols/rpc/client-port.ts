@@ -33,7 +33,7 @@ import { Http1Connection } from './http1-connection.ts'
 export interface ConnectionHost {
   accept(connection: Duplex): void
   /** Sets the handler for non-gRPC requests over TLS. */
-  serveOthers(listener: RequestListener): void
+  setHttpHandler(listener: RequestListener): void
   drain(): Promise<void>
 }
 
@@ -61,7 +61,7 @@ export interface ListenTls {
   options(): TlsOptions
   /** Replaces OpenSSL's verification of client certificates. */
   readonly verifyClient?: ChainCheck
-  /** Resolves to a reason to reject a verified client, if there is one. Nothing is read from the client until then. */
+  /** Resolves to a reason to reject a verified client, or to undefined. No request is read until it resolves. */
   readonly refuse?: (certificate: PeerCertificate, remoteAddress: string) => Promise<string | undefined>
 }
 
@@ -130,7 +130,7 @@ export class ClientPort {
     // Node starts checking for slow and idle connections on `listening`. This server never listens, because connections
     // are passed to it.
     this.#http.emit('listening')
-    options.grpc?.serveOthers((request, response) => {
+    options.grpc?.setHttpHandler((request, response) => {
       closeOnError(options.log, request.socket, () => options.http(request, response))
     })
   }
@@ -220,7 +220,7 @@ export class ClientPort {
       const verdict = tls.refuse(socket.getPeerCertificate(), socket.remoteAddress ?? '').catch(String)
       void verdict.then((reason) => {
         if (socket.destroyed) return
-        // Unlike the HTTP server, sniffing picks up the bytes that arrived in the meantime.
+        // Use `#sniff` even with ALPN, because the HTTP server would miss the bytes that arrived during the check.
         if (reason === undefined) return this.#sniff(socket)
         onRejected(socket, reason)
         socket.destroy()
@@ -232,7 +232,7 @@ export class ClientPort {
 
   #track(socket: Socket): void {
     this.#connections.add(socket)
-    // Socket errors are normal, and the socket's user sees the close event.
+    // Socket errors are expected. The code that uses the socket handles the close event that follows.
     socket.on('error', () => socket.destroy())
     socket.once('close', () => {
       this.#connections.delete(socket)

@@ -193,8 +193,8 @@ export class GrpcBidiStream
 }
 
 /**
- * Runs a handler, and fails its call if it throws. A broken invariant must reach the process but grpc-js would swallow
- * it, so it is rethrown asynchronously.
+ * Runs a handler, and fails its call if it throws. A broken invariant must stop the process, but grpc-js would catch
+ * the exception, so it is rethrown asynchronously.
  */
 export function runHandler(
   call: { fail(error: unknown): void } | { end(error: unknown): void },
@@ -246,8 +246,8 @@ function firstBytes(metadata: Metadata, name: string): Buffer | undefined {
 }
 
 /**
- * grpc-js does not report whether the certificate was verified. A client port that requests certificates admits only
- * verified ones.
+ * grpc-js does not report whether the certificate was verified. No check is needed here, because a client port that
+ * requests certificates admits only verified ones.
  */
 function commonNameIn({ sslPeerCertificate }: { readonly sslPeerCertificate?: PeerCertificate | null }) {
   return sslPeerCertificate === undefined || sslPeerCertificate === null ? undefined : commonName(sslPeerCertificate)

@@ -78,7 +78,7 @@ export class GrpcHost {
   }
 
   /** Sets the handler for non-gRPC requests over TLS. */
-  serveOthers(listener: RequestListener): void {
+  setHttpHandler(listener: RequestListener): void {
     this.#others = listener
   }
 

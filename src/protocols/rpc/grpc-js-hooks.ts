@@ -2,8 +2,8 @@
  * Patches grpc-js to behave like grpc-go, which etcd clients expect.
  *
  * grpc-js has no public hook for unknown methods or non-gRPC requests, and does not expose its HTTP/2 server. This
- * module replaces two methods on the server instance and reads one private field. The grpc-js version is pinned, and if
- * these internals are missing, startup fails instead of behavior changing later.
+ * module replaces two methods on the server instance and reads one private field. The grpc-js version is pinned. If an
+ * upgrade removes these internals, an assertion fails at startup.
  */
 import type { RequestListener } from 'node:http'
 import {

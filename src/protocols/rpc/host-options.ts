@@ -2,7 +2,7 @@
 import type { HostedService, Log, Observer, Timers } from '../api/service.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
 
-/** How much larger than the replicated request limit a message may be, to allow for overhead. */
+/** A gRPC message may exceed `maxRequestBytes` by this much, to allow for overhead. */
 export const receiveOverheadBytes = 512 * 1024
 
 export interface GrpcHostOptions {

@@ -40,7 +40,7 @@ test('a burst of requests starts one per event loop iteration, intact, without d
   const host = startNativeHost([])
   t.after(() => host.destroy())
   const served: string[] = []
-  host.serveOthers(async (request, response) => {
+  host.setHttpHandler(async (request, response) => {
     let body = ''
     for await (const chunk of request) body += String(chunk).slice(5)
     served.push(`${request.url} ${body}`)
@@ -65,7 +65,7 @@ test('a burst of requests starts one per event loop iteration, intact, without d
 test('an early response ends only after the request body is complete', async (t) => {
   const host = startNativeHost([])
   t.after(() => host.destroy())
-  host.serveOthers((_request, response) => response.writeHead(413).end('too long'))
+  host.setHttpHandler((_request, response) => response.writeHead(413).end('too long'))
   const [ours, theirs] = duplexPair()
   host.accept(Object.assign(theirs, { encrypted: true }))
   const session = connect('http://localhost', { createConnection: () => ours })
@@ -84,7 +84,7 @@ test('an early response ends only after the request body is complete', async (t)
 
 function openSession(t: TestContext, listener: RequestListener): ClientHttp2Session {
   const host = startNativeHost([])
-  host.serveOthers(listener)
+  host.setHttpHandler(listener)
   const [ours, theirs] = duplexPair()
   host.accept(Object.assign(theirs, { encrypted: true }))
   const session = connect('http://localhost', { createConnection: () => ours, maxSessionMemory: 1_000 })

@@ -5,8 +5,9 @@
  * over an in-process stream pair to a server that does not listen on any port. That takes up to a millisecond, and a
  * client may send thousands at once. So one request starts per event loop iteration, round-robin across connections.
  *
- * Every route passes through here, so this module applies a connection's memory budgets to HTTP. No request starts
- * while the client has too many unread responses, and request bodies share the upload budget of gRPC.
+ * All HTTP routes on an HTTP/2 connection pass through this module, so it enforces the connection's memory budgets for
+ * them. No request starts while the client has too many unread responses, and request bodies share the upload budget of
+ * gRPC.
  */
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'
@@ -41,7 +42,7 @@ export class Http1Bridge {
   /** @param socket the connection's underlying socket */
   open(connection: Connection, id: number, head: RequestHead, socket: Duplex, session: GrpcSession): Stream {
     const http1 = toHttp1Head(head)
-    if ('wrong' in http1) return new BadRequest(connection, id, head, http1.wrong)
+    if ('error' in http1) return new BadRequest(connection, id, head, http1.error)
     const stream: BridgedStream = new BridgedStream(connection, id, head, http1, {
       session,
       connect: () => this.#connect(socket, stream),
@@ -238,8 +239,8 @@ class BridgedStream extends Stream implements ResponseBacklog {
   }
 
   /**
-   * A response may end before its request, but curl then discards it if it is still uploading. So wait for a client
-   * that declared a content length.
+   * HTTP/2 lets a response finish before its request, but curl discards a response that finishes during its upload. So
+   * if the client declared a content length, wait for the whole request.
    */
   #endBody(): void {
     const isWaitedFor = !this.remoteClosed && this.head.contentLength >= 0
@@ -254,18 +255,18 @@ class BridgedStream extends Stream implements ResponseBacklog {
 
 /** Responds immediately with 400 to a request that HTTP/1 cannot represent. */
 class BadRequest extends Stream {
-  readonly #wrong: string
+  readonly #error: string
 
-  constructor(connection: Connection, id: number, head: RequestHead, wrong: string) {
+  constructor(connection: Connection, id: number, head: RequestHead, error: string) {
     super(connection, id, head)
-    this.#wrong = wrong
+    this.#error = error
   }
 
   override onOpen(): void {
     const { sender } = this.connection
     const type = { name: 'content-type', value: 'text/plain; charset=utf-8' }
     sender.headers(this, [{ name: ':status', value: '400' }, type], false)
-    sender.body(this, Buffer.from(`${this.#wrong}\n`))
+    sender.body(this, Buffer.from(`${this.#error}\n`))
     sender.endBody(this)
   }
 

@@ -16,7 +16,7 @@ import { normalizeHead, parseRequestLine, type RequestLine } from './http1-norma
 const readAheadBytes = 16 * 1024
 /**
  * A half-close looks like a disconnect and cancels the request. Probes such as `printf … | nc` half-close right after
- * their GET, so a read gets this long to finish.
+ * sending their request, so a GET or HEAD gets this long to finish first.
  */
 const halfCloseGraceMs = 2_000
 const lineFeed = 0x0a

@@ -18,12 +18,12 @@ const control = /[\0-\x08\x0a-\x1f\x7f]/
 /** Headers that are specific to the connection or announce data that is not forwarded. */
 const unforwardedHeaders: ReadonlySet<string> = new Set(['te', 'trailer', 'host'])
 
-export function toHttp1Head(head: RequestHead): Http1Head | { readonly wrong: string } {
+export function toHttp1Head(head: RequestHead): Http1Head | { readonly error: string } {
   const { method } = head
   // CONNECT requests a tunnel, which has no path.
-  if (!token.test(method) || method === 'CONNECT') return { wrong: `unsupported method: ${JSON.stringify(method)}` }
+  if (!token.test(method) || method === 'CONNECT') return { error: `unsupported method: ${JSON.stringify(method)}` }
   if (!/^(?:\/|\*$)/.test(head.path) || control.test(head.path))
-    return { wrong: `no path: ${JSON.stringify(head.path)}` }
+    return { error: `no path: ${JSON.stringify(head.path)}` }
   const fields = new Map<string, string[]>([['host', [head.authority ?? head.get('host') ?? '']]])
   for (const { name, value } of head.fields) {
     if (name.startsWith(':') || unforwardedHeaders.has(name)) continue
@@ -32,7 +32,7 @@ export function toHttp1Head(head: RequestHead): Http1Head | { readonly wrong: st
     else if (name !== 'content-length') values.push(value)
   }
   for (const [name, values] of fields) {
-    if (values.some((value) => control.test(value))) return { wrong: `a control character in the field ${name}` }
+    if (values.some((value) => control.test(value))) return { error: `a control character in the field ${name}` }
   }
   return { method, path: head.path.replace(/[^!-~]/g, percentEncode), fields }
 }

@@ -1,7 +1,7 @@
 /**
  * Rewrites an HTTP/1 request head that Go's server accepts into the strict form that Node's parser requires. Probes
- * written with `echo` and `nc` depend on Go's tolerance. Node's lenient mode is no alternative, because it also accepts
- * ambiguous message lengths.
+ * written with `echo` and `nc` depend on Go's tolerance. Node's lenient mode is not safe to use, because it also
+ * accepts ambiguous message lengths.
  */
 
 export interface RequestLine {
@@ -48,7 +48,8 @@ export function normalizeHead(
   const isChunked = encodings.length > 0
   if (isChunked && encodings.join() !== 'chunked') return undefined
   if (isChunked) fields.push('Transfer-Encoding: chunked')
-  // A proxy may have used the other length, so nothing after such a request can be trusted (RFC 9112, 6.1).
+  // If a chunked request also has a Content-Length, a proxy may disagree about where the request stops, so close the
+  // connection after it (RFC 9112, 6.1).
   if (lengths.size > 0) fields.push(isChunked ? 'Connection: close' : `Content-Length: ${length}`)
   return { text: `${fields.join('\r\n')}\r\n\r\n`, body: isChunked ? 'chunked' : Number(length) }
 }

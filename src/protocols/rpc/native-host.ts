@@ -120,7 +120,7 @@ export class NativeHost {
   }
 
   /** Sets the handler for non-gRPC requests over TLS. */
-  serveOthers(listener: RequestListener): void {
+  setHttpHandler(listener: RequestListener): void {
     this.#others = new Http1Bridge(listener, this.#ports.log)
   }
 

@@ -73,7 +73,7 @@ export class SocketTransport implements Transport {
     return hasRoom
   }
 
-  rest(ms: number): void {
+  pauseReading(ms: number): void {
     this.#socket.pause()
     this.#throttleTimer?.cancel()
     this.#throttleTimer = this.#timers.after(ms, () => {

@@ -134,8 +134,8 @@ function clientRoutes(
 ): Partial<HttpHandlerOptions> {
   return {
     cors: config.cors,
-    pages: {
-      open: () => host.running?.auth.enabled !== true,
+    originRules: {
+      isAuthDisabled: () => host.running?.auth.enabled !== true,
       ownHosts: new Set(config.advertiseClientUrls.map((url) => url.host)),
     },
     hostWhitelist: config.hostWhitelist,

@@ -97,7 +97,7 @@ export class RawConnection {
             this.#output.push(...chunks)
             return !this.slow
           },
-          rest: (ms) => {
+          pauseReading: (ms) => {
             this.#pausedUntilMs = this.timers.nowMs() + ms
           },
           end: () => {
@@ -194,10 +194,10 @@ export function callFields(path: string): readonly SentField[] {
   return [
     { name: ':method', value: 'POST' },
     { name: ':scheme', value: 'http' },
-    { name: ':path', value: path, often: true },
-    { name: ':authority', value: 'localhost', often: true },
-    { name: 'content-type', value: 'application/grpc', often: true },
-    { name: 'te', value: 'trailers', often: true },
+    { name: ':path', value: path, indexed: true },
+    { name: ':authority', value: 'localhost', indexed: true },
+    { name: 'content-type', value: 'application/grpc', indexed: true },
+    { name: 'te', value: 'trailers', indexed: true },
   ]
 }
 

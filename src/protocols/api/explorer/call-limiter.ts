@@ -6,7 +6,7 @@ import { Code } from '../../../base/errors.ts'
 import { limits } from '../../../server/member/limits.ts'
 import { failure } from '../service.ts'
 
-/** The number of calls in progress, keyed by the name of their limit. */
+/** The number of calls in progress, keyed by the name of their limit. `surveys` counts all calls except Search. */
 export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
 
 const oneUserShare = 1 / 2

@@ -89,8 +89,8 @@ async function planMove(
     for await (const [key, source, target] of inGroups(survey, keys, read)) {
       if (kind === 'copy') plan.set(targetOf(key), target, source)
       else {
-        // Write the target even if it is already equal. The source is deleted, so the transaction must verify that the
-        // target has not changed.
+        // Write the target even if it already has this value, so that the transaction compares its revision. Otherwise
+        // a concurrent change to the target could lose the value when the source is deleted.
         plan.write(targetOf(key), target, source)
         plan.write(key, source, undefined)
       }

@@ -90,7 +90,7 @@ export class Explorer {
     const survey = this.#survey()
     const start = (request.seconds > 0 ? this.#ports.times?.revisionAgo(request.seconds) : undefined) ?? 0
     const after = Math.max(start, survey.state.compactRevision)
-    // A compaction during the scan would remove revisions from only the keys that are scanned later.
+    // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
     survey.includeRevision(after)
     const limit = clampLimit(request, { usual: 50, most: 200 })
     const { revisions, more } = await listChanges(survey, { ...request, after, limit })

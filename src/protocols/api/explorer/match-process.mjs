@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads'
 // A signal sent to the member's process group must not start a debugger here.
 for (const signal of ['SIGUSR1', 'SIGUSR2']) process.on(signal, () => undefined)
 
-// A normal exit would wait for the thread.
+// Use SIGKILL, because a normal exit would wait for the thread.
 const die = () => process.kill(process.pid, 'SIGKILL')
 const send = (message) => process.send(message, (error) => error && die())
 

@@ -40,9 +40,9 @@ const choicesMax = 8
 const lengthMax = 200
 
 /**
- * A conservative estimate. Compile time grows with the number of paths through a pattern: each choice multiplies them,
- * and V8 duplicates repeated groups. Metacharacters that are escaped or inside a class are counted too, which errs on
- * the safe side.
+ * A conservative estimate. Compile time grows with the number of paths through a pattern: each alternative or
+ * quantifier multiplies them, and V8 duplicates repeated groups. Metacharacters that are escaped or inside a class are
+ * counted too, which errs on the safe side.
  */
 export function compilesQuickly(source: string): boolean {
   if (source.length > lengthMax) return false
@@ -52,8 +52,8 @@ export function compilesQuickly(source: string): boolean {
 export function startThreadRunner(workerData: Pattern, { onHits, onError }: Listeners): Runner {
   const thread = new Worker(new URL('./match-thread.mjs', import.meta.url), { execArgv: [], workerData })
   thread.on('message', onHits).on('error', onError)
-  // Use shared memory instead of a transfer. After the first transfer, V8 recompiles all code that touches a Buffer
-  // with a check on every access.
+  // Use shared memory instead of transferring the buffer. After the first transfer, V8 recompiles all code that uses a
+  // Buffer, and adds a check for detached buffers to every access.
   let shared = new Uint8Array(new SharedArrayBuffer(0))
   return {
     send({ bytes, ends }) {

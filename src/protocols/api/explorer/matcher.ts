@@ -12,8 +12,8 @@ import { compilesQuickly, type Hit, type Runner, startProcessRunner, startThread
 const batchSecondsMax = 10
 
 /**
- * The `u` flag is used only when needed, because it rejects common expressions such as `a\-b` and `{"id"` and turns
- * each `.` and class into a choice.
+ * The `u` flag is used only when needed. It rejects common expressions such as `a\-b` and `{"id"`, and it slows
+ * compilation by turning each `.` and character class into a set of alternatives.
  */
 function needsUnicode(pattern: string, regex: boolean): boolean {
   return (regex ? /[\u{10000}-\u{10ffff}]|\\u\{/u : /\P{ASCII}/u).test(pattern)

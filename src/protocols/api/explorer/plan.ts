@@ -47,7 +47,7 @@ export class EditPlan {
     else this.write(key, now, wanted)
   }
 
-  /** Like `set`, for an old value whose lease may have ended. */
+  /** Like `set`, for an old value whose lease may have expired or been revoked. */
   restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
     if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.set(key, now, old)
     else if (rules.dropEndedLeases) this.set(key, now, { value: old.value, lease: 0n })

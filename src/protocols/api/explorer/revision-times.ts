@@ -25,7 +25,7 @@ export class RevisionTimes {
     this.#samples = this.#samples.filter((_, i) => i >= maxSamples / 2 || i % 2 === 0)
   }
 
-  /** Returns a time by which the revision existed, or 0 for revisions up to the first sample. */
+  /** Returns a time by which the revision existed, or 0 (unknown) if it already existed at the first sample. */
   timeOf(revision: number): number {
     if (revision <= (this.#samples[0]?.revision ?? revision)) return 0
     let [low, high] = [0, this.#samples.length]
@@ -43,7 +43,7 @@ export class RevisionTimes {
     return this.#samples.findLast((sample) => sample.atMs <= atMs)?.revision
   }
 
-  /** Returns a few hundred samples. A sample is omitted if its neighbors are closer together than 1 % of its age. */
+  /** Returns a few hundred samples. A sample is omitted if the time between its neighbors is at most 1% of its age. */
   outline(): RevisionSample[] {
     const nowMs = this.#wallMs()
     let keptMs = Number.NEGATIVE_INFINITY

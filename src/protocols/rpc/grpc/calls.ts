@@ -32,7 +32,10 @@ export function openCall(
 const highWaterMarkBytes = 64 * 1024
 
 abstract class SendingStream extends GrpcStream implements ResponseStream<unknown> {
-  /** A client may leave a stream unread for a long time and still expect responses to other calls. */
+  /**
+   * Excluded from the connection's backlog, because a client may leave a stream unread for a long time and still expect
+   * responses to other calls.
+   */
   override boundsOwnQueue = true
   readonly #endListeners: (() => void)[] = []
   #onDrain: (() => void) | undefined = undefined

@@ -7,7 +7,7 @@
 
 /** A response that is sent in chunks. */
 export interface ChunkSender {
-  sendPart(): void
+  sendNextChunk(): void
 }
 
 const maxChunksInFlight = 16
@@ -16,7 +16,7 @@ export class ChunkScheduler {
   readonly #soon: (next: () => void) => void
   /** Responses waiting to send their next chunk, in order. */
   readonly #waiting = new Set<ChunkSender>()
-  /** Responses with a chunk that is being read or has not been sent yet. */
+  /** Responses whose current chunk is still being read from the store or waiting to be sent. */
   readonly #inFlight = new Set<ChunkSender>()
   #scheduled = false
 
@@ -52,7 +52,7 @@ export class ChunkScheduler {
       if (next === undefined) return
       this.#waiting.delete(next)
       this.#inFlight.add(next)
-      next.sendPart()
+      next.sendNextChunk()
       this.#schedule()
     })
   }

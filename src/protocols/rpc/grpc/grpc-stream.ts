@@ -183,7 +183,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.over = true
     if (this.waitSlot >= 0) deadlines.remove(this)
     this.#dropPartial()
-    // Read the clock instead of the cached burst time, because the handler itself may have been slow.
+    // Read the clock instead of the time cached by `ports.nowMs`, because the handler itself may have been slow.
     const tookMs = timers.nowMs() - this.#startMs
     observer.onHandled(this.route.path, code, tookMs / 1000, this.span)
     if (tookMs > warnUnaryMs && this.route.method.kind === 'unary') this.#logSlow(tookMs)
@@ -242,7 +242,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     return prefixBytes + partial.length - partial.bytes - this.receiveWindow
   }
 
-  onRoom(): void {
+  onAdmitted(): void {
     if (this.#partial === undefined) return
     this.#grantedBytes = this.#missingBytes(this.#partial)
     this.connection.grantWindow(this, this.#grantedBytes)

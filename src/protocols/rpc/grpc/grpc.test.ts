@@ -19,7 +19,7 @@ const timeouts = [
 for (const { text, ms } of timeouts) test(`grpc-timeout ${text}`, () => assert.deepEqual(parseTimeout(text), { ms }))
 
 for (const text of ['', 'S', '5', '5x', '123456789S', '-1S', '1.5S', ' 1S']) {
-  test(`grpc-timeout ${JSON.stringify(text)} is invalid`, () => assert.ok('wrong' in parseTimeout(text)))
+  test(`grpc-timeout ${JSON.stringify(text)} is invalid`, () => assert.ok('error' in parseTimeout(text)))
 }
 
 test('any status message round-trips through percent-encoding', () => {

@@ -73,8 +73,8 @@ export class Routes {
       )
     }
     const timeout = readTimeout(head)
-    if (timeout !== undefined && 'wrong' in timeout) {
-      return rejectRequest(Code.Internal, `malformed grpc-timeout: ${timeout.wrong}`, 400)
+    if (timeout !== undefined && 'error' in timeout) {
+      return rejectRequest(Code.Internal, `malformed grpc-timeout: ${timeout.error}`, 400)
     }
     if (head.method !== 'POST') {
       const text = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`

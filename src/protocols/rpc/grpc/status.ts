@@ -6,13 +6,13 @@ import { assert } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
 import type { SentField } from '../http2/hpack-encoder.ts'
 
-const contentType: SentField = { name: 'content-type', value: 'application/grpc', often: true }
+const contentType: SentField = { name: 'content-type', value: 'application/grpc', indexed: true }
 
 /** The response headers, sent before the first message. */
 export const responseHeaderFields: readonly SentField[] = [{ name: ':status', value: '200' }, contentType]
 
 /** The trailers of a successful call. */
-export const okTrailers: readonly SentField[] = [{ name: 'grpc-status', value: String(Code.OK), often: true }]
+export const okTrailers: readonly SentField[] = [{ name: 'grpc-status', value: String(Code.OK), indexed: true }]
 
 export function statusTrailers(code: Code, message: string): readonly SentField[] {
   if (code === Code.OK && message === '') return okTrailers

@@ -39,7 +39,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
       this.onDeadline()
       return
     }
-    // The Raft log keeps a copy. This reference would keep the socket's whole buffer alive.
+    // Drop the request, because it references the socket's whole buffer. The Raft log keeps its own copy.
     this.#request = undefined
     const { method } = this.route
     if (method.kind !== 'unary') return
@@ -123,20 +123,20 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   }
 
   /** Sends the next chunk of a large response. The session's `ChunkScheduler` is notified once the chunk is written. */
-  sendPart(): void {
+  sendNextChunk(): void {
     const rest = this.#pendingChunks
     if (rest === undefined) return
     try {
       const part = rest.parts.next()
       if (part instanceof Promise) {
-        part.then((read) => this.#sendPart(read)).catch((error: unknown) => this.#abortResponse(error))
-      } else this.#sendPart(part)
+        part.then((read) => this.#writeChunk(read)).catch((error: unknown) => this.#abortResponse(error))
+      } else this.#writeChunk(part)
     } catch (error) {
       this.#abortResponse(error)
     }
   }
 
-  #sendPart(part: unknown): void {
+  #writeChunk(part: unknown): void {
     const rest = this.#pendingChunks
     if (rest === undefined) return
     const { sender } = this.connection

@@ -1,9 +1,9 @@
 /**
- * Bounds the memory of one connection's incomplete messages, and orders the large ones.
+ * Bounds the memory of one connection's incomplete messages, and admits the large ones in FIFO order.
  *
  * A client with a hundred large puts interleaves them, so none completes until nearly all have arrived. Therefore each
  * stream may send only its first 64 KiB freely. The window for the rest of a larger message is granted when the budget
- * can hold the whole message. Other messages wait, and none is rejected.
+ * can hold the whole message. Until then the message waits; it is not rejected.
  */
 import type { SharedByteCount } from '../http2/ports.ts'
 
@@ -19,7 +19,7 @@ export interface Upload {
   /** The size of the whole message. */
   readonly uploadBytes: number
   /** Called on admission, when the client may send the rest. */
-  onRoom(): void
+  onAdmitted(): void
 }
 
 export class Uploads {
@@ -67,7 +67,7 @@ export class Uploads {
       this.#waiting.delete(upload)
       this.#admitted.add(upload)
       this.#admittedBytes += upload.uploadBytes
-      upload.onRoom()
+      upload.onAdmitted()
     }
   }
 }

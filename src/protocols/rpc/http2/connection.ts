@@ -2,7 +2,7 @@
  * The server side of one HTTP/2 connection (RFC 9113). It does no I/O itself: the owner feeds input to {@link
  * Connection.receive}, and output goes to a transport.
  *
- * Output is buffered during a burst of work and written in one piece by `flush` at the end.
+ * Output is buffered during a burst of synchronous work, and `flush` then writes it in one piece.
  */
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
@@ -19,7 +19,10 @@ import { areTrailers, type RequestHead } from './request-head.ts'
 import { Sender } from './sender.ts'
 import type { Stream } from './stream.ts'
 
-/** Clients queue streams beyond the advertised limit. etcd's default is 4,294,967,295. */
+/**
+ * Caps the advertised limit on concurrent streams, whose default in etcd is 4,294,967,295. Clients queue any further
+ * streams.
+ */
 const streamsMax = 50_000
 const longOutputBytes = 128 * 1024
 
@@ -39,13 +42,16 @@ export class Connection {
   readonly #pings: PingPolicy
   /** Streams that we reset. Frames that the client had already sent on them are not errors. */
   readonly #recentlyReset = new RecentIds()
-  /** The highest stream ID that the client has opened. The IDs from `#firstSkippedId` up to that ID were skipped. */
+  /**
+   * The highest stream ID that the client has opened. The client skipped the IDs from `#firstSkippedId` up to, but not
+   * including, that ID.
+   */
   #lastId = 0
   #firstSkippedId = 1
   #receiveWindow: number
   #uncredited = 0
   #sawSettings = false
-  #goingAway: 'no' | 'asked' | 'said' = 'no'
+  #goingAway: 'no' | 'firstSent' | 'finalSent' = 'no'
   #closed = false
   #transportFull = false
   #dirty = false
@@ -114,7 +120,7 @@ export class Connection {
     this.#lastReadMs = this.#ports.nowMs()
     this.#keepalivePingSentMs = undefined
     const used = this.#frames.receive(chunk)
-    if (this.#throttleMs > 0) this.#ports.transport.rest(this.#throttleMs)
+    if (this.#throttleMs > 0) this.#ports.transport.pauseReading(this.#throttleMs)
     this.#throttleMs = 0
     return this.#closed ? chunk.length : used
   }
@@ -177,7 +183,7 @@ export class Connection {
     }
     // Graceful shutdown takes two GOAWAYs (RFC 9113 6.8), so streams opened before the client reads the first are still
     // served.
-    this.#goingAway = 'asked'
+    this.#goingAway = 'firstSent'
     this.sender.goAway(max31, ErrorCode.NoError, '')
     this.sender.ping(drainPing, false)
   }
@@ -263,7 +269,7 @@ export class Connection {
         return this.fail(ErrorCode.ProtocolError, 'a client must not send PUSH_PROMISE')
       default:
         // Unknown types are ignored (RFC 9113 5.5).
-        this.#charge(costs.idleFrame)
+        this.#charge(costs.noOpFrame)
     }
   }
 
@@ -290,7 +296,7 @@ export class Connection {
     const to = start + length - (padding > 0 ? padding - 1 : 0)
     if (padding > 0) this.credit(stream, padding)
     if ((flags & Flag.EndStream) !== 0) this.#onBodyEnd(stream, buffer, from, to)
-    else if (from === to) this.#charge(costs.idleFrame)
+    else if (from === to) this.#charge(costs.noOpFrame)
     else {
       stream.contentLeft -= to - from
       if (stream.head.contentLength >= 0 && stream.contentLeft < 0) this.failStream(stream, ErrorCode.ProtocolError)
@@ -310,8 +316,9 @@ export class Connection {
   /** Handles DATA on a stream that is not open. */
   #onUnknownStream(id: number) {
     if (this.#isIdle(id)) return this.fail(ErrorCode.ProtocolError, 'DATA on an idle stream')
-    if (this.#goingAway !== 'said' && !this.#recentlyReset.has(id)) this.sender.resetStream(id, ErrorCode.StreamClosed)
-    this.#charge(costs.idleFrame)
+    if (this.#goingAway !== 'finalSent' && !this.#recentlyReset.has(id))
+      this.sender.resetStream(id, ErrorCode.StreamClosed)
+    this.#charge(costs.noOpFrame)
   }
 
   /**
@@ -319,21 +326,21 @@ export class Connection {
    * errors.
    */
   #isIdle(id: number): boolean {
-    return id % 2 === 0 || (id > this.#lastId && this.#goingAway !== 'said')
+    return id % 2 === 0 || (id > this.#lastId && this.#goingAway !== 'finalSent')
   }
 
   #onHeaders(flags: number, id: number, buffer: Buffer, start: number, length: number) {
     if (id % 2 === 0) return this.fail(ErrorCode.ProtocolError, 'client stream IDs must be odd')
     let from = start
     let to = start + length
-    let onItself = false
+    let dependsOnItself = false
     if (flags & Flag.Padded && from < to) to -= buffer[from++] as number
     if (flags & Flag.Priority) {
-      onItself = to - from >= 5 && readUint31(buffer, from) === id
+      dependsOnItself = to - from >= 5 && readUint31(buffer, from) === id
       from += 5
     }
     if (from > to) return this.fail(ErrorCode.ProtocolError, 'HEADERS with invalid padding')
-    const begun = { id, endStream: (flags & Flag.EndStream) !== 0, onItself }
+    const begun = { id, endStream: (flags & Flag.EndStream) !== 0, dependsOnItself }
     if ((flags & Flag.EndHeaders) !== 0) this.#onBlock(begun, buffer, from, to)
     else if (!this.#headers.begin(begun, buffer, from, to, this.#lastReadMs)) this.#onLongBlock()
   }
@@ -366,11 +373,11 @@ export class Connection {
     }
   }
 
-  #onRequest({ id, endStream, onItself }: BlockStart, head: RequestHead | undefined): void {
-    if (this.#goingAway === 'said') return
+  #onRequest({ id, endStream, dependsOnItself }: BlockStart, head: RequestHead | undefined): void {
+    if (this.#goingAway === 'finalSent') return
     this.#firstSkippedId = this.#lastId + 2
     this.#lastId = id
-    const wrong = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, onItself)
+    const wrong = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, dependsOnItself)
     if (head === undefined || wrong !== undefined) {
       this.sender.resetStream(id, wrong ?? ErrorCode.ProtocolError)
       this.#recentlyReset.add(id)
@@ -388,15 +395,15 @@ export class Connection {
     if (endStream && !stream.localClosed) stream.onData(noBytes, 0, 0, true)
   }
 
-  #checkNewStream(head: RequestHead, onItself: boolean): ErrorCode | undefined {
-    if (onItself || !head.wellFormed) return ErrorCode.ProtocolError
+  #checkNewStream(head: RequestHead, dependsOnItself: boolean): ErrorCode | undefined {
+    if (dependsOnItself || !head.wellFormed) return ErrorCode.ProtocolError
     return this.#streams.size >= this.#streamsMax ? ErrorCode.RefusedStream : undefined
   }
 
-  #onTrailers({ id, endStream, onItself }: BlockStart, fields: readonly HeaderField[] | undefined) {
+  #onTrailers({ id, endStream, dependsOnItself }: BlockStart, fields: readonly HeaderField[] | undefined) {
     const stream = this.#streams.get(id)
     if (stream === undefined) {
-      if (this.#recentlyReset.has(id)) this.#charge(costs.idleFrame)
+      if (this.#recentlyReset.has(id)) this.#charge(costs.noOpFrame)
       else if (id >= this.#firstSkippedId && id < this.#lastId) {
         this.fail(ErrorCode.ProtocolError, 'stream ID is lower than an earlier one')
       } else this.fail(ErrorCode.StreamClosed, 'HEADERS on a closed stream')
@@ -404,16 +411,16 @@ export class Connection {
     }
     if (stream.remoteClosed) return this.failStream(stream, ErrorCode.StreamClosed)
     if (fields === undefined) return this.failStream(stream, ErrorCode.EnhanceYourCalm)
-    if (!endStream || onItself || !areTrailers(fields)) return this.failStream(stream, ErrorCode.ProtocolError)
+    if (!endStream || dependsOnItself || !areTrailers(fields)) return this.failStream(stream, ErrorCode.ProtocolError)
     this.#onBodyEnd(stream, noBytes, 0, 0)
   }
 
   #onWindowUpdate(id: number, buffer: Buffer, from: number, length: number) {
     if (length !== 4) return this.fail(ErrorCode.FrameSizeError, 'WINDOW_UPDATE')
     const bytes = readUint31(buffer, from)
-    this.#charge(costs.idleFrame)
+    this.#charge(costs.noOpFrame)
     if (id === 0) {
-      this.#charge(costs.passedStream * this.sender.readyCount)
+      this.#charge(costs.windowUpdatePerStream * this.sender.readyCount)
       if (bytes === 0) this.fail(ErrorCode.ProtocolError, 'WINDOW_UPDATE with a zero increment')
       else if (!this.sender.increaseWindow(bytes)) this.fail(ErrorCode.FlowControlError, 'flow control window overflow')
       return
@@ -432,7 +439,7 @@ export class Connection {
     if (this.#isIdle(id)) return this.fail(ErrorCode.ProtocolError, 'RST_STREAM on an idle stream')
     const stream = this.#streams.get(id)
     if (stream === undefined) {
-      this.#charge(costs.idleFrame)
+      this.#charge(costs.noOpFrame)
       return
     }
     this.#drop(stream)
@@ -448,7 +455,7 @@ export class Connection {
     if (length % 6 !== 0) return this.fail(ErrorCode.FrameSizeError, 'SETTINGS')
     const wrong = applySettings(buffer, from, length, this.sender, this.#streams.values())
     if (wrong !== undefined) return this.fail(wrong, 'SETTINGS')
-    this.#charge(costs.idleFrame + costs.toldStream * this.#streams.size)
+    this.#charge(costs.noOpFrame + costs.settingsPerStream * this.#streams.size)
   }
 
   #onPing(flags: number, id: number, buffer: Buffer, from: number, length: number) {
@@ -456,7 +463,7 @@ export class Connection {
     if (length !== 8) return this.fail(ErrorCode.FrameSizeError, 'PING')
     const payload = buffer.subarray(from, from + 8)
     if (flags & Flag.Ack) {
-      if (this.#goingAway === 'asked' && payload.equals(drainPing)) this.#sendFinalGoAway()
+      if (this.#goingAway === 'firstSent' && payload.equals(drainPing)) this.#sendFinalGoAway()
       return
     }
     this.#pings.openCalls = this.#streams.size
@@ -471,7 +478,7 @@ export class Connection {
     const stream = this.#streams.get(id)
     const wrong =
       length !== 5 ? ErrorCode.FrameSizeError : readUint31(buffer, from) === id ? ErrorCode.ProtocolError : undefined
-    if (wrong === undefined) this.#charge(costs.idleFrame)
+    if (wrong === undefined) this.#charge(costs.noOpFrame)
     else if (stream !== undefined) this.failStream(stream, wrong)
     else this.fail(wrong, 'PRIORITY')
   }
@@ -480,12 +487,12 @@ export class Connection {
     // The client opens no more streams, and closes once it has its responses.
     if (id !== 0) this.fail(ErrorCode.ProtocolError, 'GOAWAY with a stream ID')
     else if (length < 8) this.fail(ErrorCode.FrameSizeError, 'GOAWAY')
-    else this.#charge(costs.idleFrame)
+    else this.#charge(costs.noOpFrame)
   }
 
   /** Sends the final GOAWAY. The client has seen the first, so it opens no more streams. */
   #sendFinalGoAway(): void {
-    this.#goingAway = 'said'
+    this.#goingAway = 'finalSent'
     this.sender.goAway(this.#lastId, ErrorCode.NoError, '')
     if (this.#streams.size === 0) this.#close()
   }
@@ -498,7 +505,7 @@ export class Connection {
       this.#recentlyReset.add(stream.id)
     }
     this.#streams.delete(stream.id)
-    if (this.#goingAway === 'said' && this.#streams.size === 0) this.#close()
+    if (this.#goingAway === 'finalSent' && this.#streams.size === 0) this.#close()
   }
 
   /** Removes a stream that was reset. */
@@ -508,7 +515,7 @@ export class Connection {
     stream.remoteClosed = true
     this.#streams.delete(stream.id)
     stream.onReset()
-    if (this.#goingAway === 'said' && this.#streams.size === 0) this.#close()
+    if (this.#goingAway === 'finalSent' && this.#streams.size === 0) this.#close()
   }
 
   #charge(micros: number): void {

@@ -15,11 +15,11 @@ export const costs = {
    * Empty DATA, PRIORITY, SETTINGS and unknown frame types (CVE-2019-9513, CVE-2019-9515, CVE-2019-9518). Also window
    * updates, which can be abused with tiny increments (CVE-2019-9511). Legitimate ones come once per several kilobytes.
    */
-  idleFrame: 1,
+  noOpFrame: 1,
   /** Per open stream, for applying a new window size from SETTINGS. */
-  toldStream: 0.02,
-  /** Per waiting stream, for offering it a connection window update. */
-  passedStream: 0.05,
+  settingsPerStream: 0.02,
+  /** Per stream with queued data, for checking whether it can send after a connection window update. */
+  windowUpdatePerStream: 0.05,
 } as const
 
 /** The burst allowance: enough to cancel the maximum number of streams at once. */

@@ -10,8 +10,8 @@ export class FrameReader {
   /** The number of preface bytes received. */
   #prefaceSeen = 0
   /**
-   * An incomplete frame. The first `#partialBytes` bytes are filled, and the buffer has the frame's size as far as it
-   * is known.
+   * An incomplete frame. The first `#partialBytes` bytes are filled, and the buffer fits the frame header until the
+   * header is complete, and then the whole frame.
    */
   #partial: Buffer = Buffer.alloc(0)
   #partialBytes = 0

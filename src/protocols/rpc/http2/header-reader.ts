@@ -10,7 +10,7 @@ export interface BlockStart {
   readonly id: number
   readonly endStream: boolean
   /** True if the stream depends on itself. This is a stream error, reported after the block is decoded. */
-  readonly onItself: boolean
+  readonly dependsOnItself: boolean
 }
 
 /** More fragments than any real client sends, because clients fill each to 16 KiB. */

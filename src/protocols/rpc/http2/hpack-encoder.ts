@@ -15,7 +15,7 @@ export interface SentField {
   /** Latin-1: one character per byte. */
   readonly value: string
   /** Set for constant, frequently sent fields that belong in the dynamic table. */
-  readonly often?: boolean
+  readonly indexed?: boolean
 }
 
 const fieldOverheadBytes = 32
@@ -71,8 +71,8 @@ export class HpackEncoder {
     return this.encode(fields)
   }
 
-  #inserts({ name, value, often }: SentField): boolean {
-    if (often !== true || name.length + value.length + fieldOverheadBytes > this.#bytesMax) return false
+  #inserts({ name, value, indexed }: SentField): boolean {
+    if (indexed !== true || name.length + value.length + fieldOverheadBytes > this.#bytesMax) return false
     const key = `${name}\n${value}`
     return staticFields.get(key) === undefined && this.#indexOf(key) === undefined
   }

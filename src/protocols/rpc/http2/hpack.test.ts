@@ -95,7 +95,7 @@ const latin1 = (maxLength: number): fc.Arbitrary<string> =>
 const sentField: fc.Arbitrary<SentField> = fc.record({
   name: fc.oneof(fc.constantFrom(':status', 'content-type', 'a', 'grpc-status'), latin1(20)),
   value: fc.oneof(fc.constantFrom('', '200', '0', 'application/grpc'), latin1(200)),
-  often: fc.boolean(),
+  indexed: fc.boolean(),
 })
 const step = fc.oneof(fc.array(sentField, { maxLength: 8 }), fc.integer({ min: 0, max: 10_000 }))
 
@@ -125,7 +125,7 @@ test('the same fields encode to the same block under one table version', () => {
   const encoder = new HpackEncoder()
   const fields = [
     { name: ':status', value: '200' },
-    { name: 'content-type', value: 'application/grpc', often: true },
+    { name: 'content-type', value: 'application/grpc', indexed: true },
   ]
   const first = encoder.encode(fields)
   const { version } = encoder

@@ -16,7 +16,7 @@ export interface Transport {
    */
   write(chunks: readonly Buffer[]): boolean
   /** Pauses reading for this long. */
-  rest(ms: number): void
+  pauseReading(ms: number): void
   /** Ends writing. The connection closes once everything is sent. */
   end(): void
 }

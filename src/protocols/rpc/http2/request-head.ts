@@ -13,7 +13,7 @@ export class RequestHead {
   /** If false, the request is malformed and its stream must be reset. */
   readonly wellFormed: boolean
   /**
-   * The routing result, cached by the layer above. Requests with identical header blocks share one head, and therefore
+   * The routing result, cached by the gRPC host. Requests with identical header blocks share one head, and therefore
    * this result.
    */
   meaning: unknown = undefined

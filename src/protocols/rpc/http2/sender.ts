@@ -52,7 +52,7 @@ export class Sender {
   readonly maxFrameBytes = maxFrameDefault
   /** Cumulative bytes of headers and bodies sent, excluding control frames such as ping acknowledgements. */
   responseBytesSent = 0
-  /** Queued body bytes, excluding streams that are accounted separately. */
+  /** Queued body bytes, excluding streams with `boundsOwnQueue`. */
   waitingBytes = 0
   /** The same total across all connections. */
   readonly #allWaiting: SharedByteCount

@@ -1,6 +1,6 @@
 /**
- * One request and its response on a connection. The layer above extends this class, so that each request needs only one
- * object.
+ * One request and its response on a connection. The gRPC and HTTP layers extend this class, so that each request needs
+ * only one object.
  */
 import type { Connection } from './connection.ts'
 import type { SentField } from './hpack-encoder.ts'
@@ -25,7 +25,7 @@ export abstract class Stream {
   /** Body data waiting for the client's window. `trailers` holds the fields to send after it. */
   waiting: Buffer[] | undefined = undefined
   waitingBytes = 0
-  /** If true, queued data does not count towards the connection's total, because the stream bounds it itself. */
+  /** If true, queued data does not count towards the connection's total, because the stream limits its own queue. */
   boundsOwnQueue = false
   trailers: readonly SentField[] | undefined = undefined
 

@@ -51,7 +51,8 @@ export async function findCluster(newcomer: JoiningMember): Promise<Readonly<Rec
   for (let left = isIn ? 1 : tries; ; left--) {
     try {
       const members = await fetchMembers(url)
-      // A saved address may now belong to another cluster, so it is not checked for a member that has already joined.
+      // Skip the check if a member that has already joined is using its saved address, because that address may now
+      // belong to another cluster.
       if (!isIn || clientUrl !== undefined) checkCanJoin(newcomer, { members, url, isIn })
       return { join: members.flatMap(({ name, peerURLs = [] }) => (name ? peerURLs : [])).join() }
     } catch (cause) {

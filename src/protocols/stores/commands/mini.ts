@@ -33,8 +33,8 @@ export const mini: StoreCommand<typeof flags> = {
       )
     }
     const isShared = self === undefined || self.port === clients.port
-    // On a single machine the names are only labels. If this member's name resolves as a host, assume that all names
-    // do.
+    // The names in -peers may be host names or, on a single machine, only labels. If this member's name resolves as a
+    // host, assume that all names do.
     const areHosts = self !== undefined && (await isHost(self.host))
     const peerOf = ({ host, port }: HostPort): HostPort => ({
       host: areHosts ? host : 'localhost',

@@ -26,7 +26,7 @@ import { keyText } from './key-path.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 import { createResponseQueue, encodeValueMember, joinOrStream } from './value-json.ts'
 
-/** Proxies close connections that are idle for a minute. */
+/** Heartbeats keep the connection open: proxies typically close a connection that is idle for a minute. */
 const heartbeatMs = 15_000
 
 const definition = WatchService.methods.watch
@@ -68,8 +68,8 @@ export async function sendEvents(context: RequestContext, watched: Watched): Pro
 
 /**
  * Rejects a Last-Event-ID from the future. Browsers reconnect automatically, even to a store that has been recreated,
- * and would then miss all changes up to that revision. This member might merely be behind, so a linearizable read
- * confirms before the request is rejected.
+ * and would then miss all changes up to that revision. This member might merely be behind, so the request is rejected
+ * only after a linearizable read confirms the revision.
  */
 async function rejectFutureRevision(context: RequestContext, key: string, last: number): Promise<void> {
   let now = 0

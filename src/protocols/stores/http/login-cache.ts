@@ -1,7 +1,7 @@
 /**
  * Exchanges HTTP Basic credentials (`curl -u`) for tokens. Checking a password deliberately costs about 50 ms of CPU
- * time, so a token is reused until it expires or the user's password changes. A JWT outlives a password change, so the
- * cache cannot rely on the token being rejected.
+ * time, so a token is reused until it expires or the user's password changes. A JWT can still be accepted after a
+ * password change, so the cache checks for such changes itself.
  */
 import { createHash } from 'node:crypto'
 import type { Identity, MemberPort } from '../../../server/member/member-port.ts'

@@ -11,7 +11,9 @@ import { rejectConditions } from './conditions.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 
-/** Members must be connected for some time before a membership change is allowed. The retries outlast that time. */
+/**
+ * Members must be connected for a few seconds before a membership change is allowed. The retries last longer than that.
+ */
 const healthTries = 15
 const healthRetryMs = 500
 

@@ -30,8 +30,8 @@ async function read(input: DialectRequest): Promise<void> {
   const value = await readValue(input, name, 'linearizable')
   if (value === undefined) return
   // Prevent a browser from running a stored HTML page under this server's origin. A request that may come from a frame
-  // always gets text. With a binary type, the browser would start a download instead of blocking the frame, and the
-  // missing error event would reveal that the key exists.
+  // always gets the text content type. With a binary type, the browser would start a download instead of blocking the
+  // frame, and the missing error event would reveal that the key exists.
   response.setHeader(
     'content-type',
     isUtf8(value) || mayBeEmbedded(request) ? 'text/plain; charset=utf-8' : 'application/octet-stream',

@@ -39,7 +39,7 @@ export function createPlainApi(options: PlainApiOptions): PlainApi {
   }
   const routesOf = (path: string) => enabled.map((dialect) => dialect.find(path)).find((routes) => routes !== undefined)
   return {
-    takes: (path) => routesOf(path) !== undefined,
+    handlesPath: (path) => routesOf(path) !== undefined,
     serve(path, request, response) {
       const method = request.method === 'HEAD' ? 'GET' : (request.method ?? '')
       const routes = routesOf(path) ?? {}

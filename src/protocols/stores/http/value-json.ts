@@ -15,7 +15,7 @@ const chunkBytes = 3 * 64 * 1024
 
 /** Creates a queue that writes to the response with backpressure. */
 export function createResponseQueue(response: ServerResponse): TextQueue {
-  const texts = new TextQueue({ write: (piece) => response.write(piece), breakOff: () => response.destroy() })
+  const texts = new TextQueue({ write: (piece) => response.write(piece), abort: () => response.destroy() })
   response.on('drain', () => texts.onDrain())
   response.once('close', () => texts.drop())
   return texts

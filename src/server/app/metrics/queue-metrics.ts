@@ -61,9 +61,9 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
     snapshotSends: peers.reduce((sum, peer) => sum + peer.snapshotSendsInFlight, 0),
     passwords: passwords.waiting,
     tracedEntries: consensus.tracedEntries,
-    longAnswers: services.longAnswers.reservedBytes,
+    longAnswers: services.largeResponses.reservedBytes,
     leaseRevokes: leases.lessor.revoking,
-    ...services.exploring,
+    ...services.explorerCalls,
   }
 }
 

@@ -21,8 +21,8 @@ interface Conflict {
 }
 
 /**
- * A value that a text area would alter (CR, bytes that are not UTF-8) is edited with escapes. JSON on a single line is
- * formatted for editing. Other JSON keeps its author's formatting.
+ * A value is edited with escapes if a text area would alter it: if it has a carriage return or is not UTF-8. JSON on a
+ * single line is formatted for editing. Other JSON keeps its author's formatting.
  */
 function openDraft(original: Bytes) {
   const reformatted = isJsonDocument(original) && !original.trimEnd().includes('\n')

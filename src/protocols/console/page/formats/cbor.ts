@@ -1,6 +1,6 @@
 /**
  * Decodes self-described CBOR (RFC 8949), in which kube-apiserver can store custom resources. Kubernetes writes strings
- * as byte strings, and marks real bytes with tag 22, so only the latter are shown in base64.
+ * as byte strings, and marks binary data with tag 22, so only tagged strings are shown in base64.
  */
 import { type Bytes, displayText, toArray } from '../../../../tools/key-files/bytes.ts'
 

@@ -43,7 +43,8 @@ function timeOf(parts: Parts): string {
 }
 
 /**
- * @param type empty if unknown. A single line of text is then a string, and other bytes are tried as a message.
+ * @param type empty if unknown. In that case a single line of text is shown as a string, and other bytes are decoded as
+ * a message if possible.
  */
 function decodeValue(value: WireValue, type: string, depth: number): unknown {
   if (typeof value === 'bigint') return type === 'bool' ? value !== 0n : value

@@ -6,7 +6,7 @@ export interface Point {
   readonly value: number
 }
 
-/** Allows for members sampling at different times, and for late samples. */
+/** Points further apart than this form a gap. The margin allows for late samples and unaligned sampling times. */
 const gapMs = 2.5 * sampleMs
 
 /** Splits points, ordered oldest first, at each gap. */

@@ -165,7 +165,10 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
   )
 }
 
-/** Checks for a folder if the key is missing or denied: a user who may read only `a/` is denied the key `a`. */
+/**
+ * Loads a key. If the key is missing or access is denied, checks for a folder of that name: a user who may read only
+ * `a/` is denied the key `a`.
+ */
 async function loadKey(
   { path, revision, deleted }: Place,
   signal: AbortSignal,

@@ -16,7 +16,7 @@ import { hiddenKeysText, LeaseLink, loadLease, Revoke, timeLeft } from './leases
 
 const pollMs = 3000
 
-/** Each lock on the screen polls its holder's lease. */
+/** Kept small, because each lock on the screen polls its holder's lease. */
 const locksShown = 10
 const otherKeysShown = 10
 

@@ -69,7 +69,7 @@ function PermissionsOf({ role }: { role: string }) {
 }
 
 function Users({ users = [], roles = [] }: Lists) {
-  // The root role can be granted without being created. List it last so that it is not the default.
+  // The root role can be granted without being created. List it last so that the dialog does not preselect it.
   const grantable = [...roles.filter((role) => role !== 'root'), 'root']
   const columns = {
     User: (name: string) => <b>{escapeName(name)}</b>,

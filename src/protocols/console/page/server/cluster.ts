@@ -45,7 +45,7 @@ export function useCluster(): { cluster?: ClusterUpdate; error?: Error } {
         setState({ cluster })
       }
     }
-    // Failures are reported to the last argument.
+    // `keepConnected` reports failures to its callback and never rejects.
     void keepConnected(controller.signal, connect, (error) => setState((last) => ({ ...last, error })))
     return () => controller.abort()
   }, [visible])

@@ -13,7 +13,7 @@ interface WatchResponse {
   readonly events?: readonly { readonly kv: WireKeyValue }[]
 }
 
-/** `value` holds only the start of the `size` bytes. A deletion has version 0. */
+/** `value` is truncated, and `size` is its full length in bytes. A deletion has version 0. */
 export interface SeenEvent extends KeyValue {
   readonly size: number
   readonly seenMs: number

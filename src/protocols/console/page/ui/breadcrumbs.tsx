@@ -1,7 +1,7 @@
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { KeyText } from './parts.tsx'
 
-/** Deeper levels share the last crumb. */
+/** Deeper levels are shown together as the last item. */
 const levelsMax = 32
 
 /** A path in which each parent folder is a link. */

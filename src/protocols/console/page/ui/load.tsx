@@ -21,30 +21,35 @@ export function useRefreshCount(): number {
 }
 
 /**
- * Returns the result of `ask`. The previous result stays visible during a refresh, but never for different inputs.
- * @param question all inputs that the result depends on, as JSON values
+ * Runs `fetchValue` and returns its result. The previous result stays visible during a refresh, but not after `inputs`
+ * change.
+ * @param inputs all inputs that the result depends on, as JSON values
  * @param everyMs polls again this long after each response
  */
-export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, question: unknown, everyMs?: number): Load<T> {
-  const asked = JSON.stringify(question)
-  const [state, setState] = useState<Load<T> & { asked?: string }>({})
+export function useLoad<T>(
+  fetchValue: (signal: AbortSignal) => Promise<T>,
+  inputs: unknown,
+  everyMs?: number,
+): Load<T> {
+  const inputsKey = JSON.stringify(inputs)
+  const [state, setState] = useState<Load<T> & { inputsKey?: string }>({})
   useEffect(() => {
     const controller = new AbortController()
     const settle = (load: Load<T>) => {
       if (controller.signal.aborted) return
-      setState({ ...load, asked })
+      setState({ ...load, inputsKey })
       if (everyMs !== undefined) setTimeout(start, everyMs)
     }
     const start = () => {
-      ask(controller.signal).then(
+      fetchValue(controller.signal).then(
         (value) => settle({ value }),
         (error: Error) => settle({ error }),
       )
     }
     start()
     return () => controller.abort()
-  }, [asked, useRefreshCount()])
-  return state.asked === asked ? state : {}
+  }, [inputsKey, useRefreshCount()])
+  return state.inputsKey === inputsKey ? state : {}
 }
 
 export function Loaded<T>({ load, children }: { load: Load<T>; children: (value: T) => ComponentChildren }) {

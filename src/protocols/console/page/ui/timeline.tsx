@@ -1,6 +1,5 @@
 /**
- * A slider over the uncompacted revisions with their times, because users remember when something worked, not at which
- * revision.
+ * A slider over the uncompacted revisions. It shows their times, because users remember times, not revision numbers.
  */
 import { Clock } from 'lucide-preact'
 import { useRef, useState } from 'preact/hooks'
