@@ -2,9 +2,9 @@
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 }
 
-export type Timeout = { readonly ms: number } | { readonly error: string }
+export type ParsedTimeout = { readonly ms: number } | { readonly error: string }
 
-export function parseTimeout(text: string): Timeout {
+export function parseTimeout(text: string): ParsedTimeout {
   if (text.length < 2) return { error: `transport: timeout string is too short: ${JSON.stringify(text)}` }
   if (text.length > 9) return { error: `transport: timeout string is too long: ${JSON.stringify(text)}` }
   const unitMs = unitsMs[text.slice(-1)]

@@ -3,7 +3,7 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { createSecureContext } from 'node:tls'
 import { TestCa } from '../../test/support/certificates.ts'
-import { pemProblem, separateBlocks } from './pem.ts'
+import { normalizePem, pemProblem } from './pem.ts'
 
 const one = new TestCa('one')
 const two = new TestCa('two')
@@ -57,7 +57,7 @@ for (const { name, file, kind, want } of rows) {
 
 test('OpenSSL reads every block of concatenated files, with or without newlines and byte order marks', () => {
   for (const between of ['', '\n', '\r\n', '\ufeff', ' ']) {
-    const joined = separateBlocks(Buffer.from(`\ufeff${one.cert.trim()}${between}${two.cert}`))
+    const joined = normalizePem(Buffer.from(`\ufeff${one.cert.trim()}${between}${two.cert}`))
     // Node accepts any list of CAs and does not report the ones that it failed to read.
     const blocks = joined.toString('latin1').split(/^(?=-----BEGIN )/m)
     const names = blocks.slice(-2).map((block) => new X509Certificate(block).subject)
@@ -65,7 +65,7 @@ test('OpenSSL reads every block of concatenated files, with or without newlines 
     createSecureContext({ ca: joined })
   }
   const whole = Buffer.from(`${one.cert}\n${two.cert}`)
-  assert.deepEqual(separateBlocks(whole), whole)
+  assert.deepEqual(normalizePem(whole), whole)
 })
 
 const edits: Record<string, (pem: string) => string> = {
@@ -75,7 +75,7 @@ const edits: Record<string, (pem: string) => string> = {
 }
 for (const [name, edit] of Object.entries(edits)) {
   test(`OpenSSL reads blocks that contain ${name}, as Go does`, () => {
-    const read = (pem: string) => separateBlocks(Buffer.from(edit(pem)))
+    const read = (pem: string) => normalizePem(Buffer.from(edit(pem)))
     createSecureContext({ cert: read(pair.cert), key: read(pair.key) })
     assert.deepEqual(new X509Certificate(read(pair.cert)).raw, new X509Certificate(pair.cert).raw)
   })

@@ -16,7 +16,7 @@ const blockBody = /(?<=-----BEGIN [A-Z0-9 ]+-----[ \t\r]*\n)(?:(?!-----)[^\n]*\n
  * without a newline. Blank lines and headers inside a block are removed: Go ignores them, and OpenSSL rejects them. An
  * encrypted block keeps its headers.
  */
-export function separateBlocks(file: Buffer): Buffer {
+export function normalizePem(file: Buffer): Buffer {
   const text = file.toString('latin1')
   if (!text.includes(begin)) return file
   const separated = text.replace(/(?<!^|[\r\n])-----BEGIN /g, `\n${begin}`)

@@ -11,7 +11,7 @@ import {
   parseAddress,
   thisMachine,
 } from '../base/address.ts'
-import { type PemKind, pemProblem, separateBlocks } from '../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../base/pem.ts'
 import { connectTls, type DialTlsOptions, dialTlsOptions } from '../platform/tls/connect.ts'
 import { checkOptions, must } from './arguments.ts'
 
@@ -82,7 +82,7 @@ export function credentialsFor({ secure, place }: Endpoint, tls: TlsOptions = {}
     if (file === undefined) return undefined
     const problem = pemProblem(file, kind)
     if (problem !== undefined) throw new TypeError(`tls.${name} ${problem}`)
-    return separateBlocks(file)
+    return normalizePem(file)
   }
   const [ca, key, cert] = [part('ca', 'certificate'), part('key', 'private key'), part('cert', 'certificate')]
   if ((key === undefined) !== (cert === undefined))

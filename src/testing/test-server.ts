@@ -196,6 +196,6 @@ export class TestServer implements AsyncDisposable {
 }
 
 function hasExpiredLease({ isLeader, leases: { lessor } }: Member): boolean {
-  const [soonest] = isLeader ? lessor.byRemaining() : []
+  const [soonest] = isLeader ? lessor.listByExpiry() : []
   return soonest !== undefined && lessor.hasRunOut(soonest)
 }

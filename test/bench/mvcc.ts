@@ -12,7 +12,7 @@ import type { PutRequest, RangeRequest } from '../../src/state/mvcc/requests.ts'
 import { encodeRow } from '../../src/state/mvcc/row.ts'
 import { Store } from '../../src/state/mvcc/store.ts'
 import { WatchHub } from '../../src/state/mvcc/watch-hub.ts'
-import { Counts } from '../../src/storage/engine/applied.ts'
+import { RowCounter } from '../../src/storage/engine/applied.ts'
 import type { Engine, Row } from '../../src/storage/engine/engine.ts'
 import { revisionKey } from '../../src/storage/engine/keyspace.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
@@ -75,11 +75,11 @@ interface Bench {
 async function openBench(engine: Engine, valueCacheBytes: number): Promise<Bench> {
   let index = 0
   let store: Store | undefined
-  const counts = new Counts()
+  const counts = new RowCounter()
   const writeBehind = new WriteBehind(engine, 0, { onFlushed: (flushed) => store?.flushed(flushed) })
   const push = (at: number): void => {
     const ops = store?.takeOps(at) ?? []
-    writeBehind.push({ ops, applied: { index: at, term: 1, confState, rows: counts.frozen() } })
+    writeBehind.push({ ops, applied: { index: at, term: 1, confState, rows: counts.toRowCounts() } })
   }
   store = await Store.open({
     engine,
@@ -265,7 +265,7 @@ function checkpointIndex(index: KeyIndex): void {
   const read = perSecond(keys, () => {
     const again = new KeyIndex()
     const reader = new IndexCheckpointReader(again)
-    for (const block of blocks) reader.take(block)
+    for (const block of blocks) reader.readBlock(block)
     again.finishRestore(reader.keys, reader.parts)
     if (again.liveKeys !== keys) throw new Error(`not all keys are in the copy: ${again.liveKeys}`)
   })

@@ -12,7 +12,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Counts } from '../../src/storage/engine/applied.ts'
+import { RowCounter } from '../../src/storage/engine/applied.ts'
 import type { Engine, KeyRange, WriteOp } from '../../src/storage/engine/engine.ts'
 import { revisionKey, spaceRange } from '../../src/storage/engine/keyspace.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
@@ -86,7 +86,7 @@ function open(): Promise<Engine> {
 /** Writes batches of 100 rows as fast as backpressure allows. */
 async function fill(engine: Engine): Promise<void> {
   const writer = new WriteBehind(engine, 0, { maxPendingBytes: Number(flags['pending-mib']) << 20 })
-  const counts = new Counts()
+  const counts = new RowCounter()
   const random = noise(1 << 20)
   for (let index = 1, revision = 1; revision <= rows; index++) {
     const ops: WriteOp[] = []
@@ -97,7 +97,7 @@ async function fill(engine: Engine): Promise<void> {
       ops.push({ key: revisionKey(revision, 0), value })
       counts.add('revisions', 1)
     }
-    writer.push({ ops, applied: { index, term: 1, confState: Buffer.alloc(20), rows: counts.frozen() } })
+    writer.push({ ops, applied: { index, term: 1, confState: Buffer.alloc(20), rows: counts.toRowCounts() } })
     if (writer.full) await new Promise<void>((resolve) => writer.onCapacity(resolve))
     else if (index % 20 === 0) await new Promise((resolve) => setImmediate(resolve))
   }

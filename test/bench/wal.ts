@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { realClock } from '../../src/platform/io/clock.ts'
 import { realFiles } from '../../src/platform/io/real-files.ts'
-import { Batch } from '../../src/storage/wal/batch.ts'
+import { RecordBatch } from '../../src/storage/wal/batch.ts'
 import { emptyHardState, type LogEntry, noSnapshot } from '../../src/storage/wal/entry.ts'
 import { Wal } from '../../src/storage/wal/wal.ts'
 
@@ -37,7 +37,7 @@ function measureEncoding(): string {
   const times: number[] = []
   for (let turn = 0; turn < 500; turn++) {
     const startMs = realClock.monotonicMs()
-    const encoded = new Batch({ bytes, chain: 0, state })
+    const encoded = new RecordBatch({ bytes, chain: 0, state })
     encoded.add({ entries: batch, mustSync: true })
     encoded.seal({ offset: 4096, sequence: 1, chain: 0 })
     times.push(realClock.monotonicMs() - startMs)

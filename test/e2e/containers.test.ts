@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { appliedKey, Counts, encodeApplied } from '../../src/storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter } from '../../src/storage/engine/applied.ts'
 import { openEngine } from '../../src/storage/engine/open.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
@@ -50,7 +50,7 @@ for (const engine of ['memory', 'rocksdb'] as const) {
 
     // Simulate a snapshot that was received but not yet installed. Startup has to inspect it and the WAL.
     const next = await openEngine({ kind: engine, directory: join(dataDir, 'member', 'state.next') })
-    const applied = { index: 2, term: 1, confState: Buffer.from('{}'), rows: new Counts().frozen() }
+    const applied = { index: 2, term: 1, confState: Buffer.from('{}'), rows: new RowCounter().toRowCounts() }
     await next.write([{ key: appliedKey, value: encodeApplied(applied) }], { sync: true })
     await next.close()
 

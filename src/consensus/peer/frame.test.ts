@@ -16,7 +16,7 @@ function readAll(chunks: readonly Buffer[], frameBytesMax = 1000): { kind: numbe
     frameBytesMax,
     onFrame: (kind, buffer, start, end) => frames.push({ kind, body: buffer.toString('hex', start, end) }),
   })
-  for (const chunk of chunks) reader.take(chunk)
+  for (const chunk of chunks) reader.feed(chunk)
   return frames
 }
 
@@ -60,7 +60,7 @@ test('any flipped bit is detected, at the latest when the connection closes', ()
         onFrame: (_kind, buffer, start, end) => good.push(buffer.toString('hex', start, end)),
       })
       try {
-        reader.take(bytes)
+        reader.feed(bytes)
         assert.equal(reader.isBetweenFrames, false, 'a longer length waits for more')
       } catch (error) {
         assert.ok(error instanceof FrameError, String(error))

@@ -95,7 +95,7 @@ export class FrameReader {
   }
 
   /** @throws FrameError if the bytes are not a valid frame, or any error that `onFrame` throws */
-  take(chunk: Buffer): void {
+  feed(chunk: Buffer): void {
     let at = 0
     while (at < chunk.length) {
       if (this.#body !== undefined) at = this.#fillBody(this.#body, chunk, at)

@@ -79,7 +79,7 @@ export class IncomingStream<M> {
     this.#readBytes += chunk.length
     this.#lastReceivedMs = nowMs()
     try {
-      this.#reader.take(chunk)
+      this.#reader.feed(chunk)
     } catch (error) {
       if (!(error instanceof FrameError || error instanceof DecodeError)) throw error
       stats.receiveFailures++

@@ -19,7 +19,7 @@ import { IncomingStream } from './incoming-stream.ts'
 import { type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { headerLines, rejectUpgrade } from './peer-server.ts'
-import type { PeerCounts } from './peer-stats.ts'
+import type { PeerStatsTable } from './peer-stats.ts'
 import type { PeerAuthenticator } from './proof.ts'
 import { clusterHeader, instanceHeader, progressHeader, streamPath, streamProtocol } from './wire-names.ts'
 
@@ -34,7 +34,7 @@ export interface IncomingStreamsOptions<M> {
   readonly clock: Clock
   readonly log: Logger
   readonly limits: PeerLimits
-  readonly counts: PeerCounts
+  readonly counts: PeerStatsTable
   readonly onMessages: (from: bigint, messages: readonly M[]) => void
   /** Called when a member has opened a stream to this member. */
   readonly onHandshake: (handshake: Handshake, remoteAddress: string | undefined) => void

@@ -269,7 +269,7 @@ export class OutgoingStream {
     const onData = (chunk: Buffer): void => {
       if (this.#state !== open) return
       try {
-        reader.take(chunk)
+        reader.feed(chunk)
       } catch (error) {
         if (!(error instanceof FrameError)) throw error
         this.#dropConnection(open, error.message)

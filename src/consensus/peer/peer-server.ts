@@ -24,7 +24,7 @@ import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { handshakeRecord, rejectedFields } from '../../platform/io/handshake-failure.ts'
 import { listen } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { guardTlsServer } from '../../platform/tls/accept.ts'
+import { installTlsChecks } from '../../platform/tls/accept.ts'
 import { handshakeTimeoutMs } from '../../platform/tls/context.ts'
 import type { PeerRejection } from './handshake.ts'
 import type { PeerTls } from './peer-tls.ts'
@@ -187,7 +187,7 @@ export class PeerServer {
         this.#certificateChecks.set(socket, verdict)
       }
     })
-    guardTlsServer(server, { options: () => tls.server(), verifyClient: tls.verifyClient, onRejected: reject })
+    installTlsChecks(server, { options: () => tls.server(), verifyClient: tls.verifyClient, onRejected: reject })
     return server
   }
 

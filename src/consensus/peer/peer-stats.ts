@@ -55,7 +55,7 @@ export function newPeerStats(id: bigint): PeerStats {
 }
 
 /** The counters of all peers, created on first use. */
-export class PeerCounts {
+export class PeerStatsTable {
   readonly #stats = new Map<bigint, PeerStats>()
   /** Counters for connections and calls that did not identify their sender. */
   readonly unidentified = newPeerStats(0n)

@@ -90,7 +90,7 @@ export class Peer {
     return this.#streams[kind].send(frame)
   }
 
-  moveTo(urls: readonly string[]): void {
+  setUrls(urls: readonly string[]): void {
     if (urls.join() === this.#urls.join()) return
     this.#urls = urls
     this.#movedUrls = []

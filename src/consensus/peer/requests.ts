@@ -14,7 +14,7 @@ import { malformed, parseHandshake } from './handshake.ts'
 import { BodyBudgetExceeded, discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { rejectRequest } from './peer-server.ts'
-import type { PeerCounts } from './peer-stats.ts'
+import type { PeerStatsTable } from './peer-stats.ts'
 import type { PeerAuthenticator } from './proof.ts'
 import { receiveSnapshot } from './snapshot-receive.ts'
 import { callPath, clusterHeader, reasonHeader, snapshotPath } from './wire-names.ts'
@@ -26,7 +26,7 @@ export interface PeerRequestsOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly limits: PeerLimits
-  readonly counts: PeerCounts
+  readonly counts: PeerStatsTable
   readonly handlers: Pick<PeerHandlers<unknown>, 'members' | 'versions' | 'rpc' | 'onSnapshot' | 'onSnapshotReceived'>
 }
 
@@ -109,7 +109,7 @@ export class PeerRequests {
   async #handleCall(
     request: IncomingMessage,
     response: ServerResponse,
-    { call, from, stats }: { call: PeerRpc; from: bigint; stats: ReturnType<PeerCounts['of']> },
+    { call, from, stats }: { call: PeerRpc; from: bigint; stats: ReturnType<PeerStatsTable['of']> },
   ): Promise<void> {
     const { clock, limits, log, proofs } = this.#options
     const disconnect = new AbortController()

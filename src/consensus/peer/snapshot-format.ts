@@ -19,11 +19,11 @@ export class SnapshotWriter {
   readonly #hash = createHash('sha256')
 
   /** Returns the length prefix to send before `part`, and adds both to the digest. */
-  head(part: Buffer): Buffer {
-    const head = Buffer.allocUnsafe(lengthBytes)
-    head.writeUInt32LE(part.length)
-    this.#hash.update(head).update(part)
-    return head
+  encodeLengthPrefix(part: Buffer): Buffer {
+    const encodeLengthPrefix = Buffer.allocUnsafe(lengthBytes)
+    encodeLengthPrefix.writeUInt32LE(part.length)
+    this.#hash.update(encodeLengthPrefix).update(part)
+    return encodeLengthPrefix
   }
 
   /** Returns the terminator and the digest. Nothing may follow them. */
@@ -59,7 +59,7 @@ export class SnapshotReader {
    * Returns the parts that `chunk` completes: first the metadata, then the snapshot's chunks.
    * @throws SnapshotError
    */
-  take(chunk: Buffer): Buffer[] {
+  feed(chunk: Buffer): Buffer[] {
     const parts: Buffer[] = []
     let at = 0
     while (at < chunk.length) {

@@ -75,7 +75,7 @@ async function* readParts(
       waiting.sinceMs = undefined
       if (done === true) break
       onBytes(value.length)
-      yield* reader.take(value)
+      yield* reader.feed(value)
     }
   } finally {
     await chunks.return?.()

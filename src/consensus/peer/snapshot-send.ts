@@ -64,7 +64,7 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   const writer = new SnapshotWriter()
   /** Returns false if a response or an error has already arrived. */
   const send = async (part: Buffer): Promise<boolean> => {
-    const head = writer.head(part)
+    const head = writer.encodeLengthPrefix(part)
     options.onBytes(head.length + part.length)
     request.cork()
     request.write(head)

@@ -27,7 +27,7 @@ import { Peer } from './peer.ts'
 import { type CallOptions, PeerCallError, PeerClient } from './peer-client.ts'
 import { type PeerLimits, peerLimitsDefault } from './peer-limits.ts'
 import { type BoundAddress, PeerServer } from './peer-server.ts'
-import { PeerCounts, type PeerStats } from './peer-stats.ts'
+import { type PeerStats, PeerStatsTable } from './peer-stats.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { isPeerUrl, parsePeerUrl } from './peer-url.ts'
 import { PeerAuthenticator } from './proof.ts'
@@ -63,7 +63,7 @@ export class PeerTransport<M> {
   readonly #server: PeerServer
   readonly #client: PeerClient
   readonly #proofs: PeerAuthenticator
-  readonly #counts = new PeerCounts()
+  readonly #counts = new PeerStatsTable()
   readonly #peers = new Map<bigint, Peer>()
   /** Peers that have connected but are not in the known membership. */
   readonly #unknown = new Set<bigint>()
@@ -294,7 +294,7 @@ export class PeerTransport<M> {
   #setPeer(id: bigint, urls: readonly string[]): void {
     const known = this.#peers.get(id)
     if (known !== undefined) {
-      known.moveTo(urls)
+      known.setUrls(urls)
       return
     }
     const { clock, entropy, log, handlers } = this.#options

@@ -243,6 +243,6 @@ export async function ignoreStatus<T>(codes: readonly number[], call: Promise<T>
 }
 
 /** Returns true if the write succeeds, and false on a conflict: another client updated or created the object first. */
-export async function orConflict(call: Promise<unknown>): Promise<boolean> {
+export async function succeedsUnlessConflict(call: Promise<unknown>): Promise<boolean> {
   return (await ignoreStatus([409], call)) !== undefined
 }

@@ -12,7 +12,7 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
-import { issue, type KeyPair } from '../../platform/io/x509.ts'
+import { issueKeyPair, type KeyPair } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Notice } from './actions.ts'
 import type { Kube, KubeSecret, KubeSecrets } from './kube.ts'
@@ -125,14 +125,20 @@ export class CertificateKeeper {
     const { statefulSet, entropy, lives } = this.#options
     // Each CA needs a unique subject, because two CAs are trusted at the same time during a rotation.
     const subject = `CN=${statefulSet} ${side} authority ${entropy.bytes(4).toString('hex')}`
-    return issue({ subject, ...this.#validity(lives.authorityMs), purposes: ['authority'] })
+    return issueKeyPair({ subject, ...this.#validity(lives.authorityMs), purposes: ['authority'] })
   }
 
   #issueCertificate(side: CertificateSide, hosts: readonly string[], issuer: KeyPair | undefined): Promise<KeyPair> {
     const { statefulSet, lives } = this.#options
     const validity = this.#validity(lives.certificateMs)
     const purposes = ['server', 'client'] as const
-    return issue({ subject: `CN=${statefulSet}-${side}`, ...validity, purposes, hosts, ...(issuer && { issuer }) })
+    return issueKeyPair({
+      subject: `CN=${statefulSet}-${side}`,
+      ...validity,
+      purposes,
+      hosts,
+      ...(issuer && { issuer }),
+    })
   }
 
   #validity(lifetimeMs: number): { readonly notBefore: Date; readonly notAfter: Date } {

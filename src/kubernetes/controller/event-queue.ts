@@ -6,7 +6,7 @@
 import { V1MicroTime } from '@kubernetes/client-node'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { type ApiConnection, ApiError, orConflict } from './api-connection.ts'
+import { type ApiConnection, ApiError, succeedsUnlessConflict } from './api-connection.ts'
 import type { KubeEvent } from './kube.ts'
 
 export interface EventQueueOptions {
@@ -65,7 +65,7 @@ export class EventQueue {
     const { api, clock } = this.#options
     for (let attempt = 1; !this.#stopping.signal.aborted; attempt++) {
       try {
-        await orConflict(api.call('createEvent', { body }))
+        await succeedsUnlessConflict(api.call('createEvent', { body }))
         return
       } catch (error) {
         if (error instanceof ApiError || attempt === maxAttempts || this.#stopping.signal.aborted) throw error

@@ -12,7 +12,7 @@ import { defined } from '../../base/assert.ts'
 import { parsePodName } from '../../base/stateful-set-pod.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { ApiConnection, type ApiConnectionOptions, ignoreStatus, orConflict } from './api-connection.ts'
+import { ApiConnection, type ApiConnectionOptions, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
 import type {
@@ -28,7 +28,7 @@ import type {
   VolumeSpec,
 } from './kube.ts'
 import { kubeLease } from './kube-lease.ts'
-import { toClaim, toPod, toSet } from './kube-objects.ts'
+import { toClaim, toKubeSet, toPod } from './kube-objects.ts'
 import type { LeaseClient } from './lease.ts'
 import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix } from './membership-map.ts'
 import { copySet, recreateSet } from './recreate-set.ts'
@@ -78,7 +78,7 @@ export class KubeClient implements Kube, KubeSecrets {
       keep: (set: V1StatefulSet) => {
         // The pods are listed again only if the selector differs from the current one.
         this.#pods.select(podSelector(set))
-        return toSet(set)
+        return toKubeSet(set)
       },
     })
     this.#pods = new Informer({
@@ -119,7 +119,7 @@ export class KubeClient implements Kube, KubeSecrets {
 
   async readSet(): Promise<KubeSet | undefined> {
     const set = await ignoreStatus([404], this.#api.call<V1StatefulSet>('readSet', { name: this.#name }))
-    return set && toSet(set)
+    return set && toKubeSet(set)
   }
 
   async readMembership(): Promise<KubeMembership | undefined> {
@@ -142,7 +142,7 @@ export class KubeClient implements Kube, KubeSecrets {
     const before = defined(this.#stored.get(previous), 'the ConfigMap is read before it is updated')
     // While the ConfigMap holds the copy of the StatefulSet, it must outlive the original.
     const metadata = getSavedSet(data) === undefined ? before.metadata : { ...before.metadata, ownerReferences: [] }
-    return orConflict(this.#api.call('updateMembership', { name, body: { ...before, metadata, data } }))
+    return succeedsUnlessConflict(this.#api.call('updateMembership', { name, body: { ...before, metadata, data } }))
   }
 
   async readSecret(name: string): Promise<KubeSecret | undefined> {
@@ -158,7 +158,7 @@ export class KubeClient implements Kube, KubeSecrets {
     const { type = 'kubernetes.io/tls', data: stringData, annotations } = content
     if (previous === undefined) return this.#create('createSecret', { name, annotations }, { type, stringData })
     const body = { metadata: { resourceVersion: previous.version, annotations }, stringData }
-    return orConflict(this.#api.call('updateSecret', { name, body }))
+    return succeedsUnlessConflict(this.#api.call('updateSecret', { name, body }))
   }
 
   async scaleSet({ from, to }: { readonly from: number; readonly to: number }): Promise<boolean> {
@@ -189,7 +189,7 @@ export class KubeClient implements Kube, KubeSecrets {
 
   growClaim({ name, version }: KubeClaim, storage: string): Promise<boolean> {
     const body = { metadata: { resourceVersion: version }, spec: { resources: { requests: { storage } } } }
-    return orConflict(this.#api.call('growClaim', { name, body }))
+    return succeedsUnlessConflict(this.#api.call('growClaim', { name, body }))
   }
 
   async annotateSet(annotations: Readonly<Record<string, string>>): Promise<void> {
@@ -210,7 +210,7 @@ export class KubeClient implements Kube, KubeSecrets {
     const ownerReferences = await this.#owners()
     if (ownerReferences === undefined) return false
     const body = { metadata: { ...metadata, labels: membershipLabels, ownerReferences }, ...content }
-    return orConflict(this.#api.call(call, { body }))
+    return succeedsUnlessConflict(this.#api.call(call, { body }))
   }
 
   /**

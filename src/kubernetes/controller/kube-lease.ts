@@ -2,7 +2,7 @@
 import { type V1Lease, V1MicroTime } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
 import type { Clock } from '../../platform/io/clock.ts'
-import { type ApiConnection, ignoreStatus, orConflict } from './api-connection.ts'
+import { type ApiConnection, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
 import type { LeaseClient, LeaseRecord } from './lease.ts'
 
 export function kubeLease(api: ApiConnection, name: string, clock: Clock): LeaseClient {
@@ -30,9 +30,12 @@ export function kubeLease(api: ApiConnection, name: string, clock: Clock): Lease
         renewTime: now,
         ...(previous?.holder === lease.holder ? {} : { acquireTime: now }),
       }
-      if (previous === undefined) return orConflict(api.call('createLease', { body: { metadata: { name }, spec } }))
+      if (previous === undefined)
+        return succeedsUnlessConflict(api.call('createLease', { body: { metadata: { name }, spec } }))
       const before = defined(stored.get(previous), 'the Lease is read before it is updated')
-      return orConflict(api.call('updateLease', { name, body: { ...before, spec: { ...before.spec, ...spec } } }))
+      return succeedsUnlessConflict(
+        api.call('updateLease', { name, body: { ...before, spec: { ...before.spec, ...spec } } }),
+      )
     },
   }
 }

@@ -7,7 +7,7 @@ function toEpochMs(value: Date | string | undefined): number | undefined {
   return value === undefined ? undefined : new Date(value).getTime()
 }
 
-export function toSet({ metadata, spec, status }: V1StatefulSet): KubeSet {
+export function toKubeSet({ metadata, spec, status }: V1StatefulSet): KubeSet {
   return {
     uid: metadata?.uid ?? '',
     createdMs: toEpochMs(metadata?.creationTimestamp) ?? 0,

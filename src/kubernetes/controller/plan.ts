@@ -95,12 +95,12 @@ export function withLeaderRejection(observed: ObservedState, planned: Plan, ordi
     activity === undefined || /\d/.test(why)
       ? ''
       : `; ${activity.active.size} of ${activity.voters.length} voters are active`
-  const { held, notices } = scaleHeld(ordinal, 'changed', `the leader rejected the change: ${why}${counts}`)
+  const { held, notices } = blockForQuorum(ordinal, 'changed', `the leader rejected the change: ${why}${counts}`)
   const result = { ...planned, step: undefined, held, notices: [...planned.notices, ...notices] }
   return { ...result, conditions: computeConditions(observed, result) }
 }
 
-function scaleHeld(ordinal: number, action: string, text: string): { held: BlockedStep; notices: Notice[] } {
+function blockForQuorum(ordinal: number, action: string, text: string): { held: BlockedStep; notices: Notice[] } {
   const notice = warning('ScaleHeld', `${ordinal}/${text}`, `pod ${ordinal} cannot be ${action} now: ${text}`)
   return { held: { reason: 'quorum', slot: ordinal, text }, notices: [notice] }
 }
@@ -233,7 +233,7 @@ function grow(context: PlanContext): Decision | undefined {
   const learners = cluster.members.filter(({ isLearner }) => isLearner).length
   const text = checkLearnerAddition(voters, learners)
   if (text !== undefined && learners > 0) return { held: { reason: 'learner', slot: vacant.ordinal, text } }
-  if (text !== undefined) return scaleHeld(vacant.ordinal, 'added', text)
+  if (text !== undefined) return blockForQuorum(vacant.ordinal, 'added', text)
   const step: Step = {
     kind: 'addLearner',
     slot: vacant.ordinal,
@@ -277,7 +277,7 @@ function promote({ cluster, voters }: PlanContext, { ordinal }: PodView, memberI
   const lagReason = checkLearnerCaughtUp(standing.get(memberId), { commit, lastIndex })
   if (lagReason !== undefined) return { held: { reason: 'catchUp', slot: ordinal, text: lagReason } }
   const text = checkPromotionQuorum(voters)
-  if (text !== undefined) return scaleHeld(ordinal, 'promoted', text)
+  if (text !== undefined) return blockForQuorum(ordinal, 'promoted', text)
   return { step: { kind: 'promote', slot: ordinal, memberId, expected: cluster.digest } }
 }
 
@@ -290,7 +290,7 @@ function remove(context: PlanContext, { ordinal, member }: PodView, cause: Remov
   if (text === undefined) {
     return { step: { kind: 'remove', slot: ordinal, memberId: member.id, cause, expected: cluster.digest } }
   }
-  return scaleHeld(ordinal, `removed (${cause})`, text)
+  return blockForQuorum(ordinal, `removed (${cause})`, text)
 }
 
 /** Transfers leadership to the active voter with the lowest desired ordinal, and waits if there is none. */
@@ -306,7 +306,7 @@ function moveLeader({ cluster, set, pods, voters }: PlanContext, from: PodView):
   if (transferee?.member !== undefined)
     return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
   const text = `it is the leader, and no remaining voter is active among ${cluster.members.length} members`
-  return scaleHeld(from.ordinal, 'removed (scaleDown)', text)
+  return blockForQuorum(from.ordinal, 'removed (scaleDown)', text)
 }
 
 // --- classification and summary ---

@@ -9,7 +9,7 @@
  */
 import type { V1StatefulSet } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
-import { type ApiConnection, ignoreStatus, orConflict } from './api-connection.ts'
+import { type ApiConnection, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
 import type { Recreation, VolumeSpec } from './kube.ts'
 
 type Api = Pick<ApiConnection, 'call'>
@@ -35,8 +35,8 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
   if (volume.storageClass !== '') spec.storageClassName = volume.storageClass
   // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks that
   // only after authorization, validation and admission, so the conflict shows that the real create would succeed.
-  await orConflict(api.call('createSet', { query: { dryRun: 'All' }, body: asNew(copy) }))
-  await orConflict(api.call('deleteSet', { name, body: { ...deletion(copy), dryRun: ['All'] } }))
+  await succeedsUnlessConflict(api.call('createSet', { query: { dryRun: 'All' }, body: asNew(copy) }))
+  await succeedsUnlessConflict(api.call('deleteSet', { name, body: { ...deletion(copy), dryRun: ['All'] } }))
   return JSON.stringify(copy)
 }
 
@@ -45,7 +45,7 @@ export async function recreateSet(api: Api, name: string, saved: string): Promis
   const copy = JSON.parse(saved) as V1StatefulSet
   const live = await ignoreStatus([404], api.call<V1StatefulSet>('readSet', { name }))
   if (live === undefined) {
-    await orConflict(api.call('createSet', { body: asNew(copy) }))
+    await succeedsUnlessConflict(api.call('createSet', { body: asNew(copy) }))
     return 'underWay'
   }
   const { uid, resourceVersion, managedFields } = copy.metadata ?? {}

@@ -40,14 +40,14 @@ function findMismatches(observed: ObservedState, pods: readonly PodView[]): Clai
     const { claim } = view.seen
     if (wanted === undefined || !view.wanted || claim === undefined) return []
     if (isSatisfied(claim, wanted)) return []
-    const growth: Step | undefined = needsOtherRequest(claim, wanted.size)
+    const growth: Step | undefined = needsResize(claim, wanted.size)
       ? { kind: 'growClaim', slot: view.ordinal, claim, size: wanted.size }
       : undefined
     // Recognize a storage class without expansion by the message of the PersistentVolumeClaimResize admission plugin.
     // The status code is not enough: an exceeded quota has the same code, and a new volume would not help with that.
     const cannotExpand = getRejectionReason(observed, growth)?.includes('must support resize') === true
     const replaceReason =
-      describeKindMismatch(claim.volume, wanted) ??
+      describeClassOrModeMismatch(claim.volume, wanted) ??
       (cannotExpand ? `its class cannot expand it to ${wanted.size}` : undefined)
     return [{ view, claim, wanted, replaceReason, growth }]
   })
@@ -70,7 +70,7 @@ function isInfeasible({ expansion }: KubeClaim): boolean {
  * True if the claim's requested size should be changed to `size`: the request is smaller, or it is larger and
  * infeasible. Kubernetes accepts a lower request only if it is still above the volume's capacity.
  */
-function needsOtherRequest(claim: KubeClaim, size: string): boolean {
+function needsResize(claim: KubeClaim, size: string): boolean {
   if (claim.capacity === undefined || claim.deleting || !isSmaller(claim.capacity, size)) return false
   return isSmaller(claim.volume.size, size) || (isInfeasible(claim) && isSmaller(size, claim.volume.size))
 }
@@ -81,7 +81,7 @@ function grownSize(claim: KubeClaim): string {
 }
 
 function fits(volume: VolumeSpec, wanted: VolumeSpec): boolean {
-  return describeKindMismatch(volume, wanted) === undefined && !isSmaller(volume.size, wanted.size)
+  return describeClassOrModeMismatch(volume, wanted) === undefined && !isSmaller(volume.size, wanted.size)
 }
 
 /** True if the claim has grown beyond the desired size, so that its data may not fit into a new volume. */
@@ -93,7 +93,7 @@ function isSmaller(size: string, than: string): boolean {
   return parseQuantity(size) < parseQuantity(than)
 }
 
-function describeKindMismatch(volume: VolumeSpec, wanted: VolumeSpec): string | undefined {
+function describeClassOrModeMismatch(volume: VolumeSpec, wanted: VolumeSpec): string | undefined {
   if (wanted.storageClass !== '' && volume.storageClass !== wanted.storageClass) {
     return `its class is ${volume.storageClass || '(none)'}, not ${wanted.storageClass}`
   }

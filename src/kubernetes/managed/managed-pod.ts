@@ -176,7 +176,7 @@ export class ManagedPod {
     const intentPoll = clock.every(intentPollMs, () => {
       void this.#queryIntent().then((response) => {
         if (response !== undefined && response.intent !== 'restart') {
-          onRestart(`this pod is not wanted: ${response.intent}`)
+          onRestart(`this pod is no longer needed: ${response.intent}`)
         }
       }) // never rejects
     })
@@ -346,7 +346,7 @@ export class ManagedPod {
   }
 
   /** Call after the termination signal. Resolves when the process may exit. */
-  async linger(): Promise<'stop' | 'removed'> {
+  async delayShutdown(): Promise<'stop' | 'removed'> {
     this.#shutdownDelayReason = ''
     const { host, graceMs, leaveTimeoutMs } = this.#options
     await this.#host?.running?.leadership.stepDown()
@@ -418,7 +418,7 @@ export class ManagedPod {
     const member = this.#host?.running
     if (member === undefined) return
     try {
-      await member.cluster.changes.make({ kind: MemberChangeKind.REMOVE, memberId: member.memberId })
+      await member.cluster.changes.execute({ kind: MemberChangeKind.REMOVE, memberId: member.memberId })
     } catch (error) {
       this.#options.host.logger.warn('cannot remove this member now; it remains a voter', { error })
     }

@@ -37,7 +37,7 @@ async function withUnsharedPort(attempt: () => Promise<void>): Promise<void> {
     try {
       return await attempt()
     } catch (error) {
-      if (left === 0 || !/EADDRINUSE|a connection of this machine/.test(String(error))) throw error
+      if (left === 0 || !/EADDRINUSE|an outgoing connection/.test(String(error))) throw error
     }
   }
 }
@@ -73,7 +73,7 @@ test('a self-connection is detected', (t) =>
 test('a port that is never released is reported with a remedy', async (t) => {
   const { port } = await connectionTo(t, await served(t))
   const noWait = { onWait: assert.fail, timeoutMs: 0 }
-  await assert.rejects(listen(createServer(), { host, port }, noWait), /a connection of this machine.*choose a port/)
+  await assert.rejects(listen(createServer(), { host, port }, noWait), /an outgoing connection.*choose a port/)
 })
 
 test('listen fails immediately if another server is listening on the port', async (t) => {

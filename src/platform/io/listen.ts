@@ -40,7 +40,7 @@ export async function listen(server: Server, at: ListenOptions, options: ListenR
       }
       if (performance.now() >= untilMs) {
         const advice = 'choose a port outside of net.ipv4.ip_local_port_range, or reserve it there'
-        throw new Error(`a connection of this machine uses the port: ${advice}`)
+        throw new Error(`an outgoing connection uses the port: ${advice}`)
       }
       if (!notified) options.onWait()
       notified = true

@@ -40,5 +40,5 @@ test('systemd-notify is used if Python is missing', { skip: notifySocketMissing 
 
 test('if every method fails, the error lists each reason', async (t) => {
   environment(t, { NOTIFY_SOCKET: '/nowhere', PATH: '/nowhere' })
-  await assert.rejects(notifySystemd('READY=1'), /^Error: python3 is not there; .*systemd-notify is not there$/)
+  await assert.rejects(notifySystemd('READY=1'), /^Error: python3 was not found; .*systemd-notify was not found$/)
 })

@@ -54,7 +54,7 @@ export async function notifySystemd(state: string): Promise<NotifySender> {
       await send()
       return sender
     } catch (error) {
-      failures.push(errorCode(error) === 'ENOENT' ? `${program} is not there` : `${program}: ${errorMessage(error)}`)
+      failures.push(errorCode(error) === 'ENOENT' ? `${program} was not found` : `${program}: ${errorMessage(error)}`)
     }
   }
   throw new Error(failures.join('; '))
@@ -99,7 +99,7 @@ function run(program: string, args: readonly string[], onMessage?: (message: unk
       // The last line of a Python traceback describes the error.
       const lastLine = stderrText.trim().split('\n').at(-1) ?? ''
       if (code === 0) resolve()
-      else reject(new Error(lastLine === '' ? `ended with ${signal ?? code}` : lastLine))
+      else reject(new Error(lastLine === '' ? `exited with ${signal ?? code}` : lastLine))
     })
   })
 }

@@ -36,7 +36,7 @@ const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
  * Generates a key and its certificate.
  * @throws Error if the issuer is unusable
  */
-export async function issue(options: IssueOptions): Promise<KeyPair> {
+export async function issueKeyPair(options: IssueOptions): Promise<KeyPair> {
   const { subject, notBefore, notAfter, purposes, hosts = [], issuer } = options
   const x509 = await loadX509()
   const keys: webcrypto.CryptoKeyPair = await crypto.subtle.generateKey(keyKind, true, ['sign', 'verify'])

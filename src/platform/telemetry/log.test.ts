@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { createLogger, createLoggerTo, type Fields, type Level, type LogFormat } from './log.ts'
+import { createLogger, createLoggerTo, type Level, type LogFormat, type LogLineFields } from './log.ts'
 import { DescriptorSink } from './log-sink.ts'
 
 /** 2026-11-20T22:24:08.466455Z, within the precision of a double. */
@@ -28,7 +28,7 @@ test("a line is one JSON object with etcd's keys in etcd's order", () => {
   )
 })
 
-const fieldRows: { name: string; fields: Fields; want: string }[] = [
+const fieldRows: { name: string; fields: LogLineFields; want: string }[] = [
   { name: 'undefined is omitted', fields: { a: undefined, b: 1 }, want: '"b":1' },
   {
     name: 'a bigint keeps all of its digits',

@@ -19,7 +19,7 @@ const rank: { readonly [level in Level]: number } = { debug: 0, info: 1, warn: 2
  * The fields of a log line, named in kebab-case. Undefined fields are omitted. A bigint is written in decimal (pass IDs
  * as hex strings), an Error as its message and causes, and a Buffer in base64.
  */
-export type Fields = { readonly [name: string]: unknown }
+export type LogLineFields = { readonly [name: string]: unknown }
 
 /** As in etcd, this many identical lines (same level and message) per second are written, and then every hundredth. */
 const equalLinesMax = 100
@@ -38,9 +38,9 @@ export class Logger {
   readonly #target: Target
   readonly #caller: string
   readonly #name: string | undefined
-  readonly #fields: Fields | undefined
+  readonly #fields: LogLineFields | undefined
 
-  constructor(target: Target, caller: string, name?: string, fields?: Fields) {
+  constructor(target: Target, caller: string, name?: string, fields?: LogLineFields) {
     this.#target = target
     this.#caller = caller
     this.#name = name
@@ -66,32 +66,32 @@ export class Logger {
    * @param options.name the subsystem, written as `logger` (etcd uses this for `raft`)
    * @param options.fields added to every line, before the line's own fields
    */
-  child(caller: string, options: { readonly name?: string; readonly fields?: Fields } = {}): Logger {
+  child(caller: string, options: { readonly name?: string; readonly fields?: LogLineFields } = {}): Logger {
     const fields = options.fields === undefined ? this.#fields : { ...this.#fields, ...options.fields }
     return new Logger(this.#target, caller, options.name ?? this.#name, fields)
   }
 
-  debug(msg: string, fields?: Fields): void {
+  debug(msg: string, fields?: LogLineFields): void {
     this.#write('debug', msg, fields)
   }
 
-  info(msg: string, fields?: Fields): void {
+  info(msg: string, fields?: LogLineFields): void {
     this.#write('info', msg, fields)
   }
 
-  warn(msg: string, fields?: Fields): void {
+  warn(msg: string, fields?: LogLineFields): void {
     this.#write('warn', msg, fields)
   }
 
-  error(msg: string, fields?: Fields): void {
+  error(msg: string, fields?: LogLineFields): void {
     this.#write('error', msg, fields)
   }
 
-  panic(msg: string, fields?: Fields): void {
+  panic(msg: string, fields?: LogLineFields): void {
     this.#write('panic', msg, fields)
   }
 
-  fatal(msg: string, fields?: Fields): void {
+  fatal(msg: string, fields?: LogLineFields): void {
     this.#write('fatal', msg, fields)
   }
 
@@ -100,11 +100,11 @@ export class Logger {
     this.#target.sink.close()
   }
 
-  #write(level: Level, msg: string, fields: Fields | undefined): void {
+  #write(level: Level, msg: string, fields: LogLineFields | undefined): void {
     const target = this.#target
     if (rank[level] < rank[target.level]) return
     const wallMs = target.wallMs()
-    if (level !== 'fatal' && !shouldSample(target, level, msg, wallMs)) return
+    if (level !== 'fatal' && !passesSampling(target, level, msg, wallMs)) return
     const all = this.#fields === undefined ? fields : { ...this.#fields, ...fields }
     target.sink.write(
       target.format({
@@ -124,7 +124,7 @@ export class Logger {
  * True if this line should be written, given how many identical lines preceded it. The counters reset every second,
  * which also bounds their number.
  */
-function shouldSample(target: Target, level: Level, msg: string, wallMs: number): boolean {
+function passesSampling(target: Target, level: Level, msg: string, wallMs: number): boolean {
   const second = Math.floor(wallMs / 1000)
   if (second !== target.samplingSecond) {
     target.samplingSecond = second

@@ -28,7 +28,7 @@ function collect(answers: readonly ExportResult[], limits: Partial<DeliveryLimit
     {
       delayed: ({ message }) => say(`delayed: ${message}`),
       lost: ({ message }) => say(`lost: ${message}`),
-      remarked: (rejected, remark) => say(`rejected ${rejected}: ${remark}`),
+      partialSuccess: (rejected, remark) => say(`rejected ${rejected}: ${remark}`),
     },
     { initialBackoffMs: 1, maxBackoffMs: 1, ...limits },
   )
@@ -70,7 +70,7 @@ test('a pause requested by the collector applies to all requests, even during cl
   delivery.send(Buffer.from('b'))
   await delivery.close()
   assert.deepEqual(sent, ['a'])
-  assert.deepEqual(news.slice(1).sort(), ['lost: busy', 'lost: the collector has asked for a pause'])
+  assert.deepEqual(news.slice(1).sort(), ['lost: busy', 'lost: the collector is throttling exports'])
 })
 
 test('queued spans are bounded in size and age', async () => {

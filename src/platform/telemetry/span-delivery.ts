@@ -32,7 +32,7 @@ export interface DeliveryListener {
   delayed(error: Error): void
   lost(error: Error): void
   /** The collector accepted the request but rejected some spans or, if `rejected` is 0, returned a warning. */
-  remarked(rejected: number, remark: string): void
+  partialSuccess(rejected: number, remark: string): void
 }
 
 interface QueuedRequest {
@@ -90,13 +90,13 @@ export class SpanDelivery {
   }
 
   async #deliver({ request, sinceMs }: QueuedRequest): Promise<void> {
-    let error = new Error('the collector has asked for a pause')
+    let error = new Error('the collector is throttling exports')
     for (let retries = 0; ; retries++) {
       await this.#pause(this.#pausedUntilMs - performance.now())
       if (performance.now() < this.#pausedUntilMs) return this.#listener.lost(error)
       const result = await this.#client.send(request).catch(toPermanentFailure)
       if (result.kind === 'accepted') {
-        if (result.rejected > 0 || result.remark !== '') this.#listener.remarked(result.rejected, result.remark)
+        if (result.rejected > 0 || result.remark !== '') this.#listener.partialSuccess(result.rejected, result.remark)
         return
       }
       error = result.error

@@ -8,7 +8,7 @@
  * `startTracing`.
  */
 import { randomFillSync } from 'node:crypto'
-import type { Fields, Logger } from './log.ts'
+import type { Logger, LogLineFields } from './log.ts'
 import { type EndedSpan, SpanBuffer, type SpanEvent } from './otlp.ts'
 import { type DeliveryListener, SpanDelivery } from './span-delivery.ts'
 
@@ -169,7 +169,7 @@ class DeliveryLog implements DeliveryListener {
     this.#warnThrottled('dropped spans that could not be exported', { error })
   }
 
-  remarked(rejected: number, remark: string): void {
+  partialSuccess(rejected: number, remark: string): void {
     if (remark === this.#remark && remark !== '') return
     const reason = remark === '' ? 'none given' : remark
     const wasLogged =
@@ -179,7 +179,7 @@ class DeliveryLog implements DeliveryListener {
     if (wasLogged) this.#remark = remark
   }
 
-  #warnThrottled(message: string, fields: Fields): boolean {
+  #warnThrottled(message: string, fields: LogLineFields): boolean {
     const nowMs = performance.now()
     if (nowMs < (this.#quietUntilMs.get(message) ?? 0)) return false
     this.#quietUntilMs.set(message, nowMs + warnIntervalMs)

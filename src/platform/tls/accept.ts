@@ -20,7 +20,7 @@ export interface AcceptOptions {
  * Add all `secureConnection` listeners before this call. They then run only for accepted connections, whereas a
  * listener added later would also run for rejected ones.
  */
-export function guardTlsServer(server: Server, { options, verifyClient, onRejected }: AcceptOptions): void {
+export function installTlsChecks(server: Server, { options, verifyClient, onRejected }: AcceptOptions): void {
   let loaded: TlsOptions | undefined
   server.prependListener('connection', (socket: Socket) => {
     rememberAddress(socket)

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { CertificateError, DerReader, type Element, malformed, Tag } from './der.ts'
 import { type NameConstraints, parseNameConstraints } from './name-constraints.ts'
-import { type Names, noNames, parseAlternativeNames } from './names.ts'
+import { type CertificateNames, noNames, parseAlternativeNames } from './names.ts'
 import { type PublicKey, parsePublicKey, type Signature } from './signature.ts'
 
 export interface Certificate extends Extensions {
@@ -27,7 +27,7 @@ interface Extensions {
   /** True if the key usage extension is not empty and lacks keyCertSign. No other key usage is ever checked. */
   readonly forbidsSigningCertificates?: boolean
   readonly extendedKeyUsages: readonly string[]
-  readonly names: Names
+  readonly names: CertificateNames
   readonly encodedNames?: string
   readonly nameConstraints?: NameConstraints
   readonly subjectKeyId?: string

@@ -2,7 +2,7 @@
 import { Agent, type AgentOptions } from 'node:https'
 import { isIP } from 'node:net'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
-import { chainProblem, contextOptions, handshakeTimeoutMs } from './context.ts'
+import { checkChain, contextOptions, handshakeTimeoutMs } from './context.ts'
 import { checkPresentedChain } from './presented-chain.ts'
 import { systemTrustStore, TrustStore } from './trust-store.ts'
 
@@ -36,7 +36,7 @@ export function dialTlsOptions(
   const anchors = ca === undefined ? systemTrustStore() : new TrustStore(ca)
   return {
     ...context,
-    verifyServer: (presented, serverHost) => chainProblem(presented, { anchors, serverHost, nowMs: Date.now() }),
+    verifyServer: (presented, serverHost) => checkChain(presented, { anchors, serverHost, nowMs: Date.now() }),
   }
 }
 

@@ -51,7 +51,7 @@ export const requireClientCertificate = {
  * Verifies the presented certificates. Returns Go's error message if they are rejected, and otherwise undefined.
  * @param furtherProblem an additional check, run only if the chain is valid
  */
-export function chainProblem(
+export function checkChain(
   presented: readonly Buffer[],
   options: VerifyOptions,
   furtherProblem?: (chain: Chain) => string | undefined,

@@ -5,9 +5,9 @@ import { type AddressInfo, connect as connectTcp } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { ca, der, leaf, pairOf, toPem } from '../../../test/support/issue-certificate.ts'
-import { guardTlsServer } from './accept.ts'
+import { installTlsChecks } from './accept.ts'
 import { connectTls, type DialTlsOptions, dialTlsOptions, TlsAgent } from './connect.ts'
-import { chainProblem, contextOptions, requireClientCertificate } from './context.ts'
+import { checkChain, contextOptions, requireClientCertificate } from './context.ts'
 import { TrustStore } from './trust-store.ts'
 
 const root = ca()
@@ -23,9 +23,9 @@ async function serve(t: TestContext, more: ServerOptions = {}) {
     state.served.push((socket as TLSSocket).authorized)
     response.end()
   })
-  guardTlsServer(server, {
+  installTlsChecks(server, {
     options: () => options,
-    verifyClient: (presented) => chainProblem(presented, { anchors: state.anchors, nowMs: Date.now() }),
+    verifyClient: (presented) => checkChain(presented, { anchors: state.anchors, nowMs: Date.now() }),
     onRejected: (_socket, reason) => state.rejected.push(reason),
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -4,11 +4,11 @@
 import { isIP } from 'node:net'
 import { stripPort } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
-import { formatIp, groupNames, isDomain, type Names, uriAuthority } from './names.ts'
+import { type CertificateNames, formatIp, groupNames, isDomain, uriAuthority } from './names.ts'
 
 export interface NameConstraints {
-  readonly permitted: Names
-  readonly excluded: Names
+  readonly permitted: CertificateNames
+  readonly excluded: CertificateNames
 }
 
 /** @throws CertificateError */
@@ -38,8 +38,8 @@ function isNetwork(bytes: Buffer): boolean {
 }
 
 /** Checks the names of a certificate against the constraints of a CA above it. @throws CertificateError */
-export function checkNameConstraints(names: Names, { permitted, excluded }: NameConstraints): void {
-  const check = <T>(what: string, pick: (set: Names) => readonly T[], matches: Matcher<T>): void => {
+export function checkNameConstraints(names: CertificateNames, { permitted, excluded }: NameConstraints): void {
+  const check = <T>(what: string, pick: (set: CertificateNames) => readonly T[], matches: Matcher<T>): void => {
     if (pick(permitted).length > 0 && !pick(permitted).some((subtree) => matches(subtree, false))) {
       throw violation(`${what} is not permitted by any constraint`)
     }

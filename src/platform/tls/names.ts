@@ -4,7 +4,7 @@ import { stripBrackets } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
 
 /** Subject alternative names, or the subtrees of a name constraint. */
-export interface Names {
+export interface CertificateNames {
   readonly dns: readonly string[]
   readonly emails: readonly string[]
   readonly uris: readonly string[]
@@ -14,12 +14,12 @@ export interface Names {
   readonly hasOthers: boolean
 }
 
-export const noNames: Names = { dns: [], emails: [], uris: [], ips: [], hasOthers: false }
+export const noNames: CertificateNames = { dns: [], emails: [], uris: [], ips: [], hasOthers: false }
 
 const nameTags = { emails: Tag.context + 1, dns: Tag.context + 2, uris: Tag.context + 6, ips: Tag.context + 7 }
 
 /** Sorts GeneralName elements (RFC 5280, 4.2.1.6) by type. @throws CertificateError */
-export function groupNames(elements: readonly { readonly tag: number; readonly content: Buffer }[]): Names {
+export function groupNames(elements: readonly { readonly tag: number; readonly content: Buffer }[]): CertificateNames {
   const withTag = (wanted: number): Buffer[] =>
     elements.flatMap(({ tag, content }) => (tag === wanted ? [content] : []))
   const texts = (tag: number): string[] =>
@@ -37,7 +37,7 @@ export function groupNames(elements: readonly { readonly tag: number; readonly c
 }
 
 /** @throws CertificateError */
-export function parseAlternativeNames(extension: DerReader): Names {
+export function parseAlternativeNames(extension: DerReader): CertificateNames {
   const names = groupNames(extension.enter().all((list) => list.element()))
   if (names.ips.some(({ length }) => length !== 4 && length !== 16)) throw malformed('IP address')
   for (const uri of names.uris) {
@@ -61,7 +61,7 @@ export function isDomain(name: string): boolean {
 }
 
 /** Whether the names cover a host name or IP address. The subject's common name never counts (RFC 9525). */
-export function coversHost({ dns, ips }: Names, host: string): boolean {
+export function coversHost({ dns, ips }: CertificateNames, host: string): boolean {
   const address = stripBrackets(host)
   if (isIP(address) !== 0) return ips.some((ip) => formatIp(ip) === canonicalIp(address.replace(/%.*/, '')))
   const name = host.replace(/[A-Z]/g, (letter) => letter.toLowerCase())

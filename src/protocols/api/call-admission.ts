@@ -40,7 +40,7 @@ type OpenStream = ResponseStream<never>
 export class CallAdmission implements CallInterceptor {
   readonly #backend: MemberPort
   readonly #observer: Pick<Observer, 'onClientRequest'>
-  readonly #leaderWatch: LeaderLossMonitor
+  readonly #leaderLossMonitor: LeaderLossMonitor
   /** Maps each long-lived stream to its method path. */
   readonly #longLivedStreams = new Map<OpenStream, string>()
   #stopped = false
@@ -50,7 +50,7 @@ export class CallAdmission implements CallInterceptor {
   constructor(backend: MemberPort, timers: Timers, observer: Pick<Observer, 'onClientRequest'>) {
     this.#backend = backend
     this.#observer = observer
-    this.#leaderWatch = new LeaderLossMonitor(backend, timers)
+    this.#leaderLossMonitor = new LeaderLossMonitor(backend, timers)
   }
 
   unary(definition: MethodDefinition, request: unknown, call: CallContext): RequestError | undefined {
@@ -84,7 +84,7 @@ export class CallAdmission implements CallInterceptor {
   }
 
   #track(definition: MethodDefinition, stream: OpenStream): void {
-    if (requiresLeader(stream)) this.#leaderWatch.add(stream)
+    if (requiresLeader(stream)) this.#leaderLossMonitor.add(stream)
     if (finitePaths.has(definition.path)) return
     this.#longLivedStreams.set(stream, definition.path)
     stream.onEnd(() => this.#longLivedStreams.delete(stream))

@@ -55,7 +55,8 @@ export function kvHandlers(
     rangeStream(request, stream) {
       const wrong = checkRangeStream(request)
       if (wrong !== undefined) return stream.end(wrong)
-      const start = (): void => answers.streamed(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
+      const start = (): void =>
+        answers.startStream(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
       if (request.serializable) return start()
       backend.linearize(stream, (error) => (error === undefined ? start() : stream.end(error)))
     },
@@ -78,7 +79,7 @@ export function kvHandlers(
         backend.propose({ case: 'deleteRange', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)
           const { revision, deleted, prevKvs } = result
-          answers.deleted(call, result, { header: header(backend, revision), deleted, prevKvs })
+          answers.sendDeleteRange(call, result, { header: header(backend, revision), deleted, prevKvs })
         })
       })
     },
@@ -124,7 +125,7 @@ function serveRange(
   long: LargeResponseControls,
 ): void {
   const answer = (read: RangeResult): void => {
-    long.reads.recordResponse(long.answers.range(call, request, read, rangeResponse(backend, read)))
+    long.reads.recordResponse(long.answers.sendRange(call, request, read, rangeResponse(backend, read)))
   }
   const result = backend.keys.range(request, call)
   // The result is usually in memory and is sent synchronously. It is a promise only when values are read from disk.
@@ -138,7 +139,7 @@ function serveReadTxn(
   call: UnaryCall<TxnResponseInit>,
   answers: LargeResponses,
 ): void {
-  const answer = (read: TxnResult): void => answers.txn(call, read, txnResponse(backend, read))
+  const answer = (read: TxnResult): void => answers.sendTxn(call, read, txnResponse(backend, read))
   const result = backend.keys.readTxn(request, call)
   if (result instanceof Promise) result.then(answer).catch((error: unknown) => call.fail(error))
   else answer(result)
@@ -152,7 +153,7 @@ function proposeTxn(
 ): void {
   backend.propose({ case: 'txn', value: request }, call, (error, result) => {
     if (result === undefined) call.fail(error)
-    else answers.txn(call, result, txnResponse(backend, result))
+    else answers.sendTxn(call, result, txnResponse(backend, result))
   })
 }
 

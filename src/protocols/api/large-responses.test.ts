@@ -56,7 +56,7 @@ async function range(
   const request = RangeRequest.create({ key: '\0', rangeEnd: '\0', ...asked })
   const read = await store.range(request)
   const whole = { header: { revision: read.revision }, kvs: read.kvs, more: read.more, count: read.count }
-  return { whole, parts: partsOf((call) => answers.range(call, request, read, whole), connection) }
+  return { whole, parts: partsOf((call) => answers.sendRange(call, request, read, whole), connection) }
 }
 
 /** Reads and merges all chunks as a client would. `between` runs after each chunk. */
@@ -150,7 +150,7 @@ test("unread streamed ranges delay only the same client's next ranges", async ()
   const began: FakeStream<unknown, unknown>[] = []
   const begin = (connection: object): void => {
     const stream = Object.assign(new FakeStream(), { connection })
-    answers.streamed(stream, () => began.push(stream))
+    answers.startStream(stream, () => began.push(stream))
   }
   const [one, other] = [{}, {}]
   for (let i = 0; i < 100; i++) begin(one)
@@ -179,13 +179,13 @@ test('large delete and transaction responses are also sent in chunks', async () 
   const { kvs } = await source.store.range(RangeRequest.create({ key: '\0', rangeEnd: '\0' }))
   const deleted = { revision: 9, deleted: keys, prevKvs: kvs }
   const want = DeleteRangeResponse.decode(DeleteRangeResponse.encode(deleted))
-  const parts = partsOf((call) => source.answers.deleted(call, deleted, deleted))
+  const parts = partsOf((call) => source.answers.sendDeleteRange(call, deleted, deleted))
   assert.deepEqual(await take(DeleteRangeResponse, parts), want)
   const range = (kv: KeyValue) =>
     ({ case: 'responseRange', value: { revision: 9, kvs: [kv], more: false, count: 1 } }) as const
   const result = { revision: 9, succeeded: true, responses: kvs.map(range) }
   const response = { succeeded: true, responses: result.responses.map((one) => ({ response: one })) }
   const wanted = TxnResponse.decode(TxnResponse.encode(response))
-  const txnParts = partsOf((call) => source.answers.txn(call, result, response))
+  const txnParts = partsOf((call) => source.answers.sendTxn(call, result, response))
   assert.deepEqual(await take(TxnResponse, txnParts), wanted)
 })

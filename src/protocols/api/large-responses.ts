@@ -77,14 +77,14 @@ export class LargeResponses {
       if (!call.canceled) runOrFail(call, next)
     }
     const waitForClient = (): void => (call.isBehind === true ? call.whenDrained?.(proceed) : proceed())
-    if (isOverBudget && expected === SizeClass.Unbounded) this.#pinnedBudget.whenCapacity(client, waitForClient)
+    if (isOverBudget && expected === SizeClass.Unbounded) this.#pinnedBudget.whenAvailable(client, waitForClient)
     else waitForClient()
   }
 
   /** Starts a streamed range once there is memory for it, unless the stream has closed by then. */
-  streamed(stream: ResponseStream<unknown>, start: () => void): void {
+  startStream(stream: ResponseStream<unknown>, start: () => void): void {
     const client = getClientKey(stream)
-    this.#pinnedBudget.whenCapacity(client, () => {
+    this.#pinnedBudget.whenAvailable(client, () => {
       if (stream.ended) return
       stream.onEnd(this.#pinnedBudget.reserve(client, streamedBytes))
       start()
@@ -92,7 +92,7 @@ export class LargeResponses {
   }
 
   /** Sends `response`, which contains the keys of `read`. Returns the size of those keys and values. */
-  range(
+  sendRange(
     call: UnaryCall<RangeResponseInit>,
     request: RangeRequest,
     read: RangeResult,
@@ -109,7 +109,7 @@ export class LargeResponses {
   }
 
   /** Sends a delete response, in chunks if it is large. */
-  deleted(
+  sendDeleteRange(
     call: UnaryCall<DeleteRangeResponseInit>,
     { prevKvs }: DeleteRangeResult,
     response: DeleteRangeResponseInit,
@@ -122,7 +122,7 @@ export class LargeResponses {
   }
 
   /** Sends a transaction response, in chunks if it is large. The result of a single operation is never split. */
-  txn(call: UnaryCall<TxnResponseInit>, result: TxnResult, response: TxnResponseInit): void {
+  sendTxn(call: UnaryCall<TxnResponseInit>, result: TxnResult, response: TxnResponseInit): void {
     if (txnBytes(result) < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
     else {
       const { responses = [] } = response

@@ -38,7 +38,7 @@ export class MemoryBudget {
   }
 
   /** Calls `next` as soon as the client may reserve memory, which may be immediately. Waiters run in FIFO order. */
-  whenCapacity(client: object, next: () => void): void {
+  whenAvailable(client: object, next: () => void): void {
     const waiting = this.#waiting.get(client)
     if (waiting !== undefined) waiting.push(next)
     else if (this.hasCapacity(client)) next()

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { Event as Codec, EventType } from '../../generated/mvccpb/kv.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'
-import { sharedEvents } from './shared-events.ts'
+import { toSharedEvents } from './shared-events.ts'
 
 function eventOf(key: string): Event {
   const kv = { key, createRevision: 2, modRevision: 3, version: 2, value: Buffer.from(`of ${key}`), lease: 7n }
@@ -11,16 +11,16 @@ function eventOf(key: string): Event {
 
 test('an event is encoded once for its second watcher and then reused in any message', () => {
   const [a, b, c] = [eventOf('a'), eventOf('b'), eventOf('c')]
-  const [first] = sharedEvents([a, b])
+  const [first] = toSharedEvents([a, b])
   assert.equal(first?.encoded, undefined, 'one watcher: the message encodes it')
-  const [, second] = sharedEvents([c, a])
+  const [, second] = toSharedEvents([c, a])
   assert.ok(second?.encoded !== undefined)
   assert.deepEqual(second.encoded, Codec.encode(first ?? {}))
   assert.deepEqual(Codec.decode(second.encoded).kv, a.kv)
-  assert.equal(sharedEvents([a])[0], second)
+  assert.equal(toSharedEvents([a])[0], second)
 })
 
 test('a delete keeps its type, and an empty list stays empty', () => {
-  assert.equal(sharedEvents([{ ...eventOf('a'), type: 'delete' }])[0]?.type, EventType.DELETE)
-  assert.deepEqual(sharedEvents([]), [])
+  assert.equal(toSharedEvents([{ ...eventOf('a'), type: 'delete' }])[0]?.type, EventType.DELETE)
+  assert.deepEqual(toSharedEvents([]), [])
 })

@@ -6,7 +6,7 @@ import { Event as Codec, type EventInit, EventType } from '../../generated/mvccp
 import type { Event } from '../../state/mvcc/key-value.ts'
 
 /** Converts events to their form in a watch response. */
-export function sharedEvents(events: readonly Event[]): readonly EventInit[] {
+export function toSharedEvents(events: readonly Event[]): readonly EventInit[] {
   return events.map(sharedEvent)
 }
 

@@ -12,7 +12,7 @@ import type { WatchMessage, WatchStream } from '../../state/mvcc/watch-stream.ts
 import type { WatchRequest as HubRequest } from '../../state/mvcc/watcher.ts'
 import { header } from './header.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
-import { sharedEvents } from './shared-events.ts'
+import { toSharedEvents } from './shared-events.ts'
 
 /** The fraction of the interval over which the progress notifications of different streams are spread. */
 const progressJitter = 0.1
@@ -223,7 +223,7 @@ class WatchCall {
       if (this.#stream.ended) return
       const beganMs = this.#timers.nowMs()
       const some = events.slice(at, at + maxEventsPerSlice)
-      const part = at === 0 ? this.#response({ ...message, events: some }) : { events: sharedEvents(some) }
+      const part = at === 0 ? this.#response({ ...message, events: some }) : { events: toSharedEvents(some) }
       parts.push(WatchResponse.encode(part))
       seconds += (this.#timers.nowMs() - beganMs) / 1000
     }
@@ -249,7 +249,7 @@ class WatchCall {
       compactRevision: message.compactRevision,
       cancelReason: message.cancelReason,
       fragment: message.fragment,
-      events: sharedEvents(message.events),
+      events: toSharedEvents(message.events),
     }
   }
 

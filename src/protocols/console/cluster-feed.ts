@@ -36,7 +36,7 @@ const olderText = 'runs a release that does not report to the console'
 export class ClusterFeed {
   readonly #ports: MemberPorts
   readonly #calls: MemberCalls
-  #seen: readonly PolledMember[] = []
+  #polledMembers: readonly PolledMember[] = []
   #latestPoll: Promise<ClusterUpdate> | undefined
   #cachedUntilMs = 0
 
@@ -69,7 +69,9 @@ export class ClusterFeed {
   async #pollCluster(): Promise<ClusterUpdate> {
     const { host, clock } = this.#ports
     const seen = await Promise.all(host.cluster.members().map((member) => this.#pollMember(member)))
-    this.#seen = seen.sort((a, b) => (getMemberDisplayName(a.member) < getMemberDisplayName(b.member) ? -1 : 1))
+    this.#polledMembers = seen.sort((a, b) =>
+      getMemberDisplayName(a.member) < getMemberDisplayName(b.member) ? -1 : 1,
+    )
     const alarms = host.maintenance.alarms().map(({ memberId, alarm }) => ({ memberId, alarm: alarm as AlarmType }))
     const regions = this.#ports.regions?.describe()
     const view = {
@@ -107,7 +109,7 @@ export class ClusterFeed {
 
   async #pollMember(member: MemberInfo): Promise<PolledMember> {
     const { clock } = this.#ports
-    const { samples = [], events = [] } = this.#seen.find((each) => each.member.id === member.id) ?? {}
+    const { samples = [], events = [] } = this.#polledMembers.find((each) => each.member.id === member.id) ?? {}
     const known = { member, endpoint: member.peerUrls[0] ?? '', samples, events, trouble: '', roundTripMs: 0 }
     const startMs = clock.monotonicMs()
     try {

@@ -77,7 +77,7 @@ export class ConsoleApi {
     // Ignore credentials in headers: only the session cookie identifies the caller.
     for (const name of ['authorization', 'grpc-metadata-authorization', 'grpc-metadata-token'])
       delete request.headers[name]
-    const session = this.#sessions.of(request)
+    const session = this.#sessions.find(request)
     if (route === routes.session) return this.#sendSession(response, session)
     if (route === routes.login) return this.#changeSession(response, session, await this.#logIn(response))
     if (route === routes.logout) return this.#changeSession(response, session, undefined)
@@ -90,7 +90,7 @@ export class ConsoleApi {
   /** Closes the response when the session expires or is revoked, even if the response is an idle stream. */
   #closeWithSession(response: ServerResponse, session: UserSession): void {
     session.open.add(response)
-    const timer = this.#options.clock.every(updateMs, () => void this.#sessions.of(response.req))
+    const timer = this.#options.clock.every(updateMs, () => void this.#sessions.find(response.req))
     response.once('close', () => {
       timer.cancel()
       session.open.delete(response)
@@ -107,7 +107,7 @@ export class ConsoleApi {
   }
 
   async #require(response: ServerResponse, need: RequiredPermission): Promise<void> {
-    const reason = await this.#checkPermission(response, this.#sessions.of(response.req), need)
+    const reason = await this.#checkPermission(response, this.#sessions.find(response.req), need)
     if (reason !== undefined) throw loginReasons.has(reason) ? logInFirst : new RequestError(reason)
   }
 
@@ -175,7 +175,7 @@ export class ConsoleApi {
     await this.#require(response, 'authenticated')
     const { revision, compactRevision } = host.summary()
     const oldestRevision = Math.max(1, compactRevision)
-    const answer: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.outline() }
+    const answer: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.downsample() }
     sendJson(response, 200, JSON.stringify(answer))
   }
 

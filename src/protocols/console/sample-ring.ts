@@ -10,31 +10,31 @@ import { type Replication, type Sample, sampleMs } from './messages.ts'
 export const samplesKept = 3_600_000 / sampleMs
 
 /** A snapshot of the summed counts of histograms that share the same bounds, in seconds. */
-export interface Timings {
+export interface HistogramCounts {
   readonly bounds: readonly number[]
   readonly counts: readonly number[]
 }
 
 /** All fields except the lags and `commit` are cumulative since the member started. */
-export interface Reading {
+export interface MetricsReading {
   readonly puts: number
   readonly reads: number
   readonly watchEvents: number
-  readonly requests: Timings
-  readonly disk: Timings
-  readonly peers: Timings
+  readonly requests: HistogramCounts
+  readonly disk: HistogramCounts
+  readonly peers: HistogramCounts
   readonly lag: number
   readonly commit: number
   /** Empty unless the member is a leader. */
   readonly followers: Readonly<Record<string, Pick<Replication, 'lag'>>>
 }
 
-export function sumHistograms(histograms: readonly Histogram[]): Timings {
+export function sumHistograms(histograms: readonly Histogram[]): HistogramCounts {
   const bounds = [...(histograms[0]?.bounds ?? []), Number.POSITIVE_INFINITY]
   return { bounds, counts: bounds.map((_, i) => histograms.reduce((sum, { counts }) => sum + (counts[i] ?? 0), 0)) }
 }
 
-export function p99Ms({ bounds, counts }: Timings, since?: Timings): number | null {
+export function p99Ms({ bounds, counts }: HistogramCounts, since?: HistogramCounts): number | null {
   let count = 0
   const buckets = bounds.map((bound, i) => {
     count += (counts[i] ?? 0) - (since?.counts[i] ?? 0)
@@ -47,13 +47,13 @@ export function p99Ms({ bounds, counts }: Timings, since?: Timings): number | nu
 export class SampleRing {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly #samples: Sample[] = []
-  #last: { readonly reading: Reading; readonly ms: number } | undefined
+  #last: { readonly reading: MetricsReading; readonly ms: number } | undefined
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
     this.#clock = clock
   }
 
-  add(reading: Reading): void {
+  add(reading: MetricsReading): void {
     const last = this.#last
     const ms = this.#clock.monotonicMs()
     this.#last = { reading, ms }

@@ -41,7 +41,7 @@ export class Sessions {
   }
 
   /** Returns the request's session. An expired or revoked session is closed instead. */
-  of(request: IncomingMessage): UserSession | undefined {
+  find(request: IncomingMessage): UserSession | undefined {
     const start = `${this.#cookieName}=`
     const cookie = request.headers.cookie?.split(';').find((each) => each.trim().startsWith(start))
     const session = this.#byId.get(cookie?.trim().slice(start.length) ?? '')
@@ -83,7 +83,7 @@ export class Sessions {
 
   hasPageToken(request: IncomingMessage): boolean {
     const given = Buffer.from(String(request.headers[pageTokenHeader]))
-    const wanted = Buffer.from(this.pageToken(this.of(request)))
+    const wanted = Buffer.from(this.pageToken(this.find(request)))
     return given.length === wanted.length && timingSafeEqual(given, wanted)
   }
 }

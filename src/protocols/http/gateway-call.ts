@@ -21,10 +21,10 @@ import type { JsonText } from './json-text.ts'
 import { UnreadMessages } from './unread-messages.ts'
 
 /** Rechecks the caller's permissions before each message of a stream. If it returns a failure, the stream closes. */
-export type Recheck = () => Failure | undefined
+export type PermissionRecheck = () => Failure | undefined
 
 export interface GatewayCallOptions {
-  readonly recheck: Recheck | undefined
+  readonly recheck: PermissionRecheck | undefined
   readonly timers: Timers
   readonly log: Log
   /** Serializes a response. Stream messages are wrapped in a `result` object. */
@@ -85,7 +85,7 @@ class GatewayCall {
   }
 
   /** True once the call has completed or been cancelled. */
-  protected get over(): boolean {
+  protected get isFinished(): boolean {
     return this.#finished
   }
 
@@ -132,14 +132,14 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
   }
 
   reply(response: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     const body = this.options.toText(response, 'alone')
     this.finish(Code.OK)
     this.wire.respond(200, body)
   }
 
   replyInChunks(chunked: ChunkedResponse<unknown>): void {
-    if (this.over) {
+    if (this.isFinished) {
       chunked.close()
       return
     }
@@ -149,7 +149,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
   }
 
   fail(error: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     const failure = toFailure(error, this.options.log, this.span)
     this.finish(failure.code)
     sendFailure(this.wire, failure)
@@ -171,11 +171,11 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
   #listener: RequestListener<unknown> | undefined
 
   get ended(): boolean {
-    return this.over
+    return this.isFinished
   }
 
   write(response: unknown): boolean {
-    if (this.over) return true
+    if (this.isFinished) return true
     const denial = this.options.recheck?.()
     if (denial !== undefined) {
       this.end(denial)
@@ -186,12 +186,12 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
 
   onDrain(listener: () => void): void {
     this.wire.onDrain(() => {
-      if (!this.over) listener()
+      if (!this.isFinished) listener()
     })
   }
 
   end(error?: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     const failure = error === undefined ? undefined : toFailure(error, this.options.log, this.span)
     this.finish(failure?.code ?? Code.OK)
     if (failure === undefined) this.wire.end(200, undefined)
@@ -203,7 +203,7 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
   }
 
   onEnd(listener: () => void): void {
-    if (this.over) listener()
+    if (this.isFinished) listener()
     else this.#endListeners.push(listener)
   }
 
@@ -213,11 +213,11 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
 
   /** Delivers a client message. Called by the code that reads the request body. */
   deliver(message: unknown): void {
-    if (!this.over) this.#listener?.onMessage(message)
+    if (!this.isFinished) this.#listener?.onMessage(message)
   }
 
   deliverHalfClose(): void {
-    if (!this.over) this.#listener?.onHalfClose()
+    if (!this.isFinished) this.#listener?.onHalfClose()
   }
 
   pause(): void {

@@ -10,7 +10,13 @@ import { parseTimeout } from '../../base/grpc-timeout.ts'
 import { allAtOnce, JsonError, whenReached } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
 import type { HostedMethod, HostedService, Log, Observer, Timers } from '../api/service.ts'
-import { type GatewayCallOptions, GatewayStream, GatewayUnaryCall, type Recheck, sendFailure } from './gateway-call.ts'
+import {
+  type GatewayCallOptions,
+  GatewayStream,
+  GatewayUnaryCall,
+  type PermissionRecheck,
+  sendFailure,
+} from './gateway-call.ts'
 import { WebSocketUpgrader } from './gateway-socket.ts'
 import { type GatewayTransport, HttpTransport } from './gateway-transport.ts'
 import { JsonSplitter, JsonStreamError, JsonTooLongError } from './json-splitter.ts'
@@ -29,7 +35,7 @@ export interface Gateway {
   /** True if the gateway handles this path (`/v3/…`). */
   handlesPath(path: string): boolean
   /** Serves the request, or returns false if the path is not the gateway's. */
-  serve(path: string, request: IncomingMessage, response: ServerResponse, recheck?: Recheck): boolean
+  serve(path: string, request: IncomingMessage, response: ServerResponse, recheck?: PermissionRecheck): boolean
   /** Serves a WebSocket upgrade on a path that the gateway handles. */
   upgrade(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void
 }
@@ -48,7 +54,12 @@ export function createGateway(options: GatewayOptions): Gateway {
     for (const method of service.methods) for (const path of method.definition.rest) methods.set(path, method)
   }
   const sockets = new WebSocketUpgrader(options.maxMessageBytes * jsonExpansion, options.log)
-  const begin = (path: string, httpMethod: string | undefined, wire: GatewayTransport, recheck?: Recheck): void => {
+  const begin = (
+    path: string,
+    httpMethod: string | undefined,
+    wire: GatewayTransport,
+    recheck?: PermissionRecheck,
+  ): void => {
     const method = methods.get(path)
     if (method === undefined) sendFailure(wire, { code: Code.NotFound, message: 'Not Found' })
     else if (httpMethod !== 'POST') sendFailure(wire, { code: Code.Unimplemented, message: 'Method Not Allowed' })
@@ -77,7 +88,7 @@ function serve(
   method: HostedMethod,
   options: GatewayOptions,
   wire: GatewayTransport,
-  recheck: Recheck | undefined,
+  recheck: PermissionRecheck | undefined,
 ): void {
   const { definition } = method
   const { observer, timers, log } = options

@@ -63,13 +63,13 @@ async function unhealthyReason(
 }
 
 /** Resolves to a failure message, or to undefined on success. */
-type Check = (port: HealthPort) => Promise<string | undefined>
+type HealthCheck = (port: HealthPort) => Promise<string | undefined>
 
-const serializableRead: Check = (port) => getReadError(() => port.serializableRead())
+const serializableRead: HealthCheck = (port) => getReadError(() => port.serializableRead())
 
-const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Check>>> = {
+const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, HealthCheck>>> = {
   livez: new Map([['serializable_read', serializableRead]]),
-  readyz: new Map<string, Check>([
+  readyz: new Map<string, HealthCheck>([
     ['data_corruption', async (port) => (isCorrupt(port) ? 'alarm activated: CORRUPT' : undefined)],
     ['serializable_read', serializableRead],
     ['linearizable_read', (port) => getReadError(() => port.linearizableRead())],
@@ -109,7 +109,7 @@ export function serveProbe(
 async function runChecks(
   port: HealthPort,
   probe: 'livez' | 'readyz',
-  checks: readonly (readonly [name: string, check: Check])[],
+  checks: readonly (readonly [name: string, check: HealthCheck])[],
   verbose: boolean,
   response: ServerResponse,
 ): Promise<void> {

@@ -10,14 +10,14 @@ import type { ChunkedResponse } from '../api/service.ts'
  * Short JSON is a string, and long JSON is an iterator that produces pieces on demand. If the iterator yields a
  * promise, data is still being read: wait for the promise before requesting the next piece.
  */
-export type JsonText = string | Iterator<Piece, void>
-export type Piece = string | Promise<void>
+export type JsonText = string | Iterator<JsonPiece, void>
+export type JsonPiece = string | Promise<void>
 
 /** The approximate length of a piece. A single value is never split. */
 const pieceCharacters = 256 * 1024
 
 /** Each `LaterList` is converted to JSON only as its pieces are requested. */
-export function jsonPieces(value: JsonValue): Generator<Piece, void> {
+export function jsonPieces(value: JsonValue): Generator<JsonPiece, void> {
   return coalescePieces(serializeValue(value))
 }
 
@@ -25,12 +25,15 @@ export function jsonPieces(value: JsonValue): Generator<Piece, void> {
  * Serializes a chunked response. It has one large list, and each later chunk adds items to that list.
  * @param toJson must return lists as `LaterList`
  */
-export function chunkedJson<T>(answer: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<Piece, void> {
+export function chunkedJson<T>(
+  answer: ChunkedResponse<T>,
+  toJson: (part: T) => JsonObject,
+): Generator<JsonPiece, void> {
   return coalescePieces(serializeChunks(answer, toJson))
 }
 
 /** Coalesces small strings into pieces of about `pieceCharacters`. */
-export function* coalescePieces(parts: Iterable<Piece>): Generator<Piece, void> {
+export function* coalescePieces(parts: Iterable<JsonPiece>): Generator<JsonPiece, void> {
   let piece = ''
   for (const part of parts) {
     if (typeof part !== 'string') {
@@ -45,7 +48,7 @@ export function* coalescePieces(parts: Iterable<Piece>): Generator<Piece, void> 
   if (piece !== '') yield piece
 }
 
-function* serializeChunks<T>(answer: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<Piece> {
+function* serializeChunks<T>(answer: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<JsonPiece> {
   const first = yield* readNextChunk(answer)
   let before = '{'
   for (const [name, field] of Object.entries(first === undefined ? {} : toJson(first))) {
@@ -61,7 +64,7 @@ function* serializeChunkedList<T>(
   first: LaterList,
   answer: ChunkedResponse<T>,
   listOf: (part: T) => JsonValue | undefined,
-): Generator<Piece> {
+): Generator<JsonPiece> {
   let before = '['
   let list: JsonValue | undefined = first
   for (;;) {
@@ -77,7 +80,7 @@ function* serializeChunkedList<T>(
   yield ']'
 }
 
-function* readNextChunk<T>(answer: ChunkedResponse<T>): Generator<Piece, T | undefined> {
+function* readNextChunk<T>(answer: ChunkedResponse<T>): Generator<JsonPiece, T | undefined> {
   const next = answer.next()
   if (!(next instanceof Promise)) return next
   let part: T | undefined

@@ -25,10 +25,10 @@ function send(response: ServerResponse, status: number, contentType: string, bod
   response.setHeader('x-content-type-options', 'nosniff')
   response.setHeader('content-length', body.length)
   // Closing while the client is still sending could discard the response, so let the client close.
-  if (isStillSent(response.req)) response.shouldKeepAlive = true
+  if (isBodyStillArriving(response.req)) response.shouldKeepAlive = true
   response.end(body)
 }
 
-function isStillSent({ complete, headers }: IncomingMessage): boolean {
+function isBodyStillArriving({ complete, headers }: IncomingMessage): boolean {
   return !complete && (headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0)
 }

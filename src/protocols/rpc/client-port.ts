@@ -24,7 +24,7 @@ import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { handshakeRecord, rejectedFields } from '../../platform/io/handshake-failure.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
-import { guardTlsServer } from '../../platform/tls/accept.ts'
+import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import type { Log } from '../api/service.ts'
 import { Http1Connection } from './http1-connection.ts'
@@ -153,7 +153,7 @@ export class ClientPort {
     const { log, limit = connectionLimits.client } = this.#options
     limit.applyTo(server, log)
     await listen(server, this.#options.reusePort === true ? { ...address, ...reusePort } : address, {
-      onWait: () => log.warn('waiting for the port, which is in use by a connection of this machine', { address: at }),
+      onWait: () => log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
     }).catch(({ message }: Error) => {
       throw new Error(`cannot listen on ${at}: ${message}`)
     })
@@ -226,7 +226,7 @@ export class ClientPort {
         socket.destroy()
       })
     })
-    guardTlsServer(server, { options: () => tls.options(), verifyClient: tls.verifyClient, onRejected })
+    installTlsChecks(server, { options: () => tls.options(), verifyClient: tls.verifyClient, onRejected })
     return server
   }
 

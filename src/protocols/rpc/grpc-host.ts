@@ -34,7 +34,7 @@ export class GrpcHost {
   readonly #injector: ConnectionInjector
   readonly #options: GrpcHostOptions
   readonly #paths: ReadonlySet<string>
-  #others: RequestListener | undefined
+  #httpHandler: RequestListener | undefined
 
   constructor(options: GrpcHostOptions) {
     // grpc-js would print client errors to stderr. The observer counts them instead.
@@ -63,7 +63,7 @@ export class GrpcHost {
     }
     emulateGrpcGo(this.#server, {
       services: new Set(options.services.map(({ name }) => name)),
-      others: () => this.#others,
+      others: () => this.#httpHandler,
     })
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure())
     const minTimeMs = options.keepaliveMinTimeMs ?? keepaliveMinTimeMsDefault
@@ -79,7 +79,7 @@ export class GrpcHost {
 
   /** Sets the handler for non-gRPC requests over TLS. */
   setHttpHandler(listener: RequestListener): void {
-    this.#others = listener
+    this.#httpHandler = listener
   }
 
   /** Sends GOAWAY and rejects new calls. Resolves once all connections have closed. */

@@ -124,7 +124,7 @@ class BridgedStream extends Stream implements ResponseBacklog {
   /** Bytes that the handler holds for the response. */
   #reservedBytes = 0
   /** Body data received before the request started. Bounded by the stream window. */
-  #early: Buffer[] = []
+  #earlyBody: Buffer[] = []
 
   constructor(connection: Connection, id: number, head: RequestHead, http1: Http1Head, ports: BridgePorts) {
     super(connection, id, head)
@@ -163,8 +163,8 @@ class BridgedStream extends Stream implements ResponseBacklog {
       if (!this.localClosed) this.connection.sender.headers(this, [{ name: ':status', value: '100' }], false)
     })
     sent.on('error', () => this.#fail())
-    const early = this.#early
-    this.#early = []
+    const early = this.#earlyBody
+    this.#earlyBody = []
     // Without this, a GET would count as complete although the client may still send a body.
     if (this.head.contentLength < 0 && (early.length > 0 || !this.remoteClosed))
       sent.setHeader('transfer-encoding', 'chunked')
@@ -186,7 +186,7 @@ class BridgedStream extends Stream implements ResponseBacklog {
       return
     }
     if (this.#request === undefined) {
-      if (bytes.length > 0) this.#early.push(bytes)
+      if (bytes.length > 0) this.#earlyBody.push(bytes)
       return
     }
     if (bytes.length > 0) this.#write(this.#request, bytes)

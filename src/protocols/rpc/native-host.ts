@@ -47,7 +47,7 @@ export class NativeHost {
   readonly #connections = new Map<Connection, SocketTransport>()
   readonly #deadlines: Deadlines
   readonly #allWaiting: SharedByteCount = { bytes: 0 }
-  #others: Http1Bridge | undefined
+  #httpBridge: Http1Bridge | undefined
   #dirty: Connection[] = []
   /** The cached time of the current burst, or undefined if it has not been read yet. */
   #nowMs: number | undefined
@@ -121,7 +121,7 @@ export class NativeHost {
 
   /** Sets the handler for non-gRPC requests over TLS. */
   setHttpHandler(listener: RequestListener): void {
-    this.#others = new Http1Bridge(listener, this.#ports.log)
+    this.#httpBridge = new Http1Bridge(listener, this.#ports.log)
   }
 
   /** Sends GOAWAY and rejects new connections. Resolves once all connections have closed. */
@@ -144,10 +144,10 @@ export class NativeHost {
   }
 
   #openStream(connection: Connection, id: number, head: RequestHead, session: GrpcSession, socket: Duplex): Stream {
-    const others = isEncrypted(socket) ? this.#others : undefined
+    const others = isEncrypted(socket) ? this.#httpBridge : undefined
     // Cache the route, so that later requests with the same header block on this connection skip routing.
-    head.meaning ??= this.#routes.read(head, others !== undefined)
-    const meaning = head.meaning as RoutingResult
+    head.routingResult ??= this.#routes.read(head, others !== undefined)
+    const meaning = head.routingResult as RoutingResult
     if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)
     if (meaning.kind === 'other' && others !== undefined) return others.open(connection, id, head, socket, session)
     return new RejectedStream(connection, id, head, meaning as RoutingResult & { readonly kind: 'refused' })

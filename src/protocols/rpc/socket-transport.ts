@@ -12,13 +12,13 @@ import { unsentBytesMax as bodyBytesMax } from './http2/sender.ts'
  */
 const unsentBytesMax = bodyBytesMax + 1024 * 1024
 /** Time for the client to read our GOAWAY. If we closed while it was still sending, TCP would reset the connection. */
-const lingerMs = 1_000
+const closeDelayMs = 1_000
 
 export class SocketTransport implements Transport {
   readonly #socket: Duplex
   readonly #timers: Timers
   readonly #log: Log
-  #linger: Timer | undefined
+  #closeTimer: Timer | undefined
   /** True while reading is paused because too much is unsent. */
   #full = false
   #throttleTimer: Timer | undefined
@@ -48,7 +48,7 @@ export class SocketTransport implements Transport {
     socket.on('error', () => socket.destroy())
     socket.once('end', () => this.end())
     socket.once('close', () => {
-      this.#linger?.cancel()
+      this.#closeTimer?.cancel()
       this.#throttleTimer?.cancel()
       connection.onTransportClose()
       onClose()
@@ -89,8 +89,8 @@ export class SocketTransport implements Transport {
   end(): void {
     const socket = this.#socket
     if (socket.writable) socket.end()
-    if (this.#linger !== undefined || socket.destroyed) return
-    this.#linger = this.#timers.after(lingerMs, () => socket.destroy())
+    if (this.#closeTimer !== undefined || socket.destroyed) return
+    this.#closeTimer = this.#timers.after(closeDelayMs, () => socket.destroy())
   }
 
   destroy(): void {

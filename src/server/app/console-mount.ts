@@ -94,7 +94,7 @@ export class ConsoleMount {
     const { host, metrics, times } = this.#options
     if (host.running === undefined) return
     const { machine, consensus } = host.running
-    times.note(machine.store.revision)
+    times.record(machine.store.revision)
     this.#eventLog.record(observeMember(host.running, host.peers))
     this.#ring.add({
       puts: machine.store.stats.puts,

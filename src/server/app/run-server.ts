@@ -63,7 +63,7 @@ async function runOnce(
   const restartsInProcess = (config.managed && reason.kind === 'removed') || reason.kind === 'diskRecovered'
   if (reason.kind === 'signal') {
     logger.info('received signal; shutting down', { signal: reason.signal })
-    if (pod !== undefined && served) reason = await linger(pod, started, shutdownSignals, logger)
+    if (pod !== undefined && served) reason = await drainBeforeExit(pod, started, shutdownSignals, logger)
   }
   if (reason.kind === 'removed') {
     logger.warn('server error', { error: 'the member has been permanently removed from the cluster' })
@@ -107,7 +107,7 @@ function isWrongClusterError(error: unknown): boolean {
  * Stops serving clients immediately, but keeps the member running until it can exit safely. A second signal stops the
  * wait.
  */
-async function linger(
+async function drainBeforeExit(
   managed: ManagedPod,
   started: RunningComponent[],
   shutdownSignals: ShutdownSignals,
@@ -117,7 +117,7 @@ async function linger(
   const listeners = started.findIndex(({ name }) => name === clientListeners)
   if (listeners >= 0) await stopAll(started.splice(listeners, 1), logger)
   const lingered = managed
-    .linger()
+    .delayShutdown()
     .then((outcome): ShutdownReason => (outcome === 'removed' ? { kind: 'removed' } : signal))
   return Promise.race([lingered, shutdownSignals.take()])
 }

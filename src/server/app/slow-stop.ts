@@ -29,7 +29,7 @@ export async function stopOrKill<T>(stopped: Promise<T>, options: SlowStopOption
     logger.warn(
       'shutdown is slow, possibly because the disk is unresponsive: send another signal to exit immediately',
       {
-        'lost-by-that': 'no acknowledged writes',
+        'data-loss': 'none: acknowledged writes are in the WAL',
       },
     )
     for (const signal of signals) process.on(signal, kill)

@@ -146,7 +146,7 @@ async function defragmentAtStart(host: Host, config: Config, logger: Logger): Pr
 async function runInitialCorruptCheck(host: Host, logger: Logger): Promise<void> {
   const logFields = { 'local-member-id': hexId(host.memberId) }
   logger.info('starting initial corruption check', logFields)
-  const differing = await host.member.background.corruption.differing()
+  const differing = await host.member.background.corruption.findDivergedMembers()
   if (differing.length > 0) {
     throw new Error(`${hexId(host.memberId)} found data inconsistency with peers ${differing.map(hexId).join(', ')}`)
   }

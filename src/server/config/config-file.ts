@@ -11,7 +11,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flags, isAlias } from './flags.ts'
-import { nearest } from './nearest.ts'
+import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
 
 /** Loaded lazily, because the YAML parser accounts for a tenth of the startup time. */
@@ -221,7 +221,7 @@ function normalizeScalar(word: string, text: string): string {
 }
 
 function unknownKey(path: string, key: string): DeferredLogLine {
-  const near = nearest(key, flagsByPath.keys())
+  const near = suggestName(key, flagsByPath.keys())
   const fields = near === undefined ? { path, key } : { path, key, nearest: near }
   return { level: 'warn', msg: 'ignoring unknown key in config file', fields }
 }

@@ -11,7 +11,7 @@ import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
 import { type FlagName, flags, type Values } from './flags.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
-import { clientTls, peerTls, type TlsConfig, type TlsLimits, tlsLimits } from './tls.ts'
+import { clientTls, peerTls, type SharedTlsSettings, type TlsConfig, tlsLimits } from './tls.ts'
 import type { Url } from './urls.ts'
 import { keelsonVersion, serverVersion } from './version.ts'
 
@@ -57,7 +57,7 @@ export interface Config {
   readonly maxLearners: number
   readonly clientTls: TlsConfig
   readonly peerTls: TlsConfig
-  readonly tls: TlsLimits
+  readonly tls: SharedTlsSettings
   readonly cors: readonly string[]
   readonly hostWhitelist: readonly string[]
   readonly authToken: AuthTokenConfig

@@ -6,7 +6,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../base/go-flag-scanner.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { bool, choice, duration, type FlagKind, list, text, uint } from './flag-kinds.ts'
-import { nearest } from './nearest.ts'
+import { suggestName } from './nearest.ts'
 import { keelsonVersion } from './version.ts'
 
 interface ControllerFlag<T> {
@@ -131,7 +131,7 @@ function parseFlags(argv: readonly string[]): Values {
   const words = [...argv]
   for (const { word, name, takeValue } of scanGoFlags(words)) {
     if (!Object.hasOwn(controllerFlags, name)) {
-      const near = /^[a-z-]+$/.test(name) ? nearest(name, Object.keys(controllerFlags)) : undefined
+      const near = /^[a-z-]+$/.test(name) ? suggestName(name, Object.keys(controllerFlags)) : undefined
       throw new Error(
         `${JSON.stringify(word)} is not a valid flag${near === undefined ? '' : `: did you mean --${near}?`}`,
       )

@@ -7,7 +7,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { ConfigError, type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
-import { nearest } from './nearest.ts'
+import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
 
 export interface Variable {
@@ -113,7 +113,7 @@ function checkText(kind: FlagKind<unknown> | undefined, text: string, sourceName
 }
 
 function unrecognized(sourceName: string, text: string, name: string): DeferredLogLine {
-  const near = nearest(name, settable)
+  const near = suggestName(name, settable)
   const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${text}` }
   if (near !== undefined) fields['nearest'] = variablePrefix(sourceName) + variableSuffix(near)
   return { level: 'warn', msg: 'unrecognized environment variable', fields }

@@ -60,7 +60,7 @@ export const bytes: FlagKind<number> = {
 }
 
 /** Restricts a numeric kind to the range 1 to `max`. */
-export function upTo(kind: FlagKind<number>, max: number): FlagKind<number> {
+export function withMax(kind: FlagKind<number>, max: number): FlagKind<number> {
   return {
     ...kind,
     parse: (given) => {

@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { configurationPage } from './configuration-page.ts'
 import { aliases, type Flag, flags } from './flags.ts'
 import { formatGoDuration, parseDuration, parseInteger } from './go-values.ts'
-import { editDistance, nearest } from './nearest.ts'
+import { editDistance, suggestName } from './nearest.ts'
 import { parseUrl, parseUrls } from './urls.ts'
 
 for (const [name, flag] of Object.entries(flags) as [string, Flag<unknown>][]) {
@@ -108,7 +108,7 @@ const nearestRows: [given: string, want: string | undefined][] = [
   ['banana', undefined],
 ]
 for (const [given, want] of nearestRows) {
-  test(`nearest to ${given}: ${want}`, () => assert.equal(nearest(given, Object.keys(flags)), want))
+  test(`nearest to ${given}: ${want}`, () => assert.equal(suggestName(given, Object.keys(flags)), want))
 }
 
 test('edit distance is 0 for equal strings, symmetric, and at most the longer length', () => {

@@ -21,8 +21,8 @@ import {
   text,
   uint,
   uint32,
-  upTo,
   urls,
+  withMax,
 } from './flag-kinds.ts'
 import { parseUrls } from './urls.ts'
 
@@ -59,7 +59,7 @@ type FlagFactory = <T>(kind: FlagKind<T>, fallback: T, doc: string, extra?: Flag
 
 function fastPathLimit(name: keyof typeof fastPathLimits, kind: FlagKind<number>, doc: string): Flag<number> {
   const limit = fastPathLimits[name]
-  return keelson(upTo(kind, limit.max), limit.default, `${doc} From 1 to ${kind.show(limit.max)}.`)
+  return keelson(withMax(kind, limit.max), limit.default, `${doc} From 1 to ${kind.show(limit.max)}.`)
 }
 
 function section(name: Section): FlagFactory {

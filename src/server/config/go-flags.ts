@@ -8,7 +8,7 @@ import { scanGoFlags } from '../../base/go-flag-scanner.ts'
 import { type DeferredLogLine, usageError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { aliases, controlFlags, flags, isAlias, isFlagName, obsoleteFlags } from './flags.ts'
-import { nearest } from './nearest.ts'
+import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
 
 export interface ScannedFlags {
@@ -86,6 +86,6 @@ function checkValue(name: string, kind: FlagKind<unknown>, text: string): void {
 }
 
 function suggestion(name: string): string {
-  const near = nearest(name, knownNames)
+  const near = suggestName(name, knownNames)
   return near === undefined ? '' : `\nDid you mean --${near}?`
 }

@@ -1,7 +1,7 @@
 /** "Did you mean" suggestions for misspelled names. */
 
 /** Returns the known name closest to `given`, if it is close enough to suggest. */
-export function nearest(given: string, known: Iterable<string>): string | undefined {
+export function suggestName(given: string, known: Iterable<string>): string | undefined {
   const wanted = given.replace(/^experimental-/, '')
   let best: { name: string; distance: number } | undefined
   for (const name of known) {

@@ -26,7 +26,7 @@ export interface TlsConfig {
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
 /** Settings shared by client and peer TLS, using Node's names. */
-export interface TlsLimits {
+export interface SharedTlsSettings {
   readonly minVersion: TlsVersion
   readonly maxVersion: TlsVersion | undefined
   /** The `ciphers` option of node:tls. If empty, Node's defaults apply. */
@@ -97,7 +97,7 @@ const suites: { readonly [go: string]: string } = {
 type LimitFlags = 'tls-min-version' | 'tls-max-version' | 'cipher-suites' | 'self-signed-cert-validity'
 
 /** @throws ConfigError with etcd's message */
-export function tlsLimits(values: Pick<Values, LimitFlags>): TlsLimits {
+export function tlsLimits(values: Pick<Values, LimitFlags>): SharedTlsSettings {
   const minVersion = tlsVersion(values['tls-min-version']) ?? 'TLSv1.2'
   const maxVersion = tlsVersion(values['tls-max-version'])
   if (minVersion === 'TLSv1.3' && maxVersion === 'TLSv1.2') {

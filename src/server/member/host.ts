@@ -349,7 +349,7 @@ export class Host implements MemberPort {
       })
       await swapInNextState(this.#options.files, this.#directory.member)
       // The entries that the snapshot skipped may have invalidated any token.
-      this.#options.access.tokens.forgetAll()
+      this.#options.access.tokens.invalidateAll()
       this.#member = await this.#openMember()
       const { appliedIndex } = this.#member.machine
       assert(

@@ -42,7 +42,7 @@ export class Maintenance implements MaintenancePort {
     }
     if (consensus.failure !== undefined) errors.push(new RequestError('DiskFailed').message)
     else if (consensus.disk.isStalled) errors.push(new RequestError('DiskStalled').message)
-    this.#background.measure()
+    this.#background.refreshSizes()
     const { sizes } = this.#background
     return {
       version: config.serverVersion,
@@ -76,7 +76,7 @@ export class Maintenance implements MaintenancePort {
 
   async defragment(): Promise<void> {
     await this.#background.fullScans.defragment()
-    this.#background.measure()
+    this.#background.refreshSizes()
   }
 
   snapshot(): ReturnType<MaintenancePort['snapshot']> {

@@ -156,7 +156,7 @@ export class Member implements MemberPort {
     const { machine, truncator } = this.#parts
     if (this.consensus.failure === undefined) {
       await machine.drain()
-      await truncator.trim(0)
+      await truncator.truncate(0)
     }
     await this.#close({ willReopen: true })
   }
@@ -180,7 +180,7 @@ export class Member implements MemberPort {
     this.#services.firstElection.stop()
     this.cluster.stop()
     await Promise.all([this.#parts.regions?.close(), this.consensus.stop()])
-    await this.#parts.truncator.settled()
+    await this.#parts.truncator.waitUntilIdle()
   }
 
   async #close(next: { readonly willReopen: boolean }): Promise<void> {

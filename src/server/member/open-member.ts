@@ -226,7 +226,7 @@ async function openMachine(
       return waiting
     },
     applyConfChange: (change) => core().applyConfChange(change),
-    overQuota: (costBytes) => running().background.space.isOver(costBytes),
+    overQuota: (costBytes) => running().background.space.raiseAlarmIfExceeded(costBytes),
     onCompacted: () => running().background.onCompacted(),
     onTerm: (term) => running().consensus.proposer.onTermApplied(term),
     onLeaseGranted: (lease) => {
@@ -389,7 +389,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
       clock,
       electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
       hasLeader: () => consensus.leader !== 0n,
-      quorumInReach: () => leadership.quorumInReach(),
+      quorumInReach: () => leadership.isQuorumReachable(),
       skipTicks: (count) => consensus.skipTicks(count),
     }),
     stalled: new StalledMember({

@@ -7,7 +7,7 @@
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import { Membership } from '../../state/cluster/membership.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Member } from './member.ts'
 import type { MemberChanger } from './members/cluster-members.ts'
@@ -44,7 +44,7 @@ export interface RegionsParts {
  * Call this before opening the WAL, because opening it as a plain WAL drops the marker that keeps older releases out.
  */
 export async function isRegionMember(engine: Engine): Promise<boolean> {
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   await membership.restore(engine)
   return membership.members().some(({ placement }) => placement.length > 0)
 }

@@ -17,7 +17,13 @@ export function regionHandlers(backend: MemberPort, member: () => RegionMember):
       await change?.(member().members)
       call.reply({ regions: describeRegions(member()) })
     }
-    whenAuthorized(backend, call, change === undefined ? 'authenticated' : 'admin', fail, () => void respond().catch(fail))
+    whenAuthorized(
+      backend,
+      call,
+      change === undefined ? 'authenticated' : 'admin',
+      fail,
+      () => void respond().catch(fail),
+    )
   }
   return {
     regionList: (_request, call) => serve(call),

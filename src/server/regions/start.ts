@@ -68,7 +68,7 @@ async function placeInitialMembers({ machine, core, options }: RegionsParts, con
   if (problem !== undefined) throw new StartupError('membersDisagree', problem)
   for (const { region, members } of topology) {
     const ids = rows.filter(({ name }) => members.includes(name)).map(({ id }) => id)
-    for (const id of ids) membership.place(id, initialMemberPlacement(region, ids, formatTopology(topology)))
+    for (const id of ids) membership.setPlacement(id, initialMemberPlacement(region, ids, formatTopology(topology)))
   }
   await engine.write(membership.takeOps(), { sync: true })
   await engine.sync()

@@ -2,7 +2,7 @@
 import type { Certificate } from '../../platform/tls/certificate.ts'
 import { coversHost } from '../../platform/tls/names.ts'
 
-export interface Allowed {
+export interface AllowLists {
   /** Common names; empty allows any. */
   readonly allowedCns: readonly string[]
   /** Host names and addresses, one of which the certificate must cover; empty allows any. */
@@ -10,7 +10,7 @@ export interface Allowed {
 }
 
 /** etcd's error if the certificate is not on the allow lists. */
-export function allowedProblem({ commonName, names }: Certificate, allowed: Allowed): string | undefined {
+export function checkAllowLists({ commonName, names }: Certificate, allowed: AllowLists): string | undefined {
   const { allowedCns, allowedHostnames } = allowed
   const isAllowed =
     (allowedCns.length === 0 || allowedCns.includes(commonName)) &&

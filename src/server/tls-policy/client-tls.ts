@@ -6,10 +6,10 @@ import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
-import type { TlsConfig, TlsLimits } from '../config/tls.ts'
+import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
 import { checkCertificateAddress } from './address-check.ts'
 import { describeFiles, type OnCertificate, openCredentials, requiresClientCertificate } from './credentials.ts'
-import { type SelfSignedOptions, selfSigned } from './self-signed.ts'
+import { ensureSelfSignedCertificate, type SelfSignedOptions } from './self-signed.ts'
 
 export interface TlsDeps {
   readonly clock: Clock
@@ -22,7 +22,7 @@ export type ClientTls = ListenTls
 /** The TLS settings of a client port. */
 export interface PortTls {
   readonly files: TlsConfig
-  readonly limits: TlsLimits
+  readonly limits: SharedTlsSettings
   /** For `--auto-tls`: where the certificate is stored, and which hosts it covers. */
   readonly selfSigned: Pick<SelfSignedOptions, 'directory' | 'hosts'>
 }
@@ -50,7 +50,7 @@ export async function openPortTls(port: PortTls, { clock, log, onCertificate }: 
   const wallMs = (): number => clock.wallMs()
   const isSelfSigned = port.files.autoTls && port.files.certFile === ''
   const pair = isSelfSigned
-    ? await selfSigned({
+    ? await ensureSelfSignedCertificate({
         ...port.selfSigned,
         validityYears: limits.selfSignedValidityYears,
         forClient: false,

@@ -3,15 +3,15 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
-import { type PemKind, pemProblem, separateBlocks } from '../../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../base/pem.ts'
 import { loadX509 } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'
-import { chainProblem, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
+import { checkChain, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import { systemTrustStore, TrustStore } from '../../platform/tls/trust-store.ts'
-import type { TlsConfig, TlsLimits } from '../config/tls.ts'
-import { allowedProblem } from './allowed.ts'
+import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
+import { checkAllowLists } from './allowed.ts'
 import { checkRevocation, parseRevocationList } from './revocation-list.ts'
 import { type NamedFile, WatchedFiles } from './watched-files.ts'
 
@@ -35,7 +35,7 @@ export interface CredentialsOptions {
   readonly selfSigned: boolean
   /** The prefix of the flag names. */
   readonly prefix: '' | 'peer-'
-  readonly limits: TlsLimits
+  readonly limits: SharedTlsSettings
   readonly wallMs: () => number
   readonly log: Logger
   readonly onCertificate?: OnCertificate | undefined
@@ -81,7 +81,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
       const bytes = contents[given.indexOf(file)]
       const problem = bytes === undefined || kind === undefined ? undefined : pemProblem(bytes, kind)
       if (problem !== undefined) throw new Error(`${file.flag} ${file.path} ${problem}`)
-      return bytes === undefined ? undefined : separateBlocks(bytes)
+      return bytes === undefined ? undefined : normalizePem(bytes)
     }
     const ca = readPem(named.ca, 'certificate')
     const store = ca === undefined ? undefined : parseWith(named.ca, () => openTrustStore(ca))
@@ -103,7 +103,7 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     const revoked = crl && x509 && parseWith(named.crl, () => parseRevocationList(crl, x509))
     const trust = () => ({ anchors: store ?? systemTrustStore(), nowMs: wallMs() })
     const verifyServer: NonNullable<DialTlsOptions['verifyServer']> = (presented, serverHost) =>
-      chainProblem(presented, { ...trust(), serverHost }, ([leaf]) => allowedProblem(leaf, files))
+      checkChain(presented, { ...trust(), serverHost }, ([leaf]) => checkAllowLists(leaf, files))
     const clientAuth = requiresClientCertificate(files) ? requireClientCertificate : { rejectUnauthorized: false }
     return {
       server: { ...shared, ...trusted, ...pair, ...clientAuth },
@@ -112,10 +112,10 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
         ...(options.selfSigned ? { rejectUnauthorized: false } : { verifyServer }),
       },
       verifyClient: (presented) =>
-        chainProblem(
+        checkChain(
           presented,
           trust(),
-          (chain) => allowedProblem(chain[0], files) ?? (revoked && checkRevocation(chain, revoked)),
+          (chain) => checkAllowLists(chain[0], files) ?? (revoked && checkRevocation(chain, revoked)),
         ),
     }
   }

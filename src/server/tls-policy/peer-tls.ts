@@ -10,7 +10,7 @@ import { checkCertificateAddress } from './address-check.ts'
 import { type TlsDeps, urlHosts } from './client-tls.ts'
 import { describeFiles, openCredentials, requiresClientCertificate } from './credentials.ts'
 import { selectLocalAddress } from './local-address.ts'
-import { selfSigned } from './self-signed.ts'
+import { ensureSelfSignedCertificate } from './self-signed.ts'
 
 /** @throws Error that names the flag and the unusable file */
 export async function openPeerTls(config: Config, { clock, log, onCertificate }: TlsDeps): Promise<PeerTls> {
@@ -18,7 +18,7 @@ export async function openPeerTls(config: Config, { clock, log, onCertificate }:
   const wallMs = (): number => clock.wallMs()
   const isSelfSigned = peerTls.autoTls && peerTls.certFile === ''
   const pair = isSelfSigned
-    ? await selfSigned({
+    ? await ensureSelfSignedCertificate({
         directory: join(dataDir, 'fixtures', 'peer'),
         hosts: urlHosts([...listenPeerUrls, ...advertisePeerUrls]),
         validityYears: tls.selfSignedValidityYears,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
 import { createLoggerTo } from '../../platform/telemetry/log.ts'
-import { selfSigned } from './self-signed.ts'
+import { ensureSelfSignedCertificate } from './self-signed.ts'
 
 const yearMs = 365 * 24 * 3600 * 1000
 
@@ -16,7 +16,7 @@ test('a self-signed certificate is reused until it expires or becomes unusable',
   const log = createLoggerTo(sink, { level: 'warn', format: 'json', wallMs: () => 0 })
   let nowMs = Date.parse('2026-11-21T00:00:00Z')
   const open = async (): Promise<X509Certificate> => {
-    const files = await selfSigned({
+    const files = await ensureSelfSignedCertificate({
       directory: join(directory.path, 'fixtures', 'peer'),
       hosts: ['127.0.0.1', '::1', 'localhost', '127.0.0.1'],
       validityYears: 1,

@@ -6,7 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { access, chmod, mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
-import { issue } from '../../platform/io/x509.ts'
+import { issueKeyPair } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 
 export interface SelfSignedOptions {
@@ -32,7 +32,7 @@ const yearMs = 365 * 24 * 3600 * 1000
  * Returns the existing files if they are still valid, and otherwise generates new ones.
  * @throws Error that names the directory
  */
-export async function selfSigned(options: SelfSignedOptions): Promise<KeyPairFiles> {
+export async function ensureSelfSignedCertificate(options: SelfSignedOptions): Promise<KeyPairFiles> {
   const { directory, hosts, validityYears, forClient, wallMs, log } = options
   if (validityYears <= 0) throw new Error('--self-signed-cert-validity is invalid, it should be greater than 0')
   const files = { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem') }
@@ -45,7 +45,7 @@ export async function selfSigned(options: SelfSignedOptions): Promise<KeyPairFil
       why: problem,
       'certificate-validity-bound-not-after': notAfter.toISOString(),
     })
-    const pair = await issue({
+    const pair = await issueKeyPair({
       subject: 'O=keelson',
       notBefore: new Date(wallMs()),
       notAfter,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../storage/engine/engine.ts'
 import { spaceKey } from '../../storage/engine/keyspace.ts'
 import { maxKeyBytes, RowSealer } from '../../storage/engine/row-envelope.ts'
@@ -16,7 +16,7 @@ const readwrite = (key: string, rangeEnd = ''): Permission => ({
 })
 
 function newStore(): AuthStore {
-  return new AuthStore(new Counts())
+  return new AuthStore(new RowCounter())
 }
 
 function addUser(store: AuthStore, name: string, noPassword = false) {
@@ -306,7 +306,7 @@ test('the written rows restore the whole store, with exact row counts', async ()
   await fc.assert(
     fc.asyncProperty(fc.array(changes, { maxLength: 40 }), async (steps) => {
       const rows = new Map<string, Row>()
-      const counts = new Counts()
+      const counts = new RowCounter()
       const store = new AuthStore(counts)
       const sealer = new RowSealer()
       for (const step of steps) {
@@ -317,11 +317,11 @@ test('the written rows restore the whole store, with exact row counts', async ()
           else rows.set(key.toString('latin1'), { key, value })
         }
       }
-      const recounted = new Counts()
+      const recounted = new RowCounter()
       const restored = new AuthStore(recounted)
       await restored.restore(scannable([...rows.values()]))
       assert.deepEqual(picture(restored), picture(store))
-      assert.deepEqual(recounted.frozen(), counts.frozen())
+      assert.deepEqual(recounted.toRowCounts(), counts.toRowCounts())
     }),
     { numRuns: 200 },
   )
@@ -332,7 +332,7 @@ test('a row key that only the memory engine accepts is migrated to one that ever
   store.addRole(tooLong)
   const [written] = store.takeOps()
   const key = spaceKey('roles', Buffer.from(tooLong))
-  const restored = new AuthStore(new Counts())
+  const restored = new AuthStore(new RowCounter())
   await restored.restore(scannable([{ key, value: written?.value ?? assert.fail('a role has a row') }]))
   assert.deepEqual(restored.takeOps(), [{ key, value: undefined }, written])
   assert.deepEqual(restored.roleNames(), [tooLong])

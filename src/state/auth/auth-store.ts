@@ -17,7 +17,7 @@ import type { Reason } from '../../base/errors.ts'
 import { goSort } from '../../base/go-sort.ts'
 import { type Permission, PermissionType, Role, User } from '../../generated/authpb/auth.ts'
 import type { AuthUserAddRequest, AuthUserChangePasswordRequest } from '../../generated/etcdserverpb/auth.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { maxKeyBytes } from '../../storage/engine/row-envelope.ts'
@@ -41,7 +41,7 @@ const rootPermission: Permission = { permType: PermissionType.READWRITE, key: ''
 const firstRevision = 1
 
 export class AuthStore {
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   readonly #users = new MeasuredMap<User>(({ roles }) => roles)
   readonly #roles = new MeasuredMap<Role>((role) => role.keyPermission.flatMap(({ key, rangeEnd }) => [key, rangeEnd]))
   /** A cache of merged permissions per user, cleared on every change. */
@@ -52,7 +52,7 @@ export class AuthStore {
   #ops: WriteOp[] = []
 
   /** @param counts updated for each row that is added or removed */
-  constructor(counts: Counts) {
+  constructor(counts: RowCounter) {
     this.#counts = counts
   }
 

@@ -64,7 +64,7 @@ export class JwtTokens implements TokenProvider {
     return ''
   }
 
-  remember(): void {}
+  recordLogin(): void {}
 
   issue({ user, revision }: Login, { wallMs }: Now): string {
     const { sign } = this.#signer
@@ -86,13 +86,13 @@ export class JwtTokens implements TokenProvider {
     return claims.expMs === undefined || wallMs < claims.expMs ? claims.caller : undefined
   }
 
-  isAhead(): boolean {
+  isFromUnappliedEntry(): boolean {
     return false
   }
 
-  forget(): void {}
+  invalidateUser(): void {}
 
-  forgetAll(): void {}
+  invalidateAll(): void {}
 
   expire({ wallMs }: Now): void {
     for (const [token, { expMs = Number.POSITIVE_INFINITY }] of this.#verified) {
@@ -109,8 +109,9 @@ export class JwtTokens implements TokenProvider {
     const signed = Buffer.from(`${header}.${payload}`)
     if (!this.#signer.verify(signed, Buffer.from(signature, 'base64url'))) return undefined
     const { username, revision, exp, nbf } = decodeJson(payload) ?? {}
-    if (typeof username !== 'string' || !isTime(revision)) return undefined
-    if ((exp !== undefined && !isTime(exp)) || (nbf !== undefined && !isTime(nbf))) return undefined
+    if (typeof username !== 'string' || !isNonNegativeNumber(revision)) return undefined
+    if ((exp !== undefined && !isNonNegativeNumber(exp)) || (nbf !== undefined && !isNonNegativeNumber(nbf)))
+      return undefined
     if (nbf !== undefined && wallMs < nbf * 1000) return undefined
     return {
       caller: { username, revision: Math.floor(revision) },
@@ -119,7 +120,7 @@ export class JwtTokens implements TokenProvider {
   }
 }
 
-function isTime(value: unknown): value is number {
+function isNonNegativeNumber(value: unknown): value is number {
   return typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../generated/etcdserverpb/kv.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import { Leases } from '../lease/leases.ts'
 import { AuthStore } from './auth-store.ts'
 import type { Grants } from './grants.ts'
@@ -16,7 +16,7 @@ type Request = NonNullable<Command['request']>
  * may not.
  */
 function scene() {
-  const auth = new AuthStore(new Counts())
+  const auth = new AuthStore(new RowCounter())
   const noPassword = { password: '', hashedPassword: '', options: { noPassword: true } }
   for (const name of ['root', 'ann']) auth.addUser({ name, ...noPassword })
   auth.grantRole('root', 'root')
@@ -26,7 +26,7 @@ function scene() {
   auth.grantPermission('role', { permType: PermissionType.WRITE, key: 'w', rangeEnd: 'x' })
   auth.grantPermission('role', { permType: PermissionType.READWRITE, key: 'b', rangeEnd: 'c' })
   auth.enable()
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   for (const [id, keys] of [
     [1n, ['b1', 'w1']],
     [2n, ['b1', 'z']],

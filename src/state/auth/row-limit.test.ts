@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { AuthRoleGrantPermissionRequest, AuthUserGrantRoleRequest } from '../../generated/etcdserverpb/auth.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import { AuthStore } from './auth-store.ts'
 import { exceedsAuthRowLimit, maxAuthRowBytes } from './row-limit.ts'
 
 const half = 'k'.repeat(maxAuthRowBytes / 2)
 
 test("the size of a role's permissions is limited", () => {
-  const auth = new AuthStore(new Counts())
+  const auth = new AuthStore(new RowCounter())
   auth.addRole('r')
   const grant = (key: string, rangeEnd = '') => {
     const perm = { permType: PermissionType.READ, key, rangeEnd }
@@ -25,7 +25,7 @@ test("the size of a role's permissions is limited", () => {
 })
 
 test("the size of a user's role list is limited", () => {
-  const auth = new AuthStore(new Counts())
+  const auth = new AuthStore(new RowCounter())
   auth.addUser({ name: 'ann', password: '', hashedPassword: '', options: { noPassword: true } })
   const grant = (role: string) => {
     auth.addRole(role)

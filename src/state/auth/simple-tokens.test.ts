@@ -18,48 +18,48 @@ test('a token is sixteen letters, a dot and the index of its entry', () => {
 
 test('a token takes the current auth revision each time it is used', () => {
   const provider = tokens()
-  provider.remember(login, at(0))
+  provider.recordLogin(login, at(0))
   assert.deepEqual(provider.identify('abc.7', at(1), 9), { username: 'ann', revision: 9 })
   assert.equal(provider.identify('abc.8', at(1), 9), undefined)
 })
 
 test('each use extends a token, which expires one TTL after its last use', () => {
   const provider = tokens(10)
-  provider.remember(login, at(0))
+  provider.recordLogin(login, at(0))
   for (const ms of [9_000, 18_000, 28_000]) assert.ok(provider.identify('abc.7', at(ms), 1) !== undefined)
   provider.expire(at(38_000))
   assert.equal(provider.size, 1)
   assert.equal(provider.identify('abc.7', at(38_001), 1), undefined)
-  provider.remember(login, at(0))
+  provider.recordLogin(login, at(0))
   provider.expire(at(10_001))
   assert.equal(provider.size, 0)
 })
 
 test('a TTL of 0 means five minutes', () => {
   const provider = tokens(0)
-  provider.remember(login, at(0))
+  provider.recordLogin(login, at(0))
   assert.ok(provider.identify('abc.7', at(300_000), 1) !== undefined)
   assert.equal(provider.identify('abc.7', at(600_001), 1), undefined)
 })
 
 test('tokens can be invalidated for one user or for all', () => {
   const provider = tokens()
-  provider.remember(login, at(0))
-  provider.remember({ ...login, user: 'bob', index: 8 }, at(0))
-  provider.forget('ann')
+  provider.recordLogin(login, at(0))
+  provider.recordLogin({ ...login, user: 'bob', index: 8 }, at(0))
+  provider.invalidateUser('ann')
   assert.equal(provider.identify('abc.7', at(0), 1), undefined)
   assert.equal(provider.identify('abc.8', at(0), 1)?.username, 'bob')
-  provider.forgetAll()
+  provider.invalidateAll()
   assert.equal(provider.size, 0)
 })
 
 test('an unknown token is ahead if its entry has not been applied yet', () => {
   const provider = tokens()
-  provider.remember(login, at(0))
-  assert.equal(provider.isAhead('abc.7', 5), false)
-  assert.equal(provider.isAhead('xyz.7', 6), true)
-  assert.equal(provider.isAhead('xyz.7', 7), false)
+  provider.recordLogin(login, at(0))
+  assert.equal(provider.isFromUnappliedEntry('abc.7', 5), false)
+  assert.equal(provider.isFromUnappliedEntry('xyz.7', 6), true)
+  assert.equal(provider.isFromUnappliedEntry('xyz.7', 7), false)
   for (const odd of ['xyz', 'x.y', 'x.7.7', 'x.-7', 'x.99999999999999999999']) {
-    assert.equal(provider.isAhead(odd, 5), false, odd)
+    assert.equal(provider.isFromUnappliedEntry(odd, 5), false, odd)
   }
 })

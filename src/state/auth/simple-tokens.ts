@@ -39,7 +39,7 @@ export class SimpleTokens implements TokenProvider {
     return Array.from({ length: prefixLetters }, () => letters[this.#randomBelow(letters.length)]).join('')
   }
 
-  remember(login: Login, { monotonicMs }: Now): void {
+  recordLogin(login: Login, { monotonicMs }: Now): void {
     this.#tokens.set(formatToken(login), { user: login.user, untilMs: monotonicMs + this.#ttlMs })
   }
 
@@ -58,17 +58,17 @@ export class SimpleTokens implements TokenProvider {
     return { username: stored.user, revision }
   }
 
-  isAhead(token: string, appliedIndex: number): boolean {
+  isFromUnappliedEntry(token: string, appliedIndex: number): boolean {
     if (this.#tokens.has(token)) return false
     const [, index] = /^[^.]*\.(\d{1,15})$/.exec(token) ?? []
     return index !== undefined && Number(index) > appliedIndex
   }
 
-  forget(user: string): void {
+  invalidateUser(user: string): void {
     for (const [token, stored] of this.#tokens) if (stored.user === user) this.#tokens.delete(token)
   }
 
-  forgetAll(): void {
+  invalidateAll(): void {
     this.#tokens.clear()
   }
 

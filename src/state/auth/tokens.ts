@@ -29,7 +29,7 @@ export interface TokenProvider {
   /** Returns the random part of a new token. It goes into the Raft log, so all members derive the same token. */
   newPrefix(): string
   /** Called on every member for every login. */
-  remember(login: Login, now: Now): void
+  recordLogin(login: Login, now: Now): void
   /**
    * Returns the token for the client.
    * @throws RequestError if this member cannot issue tokens
@@ -41,10 +41,10 @@ export interface TokenProvider {
    */
   identify(token: string, now: Now, revision: number): Caller | undefined
   /** True if the token may come from an entry after `appliedIndex`. */
-  isAhead(token: string, appliedIndex: number): boolean
+  isFromUnappliedEntry(token: string, appliedIndex: number): boolean
   /** Invalidates all of a user's tokens. */
-  forget(user: string): void
-  forgetAll(): void
+  invalidateUser(user: string): void
+  invalidateAll(): void
   /** Removes expired tokens. */
   expire(now: Now): void
 }
@@ -52,13 +52,13 @@ export interface TokenProvider {
 /** For `--auth-token ''`: no tokens are issued, but certificates can still identify callers. */
 export const noTokens: TokenProvider = {
   newPrefix: () => '',
-  remember: () => undefined,
+  recordLogin: () => undefined,
   issue: () => {
     throw new RequestError('AuthFailed')
   },
   identify: () => undefined,
-  isAhead: () => false,
-  forget: () => undefined,
-  forgetAll: () => undefined,
+  isFromUnappliedEntry: () => false,
+  invalidateUser: () => undefined,
+  invalidateAll: () => undefined,
   expire: () => undefined,
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import { Alarms, type AlarmType } from './alarms.ts'
 
 const nospace = 1
 const corrupt = 2
 
 test('an alarm is stored once, returned on each activation, and cleared only by its member and type', () => {
-  const alarms = new Alarms(new Counts())
+  const alarms = new Alarms(new RowCounter())
   assert.deepEqual(alarms.activate(7n, nospace), [{ memberId: 7n, alarm: nospace }])
   assert.equal(alarms.takeOps().length, 1)
   assert.deepEqual(alarms.activate(7n, nospace), [{ memberId: 7n, alarm: nospace }])
@@ -20,7 +20,7 @@ test('an alarm is stored once, returned on each activation, and cleared only by 
 })
 
 test('alarms can be listed by type or all together', () => {
-  const alarms = new Alarms(new Counts())
+  const alarms = new Alarms(new RowCounter())
   alarms.activate(1n, nospace)
   alarms.activate(2n, corrupt)
   alarms.activate(0n, corrupt)
@@ -33,7 +33,7 @@ test('alarms can be listed by type or all together', () => {
 })
 
 test('the written rows restore the same alarms and row counts, including unknown types', async () => {
-  const counts = new Counts()
+  const counts = new RowCounter()
   const alarms = new Alarms(counts)
   alarms.activate((1n << 64n) - 1n, nospace)
   alarms.activate(1n, nospace)
@@ -45,7 +45,7 @@ test('the written rows restore the same alarms and row counts, including unknown
     if (value === undefined) rows.delete(key.toString('hex'))
     else rows.set(key.toString('hex'), { key, value })
   }
-  const restoredCounts = new Counts()
+  const restoredCounts = new RowCounter()
   const restored = new Alarms(restoredCounts)
   await restored.restore({
     async *scan() {
@@ -54,5 +54,5 @@ test('the written rows restore the same alarms and row counts, including unknown
   })
   assert.deepEqual(restored.list(), alarms.list())
   assert.equal(counts.of('alarms'), 3)
-  assert.deepEqual(restoredCounts.frozen(), counts.frozen())
+  assert.deepEqual(restoredCounts.toRowCounts(), counts.toRowCounts())
 })

@@ -9,7 +9,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { AlarmType as WireAlarm } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 
@@ -22,12 +22,12 @@ export interface Alarm {
 }
 
 export class Alarms {
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   readonly #active = new Map<string, Alarm>()
   #ops: WriteOp[] = []
 
   /** @param counts updated for each row that is added or removed */
-  constructor(counts: Counts) {
+  constructor(counts: RowCounter) {
     this.#counts = counts
   }
 

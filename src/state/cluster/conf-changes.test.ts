@@ -20,7 +20,7 @@ function draw(picture: string) {
   const members: Members = { members: () => all, member: (id) => all[Number(id) - 1], isRemoved: () => false }
   const reach = {
     isConnected: (id: bigint) => 'Sy'.includes(states[Number(id) - 1] ?? ''),
-    isSteady: (id: bigint) => states[Number(id) - 1] === 'S',
+    isStablyConnected: (id: bigint) => states[Number(id) - 1] === 'S',
   }
   return { members, reach }
 }

@@ -78,7 +78,7 @@ function isPeerUrl(url: string): boolean {
 export interface PeerConnectivity {
   isConnected(id: bigint): boolean
   /** True if connected for more than five seconds. A newer connection says little about health. */
-  isSteady(id: bigint): boolean
+  isStablyConnected(id: bigint): boolean
 }
 
 export type Reconfiguration =
@@ -95,7 +95,7 @@ export function checkStrictReconfig(
   reach: PeerConnectivity,
 ): Reason | undefined {
   const voters = members.members().filter(({ isLearner }) => !isLearner)
-  const steady = voters.filter(({ id }) => reach.isSteady(id)).length
+  const steady = voters.filter(({ id }) => reach.isStablyConnected(id)).length
   switch (change.kind) {
     case 'addVoter':
       return checkStartedQuorum(voters, 0) ?? checkHealthyQuorum(voters.length, steady)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { hexId } from '../../base/bytes.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import type { KeyRange, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { computeClusterId, memberId } from './ids.ts'
 import { bootstrapMembers, type Member, Membership, type ScannableEngine } from './membership.ts'
@@ -27,7 +27,7 @@ function member(id: bigint, more: Partial<Member> = {}): Member {
 }
 
 function cluster(members: readonly Member[] = [member(1n), member(2n), member(3n)]): Membership {
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   membership.bootstrap(77n, members)
   return membership
 }
@@ -141,7 +141,7 @@ test('the written rows restore the same membership and row counts', async () => 
   )
   await fc.assert(
     fc.asyncProperty(fc.array(change, { maxLength: 30 }), async (changes) => {
-      const counts = new Counts()
+      const counts = new RowCounter()
       const membership = new Membership(counts)
       membership.bootstrap(77n, [member(1n), member(1n << 63n)])
       for (const one of changes) {
@@ -153,7 +153,7 @@ test('the written rows restore the same membership and row counts', async () => 
         else if (one.kind === 'promote') membership.promote(one.id)
         else membership.updateAttributes(one.id, { name: 'x', clientUrls: ['http://c:1'] })
       }
-      const restoredCounts = new Counts()
+      const restoredCounts = new RowCounter()
       const restored = new Membership(restoredCounts)
       await restored.restore(engineOf(membership.takeOps()))
       assert.deepEqual(restored.members(), membership.members())
@@ -161,7 +161,7 @@ test('the written rows restore the same membership and row counts', async () => 
       assert.equal(restored.version, membership.version)
       assert.deepEqual(restored.downgrade, membership.downgrade)
       for (let id = 1n; id <= 6n; id++) assert.equal(restored.isRemoved(id), membership.isRemoved(id))
-      assert.deepEqual(restoredCounts.frozen(), counts.frozen())
+      assert.deepEqual(restoredCounts.toRowCounts(), counts.toRowCounts())
     }),
   )
 })
@@ -173,7 +173,7 @@ const lateVersions = [
 for (const { name, rules, want } of lateVersions) {
   // Found by the member simulation: seed 2600094 at 83be224.
   test(`an initial cluster version that arrives late ${name}`, () => {
-    const membership = new Membership(new Counts())
+    const membership = new Membership(new RowCounter())
     membership.setVersion(encodeVersion('3.7.0', rules))
     assert.deepEqual(membership.setVersion('3.0.0'), { from: '3.7.0', to: want })
     assert.deepEqual([membership.version, membership.protocolLevel], [want, rules])

@@ -13,7 +13,7 @@ import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
@@ -53,7 +53,7 @@ export function bootstrapMembers(
 }
 
 export class Membership implements Members {
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   readonly #members = new Map<bigint, MemberRow>()
   readonly #removed = new Set<bigint>()
   #sorted: readonly MemberRow[] | undefined
@@ -64,7 +64,7 @@ export class Membership implements Members {
   #ops: WriteOp[] = []
 
   /** @param counts updated whenever a row is added or deleted */
-  constructor(counts: Counts) {
+  constructor(counts: RowCounter) {
     this.#counts = counts
   }
 
@@ -193,7 +193,7 @@ export class Membership implements Members {
   }
 
   /** Sets a member's placement in a multi-region cluster. An empty buffer means no region. */
-  place(id: bigint, placement: Buffer): void {
+  setPlacement(id: bigint, placement: Buffer): void {
     this.#change(id, { placement })
   }
 

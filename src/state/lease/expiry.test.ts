@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { LeaseClock } from './expiry.ts'
+import { LeaseExpiryTracker } from './expiry.ts'
 import { ExpiryHeap, type ExpiryHeapEntry } from './expiry-heap.ts'
 import { ExpirySpreader } from './expiry-spreader.ts'
 import type { Lease } from './leases.ts'
@@ -21,8 +21,8 @@ class FakeLeases extends Map<bigint, Lease> {
   }
 }
 
-function primary(leases: readonly Lease[] = [], nowMs = 0, extendMs = 0): LeaseClock {
-  const clock = new LeaseClock()
+function primary(leases: readonly Lease[] = [], nowMs = 0, extendMs = 0): LeaseExpiryTracker {
+  const clock = new LeaseExpiryTracker()
   clock.promote(new FakeLeases(leases), nowMs, extendMs)
   assert.ok(clock.loadInherited(leases.length + 1))
   return clock
@@ -116,7 +116,7 @@ test('only leases with over five minutes left and no renewal for five minutes ar
 
 test('a new primary loads leases incrementally and on demand', () => {
   const book = new FakeLeases([lease(1, 10), lease(2, 5), lease(3, 7), lease(4, 8)])
-  const clock = new LeaseClock()
+  const clock = new LeaseExpiryTracker()
   clock.promote(book, 0, 1000)
   assert.equal(clock.loadInherited(1), false)
   assert.equal(clock.remainingMs(2n, 0), 6000)

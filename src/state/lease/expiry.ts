@@ -37,7 +37,7 @@ interface InheritedLeases {
   readonly spread: ExpirySpreader
 }
 
-export class LeaseClock {
+export class LeaseExpiryTracker {
   #tracked = new Map<bigint, TrackedLease>()
   #heap = new ExpiryHeap<TrackedLease>()
   #inherited: InheritedLeases | undefined = undefined

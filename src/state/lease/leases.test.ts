@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Row, WriteOp } from '../../storage/engine/engine.ts'
 import { Leases, minTtlSeconds, type ScannableEngine, ttlSecondsMax } from './leases.ts'
 
@@ -21,7 +21,7 @@ function engineOf(ops: readonly WriteOp[]): ScannableEngine {
 }
 
 test('a lease can be granted only once and revoked only once', () => {
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   assert.deepEqual(leases.grant({ id: 7n, ttlSeconds: 10 }), { ok: { id: 7n, ttlSeconds: 10, remainingTtlSeconds: 0 } })
   assert.deepEqual(leases.grant({ id: 7n, ttlSeconds: 20 }), { failed: 'LeaseExist' })
   assert.equal(leases.get(7n)?.ttlSeconds, 10)
@@ -31,7 +31,7 @@ test('a lease can be granted only once and revoked only once', () => {
 })
 
 test('the maximum TTL is 9,000,000,000 seconds', () => {
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   assert.ok('ok' in leases.grant({ id: 1n, ttlSeconds: ttlSecondsMax }))
   assert.deepEqual(leases.grant({ id: 2n, ttlSeconds: ttlSecondsMax + 1 }), { failed: 'LeaseTtlTooLarge' })
 })
@@ -48,7 +48,7 @@ for (const { electionMs, want } of minTtlRows) {
 }
 
 test('a lease lists each attached key once and omits detached keys', () => {
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   leases.grant({ id: 1n, ttlSeconds: 10 })
   for (const key of ['b', '\xff', 'a', 'ab', '\0', 'gone']) leases.attach(1n, key)
   leases.attach(1n, 'a')
@@ -62,16 +62,16 @@ test('a lease lists each attached key once and omits detached keys', () => {
 })
 
 test('lease id 0, which means no lease, cannot be granted', () => {
-  assert.deepEqual(new Leases(new Counts()).grant({ id: 0n, ttlSeconds: 1 }), { failed: 'LeaseNotFound' })
+  assert.deepEqual(new Leases(new RowCounter()).grant({ id: 0n, ttlSeconds: 1 }), { failed: 'LeaseNotFound' })
 })
 
 test('an id outside the signed 64-bit range fails an assertion', () => {
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   assert.throws(() => leases.grant({ id: 1n << 63n, ttlSeconds: 1 }), /signed/)
 })
 
 test('a checkpoint stores the remaining TTL and fails for an unknown lease', () => {
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   leases.grant({ id: 1n, ttlSeconds: 1000 })
   assert.deepEqual(leases.checkpoint(1n, 400), { ok: { id: 1n, ttlSeconds: 1000, remainingTtlSeconds: 400 } })
   assert.deepEqual(leases.checkpoint(2n, 400), { failed: 'LeaseNotFound' })
@@ -86,7 +86,7 @@ test('restoring the written rows yields the same leases and row counts', async (
   })
   await fc.assert(
     fc.asyncProperty(fc.array(action, { maxLength: 30 }), async (actions) => {
-      const counts = new Counts()
+      const counts = new RowCounter()
       const leases = new Leases(counts)
       const written: WriteOp[] = []
       for (const { kind, id, seconds } of actions) {
@@ -95,13 +95,13 @@ test('restoring the written rows yields the same leases and row counts', async (
         else leases.checkpoint(id, seconds)
         written.push(...leases.takeOps())
       }
-      const restoredCounts = new Counts()
+      const restoredCounts = new RowCounter()
       const restored = new Leases(restoredCounts)
       await restored.restore(engineOf(written))
       const sorted = (all: Leases) => [...all.list()].sort((a, b) => Number(a.id - b.id))
       assert.deepEqual(sorted(restored), sorted(leases))
       assert.equal(restored.size, leases.size)
-      assert.deepEqual(restoredCounts.frozen(), counts.frozen())
+      assert.deepEqual(restoredCounts.toRowCounts(), counts.toRowCounts())
       assert.equal(counts.of('leases'), leases.size)
       assert.deepEqual(leases.takeOps(), [])
     }),

@@ -12,7 +12,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, parseIdKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { type KeyPredicate, LeaseKeys } from './lease-keys.ts'
@@ -56,14 +56,14 @@ export type ScannableEngine = Pick<Engine, 'scan'>
 
 export class Leases {
   readonly #entriesById = new Map<bigint, LeaseEntry>()
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   #ops: WriteOp[] = []
   #keySetBytes = 0
   /** The total number of keys beyond the first `largeLeaseKeys` of each lease. */
   keysOfLargeLeases = 0
 
   /** @param counts updated whenever a row is added or deleted */
-  constructor(counts: Counts) {
+  constructor(counts: RowCounter) {
     this.#counts = counts
   }
 

@@ -183,5 +183,5 @@ function previousRow({ index, compactRevision }: StoreState, { deleted, kv }: Ch
   const slot = index.find(kv.key)
   const record = slot < 0 ? none : index.visibleRecordAt(slot, before)
   if (record === none) return undefined
-  return { main: index.mainOf(slot, record), sub: index.subOf(slot, record) }
+  return { main: index.mainRevisionOf(slot, record), sub: index.subRevisionOf(slot, record) }
 }

@@ -26,7 +26,7 @@ export class ChangeSliceCache {
    */
   async at(revision: number): Promise<ChangeSlice> {
     const { compactRevision } = this.#state
-    if (this.#compactRevision !== compactRevision) this.forget()
+    if (this.#compactRevision !== compactRevision) this.clear()
     this.#compactRevision = compactRevision
     const known = this.#cached.find(({ slice }) => slice.has(revision))
     if (known !== undefined) return known.slice
@@ -47,7 +47,7 @@ export class ChangeSliceCache {
     return upTo ?? slice.upTo
   }
 
-  forget(): void {
+  clear(): void {
     this.#cached = []
   }
 

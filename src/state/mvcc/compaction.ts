@@ -65,7 +65,7 @@ export class Compactor {
     return this.#finishedRevision
   }
 
-  restored(finishedRevision: number): void {
+  setFinishedRevision(finishedRevision: number): void {
     this.#finishedRevision = finishedRevision
   }
 
@@ -122,7 +122,7 @@ export class Compactor {
       batch = 0
       await pace.pause(signal)
     }
-    log.mark(finishedCompactionKey, revision)
+    log.writeCompactionMarker(finishedCompactionKey, revision)
     await flush()
     this.#finishedRevision = revision
     observer?.onFinished(nowMs() - startMs)

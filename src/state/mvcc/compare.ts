@@ -69,9 +69,12 @@ function evaluateForRecord(
     case CompareTarget.Version:
       return applyOperator(compare.result, index.versionOf(slot, record) - numberOperand(compare, 'version'))
     case CompareTarget.Create:
-      return applyOperator(compare.result, index.createOf(slot, record) - numberOperand(compare, 'createRevision'))
+      return applyOperator(
+        compare.result,
+        index.createRevisionOf(slot, record) - numberOperand(compare, 'createRevision'),
+      )
     case CompareTarget.Mod:
-      return applyOperator(compare.result, index.mainOf(slot, record) - numberOperand(compare, 'modRevision'))
+      return applyOperator(compare.result, index.mainRevisionOf(slot, record) - numberOperand(compare, 'modRevision'))
     case CompareTarget.Lease:
     case CompareTarget.Value: {
       if (record === newest) {
@@ -81,7 +84,7 @@ function evaluateForRecord(
         const value = state.newestValue(slot, loaded)
         if (value !== undefined) return applyOperator(compare.result, value.compare(valueOperand(compare)))
       }
-      const ref = { main: index.mainOf(slot, record), sub: index.subOf(slot, record) }
+      const ref = { main: index.mainRevisionOf(slot, record), sub: index.subRevisionOf(slot, record) }
       const row = state.rowInMemory(ref.main, ref.sub, loaded)
       return row === undefined ? ref : evaluateForRow(compare, row)
     }

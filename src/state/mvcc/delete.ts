@@ -11,7 +11,7 @@ import type { Writer } from './writer.ts'
  * Deletes a single key synchronously. Returns undefined, with no effect, for a range or if the previous value is
  * requested and is only on disk.
  */
-export function deleteNow(
+export function tryDeleteSync(
   { state, loaded }: OperationContext,
   writer: Writer,
   { key, rangeEnd, prevKv }: DeleteRangeRequest,
@@ -35,7 +35,7 @@ export function* deleteRange(
   let prevKvs: readonly KeyValue[] = []
   if (request.prevKv) {
     const run = new RangeExecution(context.state, rangeToDelete(request), writer.revision)
-    prevKvs = (run.tryNow(context.loaded) ?? (yield* run.steps(context.loaded))).kvs
+    prevKvs = (run.trySync(context.loaded) ?? (yield* run.steps(context.loaded))).kvs
     context.budget.chargeKeys(run.keysVisited)
     if (context.budget.shouldYield()) yield yieldOnly
   }

@@ -13,7 +13,7 @@
 import { keyRange } from '../../base/bytes.ts'
 import { crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { KeyIndex, none } from './key-index.ts'
@@ -49,7 +49,7 @@ export async function hashStoredRows(
   yieldToLoop: () => Promise<void>,
 ): Promise<KvHash> {
   const hashed = { engine, index: new KeyIndex(), yieldToLoop }
-  const found = await restoreIndex(hashed, engine, new Counts())
+  const found = await restoreIndex(hashed, engine, new RowCounter())
   const compactRevision = Math.max(found.scheduled, found.finished)
   if (revision > found.revision) throw new RequestError('FutureRevision')
   if (revision > 0 && revision < compactRevision) throw new RequestError('Compacted')
@@ -83,7 +83,12 @@ export async function hashRows(
         if (referencesAny) {
           const slot = index.find(reader.key)
           const record = slot < 0 ? none : index.visibleRecordAt(slot, revision)
-          if (record === none || index.mainOf(slot, record) !== main || index.subOf(slot, record) !== sub) continue
+          if (
+            record === none ||
+            index.mainRevisionOf(slot, record) !== main ||
+            index.subRevisionOf(slot, record) !== sub
+          )
+            continue
         } else if (!index.survivesCompaction(reader.key, main, sub, compactRevision)) continue
       }
       hash = crc32c(value, crc32c(key, hash, 1)) // skip the key space prefix byte
@@ -106,7 +111,8 @@ async function isAnyRowReferenced(
     for (const slot of slots) {
       const record = index.recordAt(slot, revision)
       if (record === none) continue
-      if (index.versionOf(slot, record) > 0 || (tombstones && index.mainOf(slot, record) === revision)) return true
+      if (index.versionOf(slot, record) > 0 || (tombstones && index.mainRevisionOf(slot, record) === revision))
+        return true
     }
     await yieldToLoop()
   }

@@ -18,7 +18,7 @@ import {
 } from '../../../test/support/fixtures/store.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
-import { Counts } from '../../storage/engine/applied.ts'
+import { RowCounter } from '../../storage/engine/applied.ts'
 import { checkpointFileName } from '../../storage/engine/checkpoint-file.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openRocksDb } from '../../storage/engine/rocksdb.ts'
@@ -48,9 +48,9 @@ function dumpIndex({ store, found }: Pick<TestStore, 'store' | 'found'>): unknow
   const keys = slots.map((slot) => {
     const records = Array.from({ length: (index.slots.historyOf(slot)?.length ?? 0) / 5 }, (_, i) => 5 * i)
     const revisions = [...records, newestRecord].map((record) => [
-      index.mainOf(slot, record),
-      index.subOf(slot, record),
-      index.createOf(slot, record),
+      index.mainRevisionOf(slot, record),
+      index.subRevisionOf(slot, record),
+      index.createRevisionOf(slot, record),
       index.versionOf(slot, record),
       index.rowBytesOf(slot, record),
     ])
@@ -195,7 +195,7 @@ test('key order is restored, and new keys are inserted in the right position', (
   const again = new KeyIndex()
   const reader = new IndexCheckpointReader(again)
   for (const block of writeIndex({ index, revision, compactRevision: -1, revisionNow: () => revision })) {
-    assert.equal(reader.take(block), undefined)
+    assert.equal(reader.readBlock(block), undefined)
     // Split leaves between blocks.
     for (let i = 0; i < 1_000; i++) put(index)
   }
@@ -250,7 +250,7 @@ test('a checkpoint written during a transaction that is rolled back detaches no 
 
 /** A store backed by RocksDB. */
 class RocksDbStore {
-  readonly counts = new Counts()
+  readonly counts = new RowCounter()
   readonly engine: Engine
   found: readonly number[] = []
   #store: Store | undefined
@@ -264,7 +264,7 @@ class RocksDbStore {
     const opened = new RocksDbStore(await openRocksDb(directory))
     const { engine, counts } = opened
     opened.#store = await openStore({ engine, counts, flush: () => opened.flush() })
-    opened.found = counts.frozen()
+    opened.found = counts.toRowCounts()
     return opened
   }
 

@@ -72,7 +72,7 @@ export function* writeIndex({
   yield block.bytes
   // A key with a revision to write keeps its slot until the end. Any slot allocated in the meantime belongs to a new
   // key.
-  const positions = new Int32Array(index.slots.used).fill(-1)
+  const positions = new Int32Array(index.slots.highWaterMark).fill(-1)
   let keys = 0
   let revisions = 0
   let newestSeen = revision
@@ -99,7 +99,7 @@ export function* writeIndex({
       yield block.bytes
       block.begin(leavesTag)
     }
-    const part = index.partFrom(next)
+    const part = index.leafPartFrom(next)
     block.leaf(part, positions)
     next = part.next
   }
@@ -199,13 +199,13 @@ class BlockWriter {
 
   #revision(slot: number, record: number): void {
     const index = this.#index
-    const main = index.mainOf(slot, record)
+    const main = index.mainRevisionOf(slot, record)
     const version = index.versionOf(slot, record)
     this.#number(main)
-    this.#number(index.subOf(slot, record))
+    this.#number(index.subRevisionOf(slot, record))
     this.#number(index.rowBytesOf(slot, record))
     this.#number(version)
-    if (version > 0) this.#number(main - index.createOf(slot, record))
+    if (version > 0) this.#number(main - index.createRevisionOf(slot, record))
   }
 
   #number(value: number): void {
@@ -249,7 +249,7 @@ export class IndexCheckpointReader extends VarintReader {
   }
 
   /** Reads one block. Returns the reason why the checkpoint is unusable, or undefined. */
-  take(block: Buffer): string | undefined {
+  readBlock(block: Buffer): string | undefined {
     this.at = 0
     switch (this.varint(block)) {
       case beginTag:

@@ -56,7 +56,7 @@ export class IndexCheckpointer {
   }
 
   /** Records the checkpoint found at startup. `rowsBehind` rows are newer than it. */
-  found(checkpoint: {
+  recordExistingCheckpoint(checkpoint: {
     readonly revision: number
     readonly compactRevision: number
     readonly rowsBehind: number

@@ -73,11 +73,11 @@ function collect(
   let { from, to } = span
   for (;;) {
     const slots: number[] = []
-    const next = down ? index.collectDown({ from, to }, 100, slots) : index.collect({ from, to }, 100, slots)
+    const next = down ? index.collectDescending({ from, to }, 100, slots) : index.collect({ from, to }, 100, slots)
     for (const slot of slots) {
       const record = index.visibleRecordAt(slot, revision)
       if (record === none) continue
-      const [main, create] = [index.mainOf(slot, record), index.createOf(slot, record)]
+      const [main, create] = [index.mainRevisionOf(slot, record), index.createRevisionOf(slot, record)]
       seen.push(`${index.slots.keyOf(slot)} ${main} ${create} ${index.versionOf(slot, record)}`)
     }
     if (next === undefined) return seen
@@ -174,7 +174,7 @@ test('a restored index matches one built by writes', () => {
   for (let main = 2; main < 4000; main++) {
     const key = `${draw(1500)}`
     const slot = written.put(key, main, 0)
-    restored.restore(key, main, 0, written.createOf(slot, newest), written.versionOf(slot, newest), 0n)
+    restored.restore(key, main, 0, written.createRevisionOf(slot, newest), written.versionOf(slot, newest), 0n)
   }
   restored.finishRestore()
   const all = { from: '', to: undefined }
@@ -202,7 +202,7 @@ test('slots are sorted by key, including keys that differ only at the end', () =
     const keys = new Set<string>(Array.from({ length: Math.min(count, 60) }, (_, i) => `x${'\0'.repeat(i)}`))
     while (keys.size < count) keys.add(Array.from({ length: draw(12) + 1 }, () => alphabet[draw(5)]).join(''))
     const slots = new KeySlots()
-    for (const key of keys) slots.take(key)
+    for (const key of keys) slots.allocate(key)
     assert.deepEqual(
       [...sortSlots(slots, keys.size)].map((slot) => slots.keyOf(slot)),
       [...keys].sort(),
@@ -211,7 +211,7 @@ test('slots are sorted by key, including keys that differ only at the end', () =
 })
 
 const disagreements: readonly { name: string; damage: (index: KeyIndex) => unknown; want: RegExp }[] = [
-  { name: 'a slot missing from the tree', damage: (index) => index.slots.take('c'), want: /is in the tree/ },
+  { name: 'a slot missing from the tree', damage: (index) => index.slots.allocate('c'), want: /is in the tree/ },
   {
     name: 'a deleted key that is still counted as live',
     damage: (index) => index.slots.page(0).versions.fill(0, 0, 1),

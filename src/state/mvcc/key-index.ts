@@ -15,9 +15,9 @@
  */
 import { assert, defined, verify } from '../../base/assert.ts'
 import { KeyHash } from './key-hash.ts'
-import { cell, KeySlots, pageOffset } from './key-slots.ts'
+import { KeySlots, pageOffset, readColumn } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
-import { KeyTree, type LeafPart, type Span } from './key-tree.ts'
+import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
 
 /**
  * A record is a number that locates one revision of a key: `newest` (in the columns), `none`, or an offset into the
@@ -83,7 +83,7 @@ export class KeyIndex {
   }
 
   isLive(slot: number): boolean {
-    return cell(this.slots.page(slot).versions, pageOffset(slot)) > 0
+    return readColumn(this.slots.page(slot).versions, pageOffset(slot)) > 0
   }
 
   /**
@@ -115,7 +115,7 @@ export class KeyIndex {
     page.mains[at] = main
     page.rowBytes[at] = 0
     this.slots.setSub(slot, sub)
-    const version = cell(page.versions, at)
+    const version = readColumn(page.versions, at)
     page.versions[at] = version + 1
     if (version > 0) return
     page.creates[at] = main
@@ -144,9 +144,9 @@ export class KeyIndex {
   undo(slot: number): void {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
-    const wasLive = cell(page.versions, at) > 0
+    const wasLive = readColumn(page.versions, at) > 0
     const history = this.slots.historyOf(slot)
-    this.#rowBytes -= cell(page.rowBytes, at)
+    this.#rowBytes -= readColumn(page.rowBytes, at)
     if (history === undefined) {
       this.#remove(slot)
       return
@@ -171,7 +171,7 @@ export class KeyIndex {
 
   /** Like `visibleRecordAt`, but also returns tombstones. */
   recordAt(slot: number, at: number): number {
-    if (this.mainOf(slot, newest) <= at) return newest
+    if (this.mainRevisionOf(slot, newest) <= at) return newest
     const history = this.slots.historyOf(slot)
     if (history === undefined) return none
     let low = 0
@@ -184,53 +184,53 @@ export class KeyIndex {
     return low === 0 ? none : (low - 1) * recordNumbers
   }
 
-  mainOf(slot: number, record: number): number {
-    if (record === newest) return cell(this.slots.page(slot).mains, pageOffset(slot))
+  mainRevisionOf(slot: number, record: number): number {
+    if (record === newest) return readColumn(this.slots.page(slot).mains, pageOffset(slot))
     return this.#historyNumber(slot, record)
   }
 
-  subOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.subOf(slot)
+  subRevisionOf(slot: number, record: number): number {
+    if (record === newest) return this.slots.subRevisionOf(slot)
     return this.#historyNumber(slot, record + 1)
   }
 
-  createOf(slot: number, record: number): number {
-    if (record === newest) return cell(this.slots.page(slot).creates, pageOffset(slot))
+  createRevisionOf(slot: number, record: number): number {
+    if (record === newest) return readColumn(this.slots.page(slot).creates, pageOffset(slot))
     return this.#historyNumber(slot, record + 2)
   }
 
   versionOf(slot: number, record: number): number {
-    if (record === newest) return cell(this.slots.page(slot).versions, pageOffset(slot))
+    if (record === newest) return readColumn(this.slots.page(slot).versions, pageOffset(slot))
     return this.#historyNumber(slot, record + 3)
   }
 
   rowBytesOf(slot: number, record: number): number {
-    if (record === newest) return cell(this.slots.page(slot).rowBytes, pageOffset(slot))
+    if (record === newest) return readColumn(this.slots.page(slot).rowBytes, pageOffset(slot))
     return this.#historyNumber(slot, record + 4)
   }
 
   /** See `KeyTree.collect`. */
-  collect(span: Span, limit: number, out: number[]): string | undefined {
+  collect(span: KeySpan, limit: number, out: number[]): string | undefined {
     return this.#tree.collect(span, limit, out)
   }
 
   /** See `KeyTree.collectDescending`. */
-  collectDown(span: Span, limit: number, out: number[]): string | undefined {
+  collectDescending(span: KeySpan, limit: number, out: number[]): string | undefined {
     return this.#tree.collectDescending(span, limit, out)
   }
 
-  /** See `KeyTree.partFrom`. */
-  partFrom(from: string): ReturnType<KeyTree['partFrom']> {
-    return this.#tree.partFrom(from)
+  /** See `KeyTree.leafPartFrom`. */
+  leafPartFrom(from: string): ReturnType<KeyTree['leafPartFrom']> {
+    return this.#tree.leafPartFrom(from)
   }
 
   /** Counts the keys in the span that currently exist. */
-  countLive(span: Span): number {
+  countLive(span: KeySpan): number {
     return this.#tree.countLive(span)
   }
 
   /** See `KeyTree.countAll`. */
-  countAll(span: Span): number {
+  countAll(span: KeySpan): number {
     return this.#tree.countAll(span)
   }
 
@@ -268,7 +268,8 @@ export class KeyIndex {
     const slot = this.find(key)
     if (slot < 0) return false
     const record = this.recordAt(slot, revision)
-    if (record === none || this.mainOf(slot, record) !== main || this.subOf(slot, record) !== sub) return false
+    if (record === none || this.mainRevisionOf(slot, record) !== main || this.subRevisionOf(slot, record) !== sub)
+      return false
     return main === revision || this.versionOf(slot, record) > 0
   }
 
@@ -303,7 +304,7 @@ export class KeyIndex {
    * @param parts that order; if omitted, those keys were restored in key order
    */
   finishRestore(inOrder = 0, parts?: readonly LeafPart[]): void {
-    const used = this.slots.used
+    const used = this.slots.highWaterMark
     for (let slot = 0; slot < used; slot++) if (this.isLive(slot)) this.#live++
     this.#loadTree(inOrder, parts)
     verify(() => this.assertConsistent())
@@ -315,7 +316,12 @@ export class KeyIndex {
     const inOrder: number[] = []
     this.#tree.collect(all, Number.POSITIVE_INFINITY, inOrder)
     assert(inOrder.length === this.keys, 'the tree size matches its key count', inOrder.length, this.keys)
-    assert(inOrder.length === this.slots.taken, 'every allocated slot is in the tree', inOrder.length, this.slots.taken)
+    assert(
+      inOrder.length === this.slots.allocatedCount,
+      'every allocated slot is in the tree',
+      inOrder.length,
+      this.slots.allocatedCount,
+    )
     let before: string | undefined
     let live = 0
     for (const slot of inOrder) {
@@ -330,7 +336,7 @@ export class KeyIndex {
   }
 
   #loadTree(inOrder: number, parts: readonly LeafPart[] | undefined): void {
-    const { used } = this.slots
+    const { highWaterMark: used } = this.slots
     if (used - inOrder > inOrder / sortedKeysPerInsert) {
       this.#tree.load(sortSlots(this.slots, used))
       return
@@ -341,7 +347,7 @@ export class KeyIndex {
   }
 
   #add(key: string, main: number, sub: number, createRevision: number, version: number): number {
-    const slot = this.slots.take(key)
+    const slot = this.slots.allocate(key)
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
     page.mains[at] = main
@@ -364,17 +370,17 @@ export class KeyIndex {
   #pushHistory(slot: number, main: number, sub: number): void {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
-    const oldMain = cell(page.mains, at)
-    const oldSub = this.slots.subOf(slot)
+    const oldMain = readColumn(page.mains, at)
+    const oldSub = this.slots.subRevisionOf(slot)
     assert(
       main > oldMain || (main === oldMain && sub > oldSub),
       'the revisions of a key are strictly increasing',
       main,
       oldMain,
     )
-    const create = cell(page.creates, at)
-    const version = cell(page.versions, at)
-    const bytes = cell(page.rowBytes, at)
+    const create = readColumn(page.creates, at)
+    const version = readColumn(page.versions, at)
+    const bytes = readColumn(page.rowBytes, at)
     this.slots.pushHistory(slot, oldMain, oldSub, create, version, bytes)
   }
 
@@ -401,7 +407,7 @@ export class KeyIndex {
     const end = Math.min(older, (before + budget) * recordNumbers)
     for (let at = before * recordNumbers; at < end; at += recordNumbers) this.#drop(slot, at, dropped)
     if (end < older) return before + budget
-    const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainOf(slot, record) < revision
+    const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainRevisionOf(slot, record) < revision
     if (isOldTombstone) this.#drop(slot, record, dropped)
     if (isOldTombstone && record === newest) this.#remove(slot)
     else this.#truncateHistory(slot, isOldTombstone ? record + recordNumbers : older)
@@ -416,8 +422,8 @@ export class KeyIndex {
 
   #drop(slot: number, record: number, dropped: DroppedRows): void {
     this.#rowBytes -= this.rowBytesOf(slot, record)
-    dropped.mains.push(this.mainOf(slot, record))
-    dropped.subs.push(this.subOf(slot, record))
+    dropped.mains.push(this.mainRevisionOf(slot, record))
+    dropped.subs.push(this.subRevisionOf(slot, record))
     dropped.tombstones.push(this.versionOf(slot, record) === 0)
   }
 }

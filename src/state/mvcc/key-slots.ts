@@ -54,7 +54,7 @@ export class KeySlots {
    * Allocates a slot for `key`. Value, lease and history are cleared. Other fields may be left over from the slot's
    * previous key.
    */
-  take(key: string): number {
+  allocate(key: string): number {
     const slot = this.#free.pop() ?? this.#used++
     if (slot >>> pageBits === this.#pages.length) this.#pages.push(new SlotPage())
     this.page(slot).keys[slot & pageMask] = key
@@ -76,12 +76,12 @@ export class KeySlots {
   }
 
   /** The number of slots ever allocated, which is the upper bound for a full scan. */
-  get used(): number {
+  get highWaterMark(): number {
     return this.#used
   }
 
   /** The number of slots currently in use. */
-  get taken(): number {
+  get allocatedCount(): number {
     return this.#used - this.#free.length
   }
 
@@ -93,7 +93,7 @@ export class KeySlots {
     return (this.#pages[slot >>> pageBits] as SlotPage).keys[slot & pageMask] as string
   }
 
-  subOf(slot: number): number {
+  subRevisionOf(slot: number): number {
     const subs = this.page(slot).subs
     return subs === undefined ? 0 : (subs[slot & pageMask] as number)
   }
@@ -177,6 +177,6 @@ export function pageOffset(slot: number): number {
 }
 
 /** Reads a column at an offset within its page. */
-export function cell(column: Float64Array | Uint32Array | Uint8Array, at: number): number {
+export function readColumn(column: Float64Array | Uint32Array | Uint8Array, at: number): number {
   return defined(column[at], 'the offset is within the page', at)
 }

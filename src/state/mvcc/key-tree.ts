@@ -11,7 +11,7 @@
  * random order on Node 20, an insert takes 2.6 us instead of 4.7.
  */
 import { assert, defined } from '../../base/assert.ts'
-import { cell, type KeySlots, pageOffset } from './key-slots.ts'
+import { type KeySlots, pageOffset, readColumn } from './key-slots.ts'
 
 const leafSlots = 512
 
@@ -30,7 +30,7 @@ class Leaf {
 }
 
 /** The half-open key range [from, to). An undefined `to` means no upper bound. */
-export interface Span {
+export interface KeySpan {
   readonly from: string
   readonly to: string | undefined
 }
@@ -122,7 +122,7 @@ export class KeyTree {
    * Appends up to `limit` slots of the span to `out`, in key order, including deleted keys.
    * @returns the key to continue from, or undefined at the end of the span
    */
-  collect(span: Span, limit: number, out: number[]): string | undefined {
+  collect(span: KeySpan, limit: number, out: number[]): string | undefined {
     let at = this.#findLeaf(span.from)
     let position = this.#lowerBound(this.#leaf(at), span.from)
     const maxLength = out.length + limit
@@ -143,7 +143,7 @@ export class KeyTree {
    * Like `collect`, in descending order.
    * @returns the `to` to continue with, or undefined at the start of the span
    */
-  collectDescending(span: Span, limit: number, out: number[]): string | undefined {
+  collectDescending(span: KeySpan, limit: number, out: number[]): string | undefined {
     let at = span.to === undefined ? this.#leaves.length - 1 : this.#findLeaf(span.to)
     const maxLength = out.length + limit
     const lowest = this.#findLeaf(span.from)
@@ -160,16 +160,16 @@ export class KeyTree {
   }
 
   /** Counts the live keys in the span. */
-  countLive(span: Span): number {
+  countLive(span: KeySpan): number {
     return this.#count(span, false)
   }
 
   /** Counts the keys in the span, including deleted keys that are not compacted yet. */
-  countAll(span: Span): number {
+  countAll(span: KeySpan): number {
     return this.#count(span, true)
   }
 
-  #count(span: Span, withDeleted: boolean): number {
+  #count(span: KeySpan, withDeleted: boolean): number {
     let at = this.#findLeaf(span.from)
     let position = this.#lowerBound(this.#leaf(at), span.from)
     let count = 0
@@ -189,7 +189,7 @@ export class KeyTree {
    * Returns the part of a leaf that starts at `from`, and the `from` of the next part. The views are valid until the
    * tree changes.
    */
-  partFrom(from: string): LeafPart & { readonly next: string | undefined } {
+  leafPartFrom(from: string): LeafPart & { readonly next: string | undefined } {
     const at = this.#findLeaf(from)
     const leaf = this.#leaf(at)
     const position = this.#lowerBound(leaf, from)
@@ -245,7 +245,7 @@ export class KeyTree {
   }
 
   #isLive(slot: number): boolean {
-    return cell(this.#table.page(slot).versions, pageOffset(slot)) > 0
+    return readColumn(this.#table.page(slot).versions, pageOffset(slot)) > 0
   }
 
   #recount(leaf: Leaf): void {

@@ -36,10 +36,10 @@ class FoundKey implements KeyValue {
   constructor(state: StoreState, slot: number, record: number) {
     const index = state.index
     this.key = index.slots.keyOf(slot)
-    this.createRevision = index.createOf(slot, record)
-    this.modRevision = index.mainOf(slot, record)
+    this.createRevision = index.createRevisionOf(slot, record)
+    this.modRevision = index.mainRevisionOf(slot, record)
     this.version = index.versionOf(slot, record)
-    this.sub = index.subOf(slot, record)
+    this.sub = index.subRevisionOf(slot, record)
     this.slot = slot
   }
 
@@ -50,8 +50,8 @@ class FoundKey implements KeyValue {
     const slot = this.slot
     const isNewest =
       index.slots.keyOf(slot) === this.key &&
-      index.mainOf(slot, newest) === this.modRevision &&
-      index.subOf(slot, newest) === this.sub
+      index.mainRevisionOf(slot, newest) === this.modRevision &&
+      index.subRevisionOf(slot, newest) === this.sub
     const cached = isNewest ? state.cache.get(slot) : undefined
     if (cached !== undefined) {
       state.stats.cacheHits++
@@ -121,7 +121,7 @@ export class RangeExecution {
   }
 
   /** Returns the result if it takes one step and all values are in memory. Otherwise continue with `steps`. */
-  tryNow(loaded: LoadedRows): RangeResult | undefined {
+  trySync(loaded: LoadedRows): RangeResult | undefined {
     if (!this.#collect()) return undefined
     if (this.#order !== undefined) {
       if (this.#found.length > maxSyncSortKeys) return undefined
@@ -205,7 +205,7 @@ export class RangeExecution {
       if (wanted <= 0) return true
       const slots: number[] = []
       const span = { from: this.#from, to: this.#to }
-      const next = this.#descending ? index.collectDown(span, wanted, slots) : index.collect(span, wanted, slots)
+      const next = this.#descending ? index.collectDescending(span, wanted, slots) : index.collect(span, wanted, slots)
       this.keysVisited += slots.length
       for (const slot of slots) {
         const record = index.visibleRecordAt(slot, this.at)
@@ -223,7 +223,13 @@ export class RangeExecution {
 
   #take(slot: number, record: number): void {
     if (this.#collectMax === 0) return
-    if (!this.#matchesFilters(this.#state.index.mainOf(slot, record), this.#state.index.createOf(slot, record))) return
+    if (
+      !this.#matchesFilters(
+        this.#state.index.mainRevisionOf(slot, record),
+        this.#state.index.createRevisionOf(slot, record),
+      )
+    )
+      return
     this.#found.push(new FoundKey(this.#state, slot, record))
   }
 

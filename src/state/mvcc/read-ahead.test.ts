@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestEngine } from '../../../test/support/fixtures/store.ts'
-import { appliedKey, Counts, encodeApplied } from '../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../storage/engine/engine.ts'
 import { revisionKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { withReadAhead } from './read-ahead.ts'
@@ -9,9 +9,9 @@ import { withReadAhead } from './read-ahead.ts'
 /** Builds an engine with these revisions and an applied record that counts them. */
 async function engineOf(mains: readonly number[]): Promise<TestEngine> {
   const engine = new TestEngine()
-  const counts = new Counts()
+  const counts = new RowCounter()
   counts.add('revisions', mains.length)
-  const record = encodeApplied({ index: 1, term: 1, confState: Buffer.alloc(0), rows: counts.frozen() })
+  const record = encodeApplied({ index: 1, term: 1, confState: Buffer.alloc(0), rows: counts.toRowCounts() })
   const rows = mains.map((main, i) => ({ key: revisionKey(main, 0), value: Buffer.from(String(i)) }))
   await engine.write([...rows, { key: appliedKey, value: record }])
   return engine

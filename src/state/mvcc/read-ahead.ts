@@ -4,7 +4,7 @@
  * A single scan has one read in flight, and each read costs two trips between the event loop and the thread pool.
  * Without read-ahead, the event loop was idle a third of the time while indexing a million rows.
  */
-import { Counts, readApplied } from '../../storage/engine/applied.ts'
+import { RowCounter, readApplied } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
 import type { RevisionSource } from './restore.ts'
@@ -26,7 +26,7 @@ export async function withReadAhead(
   revisions = spaceRange('revisions'),
   rows?: number,
 ): Promise<RevisionSource> {
-  const expected = rows ?? new Counts((await readApplied(engine))?.rows).of('revisions')
+  const expected = rows ?? new RowCounter((await readApplied(engine))?.rows).of('revisions')
   const parts = await splitRange(engine, revisions, Math.ceil(expected / partRows))
   return {
     scan: (range) => (range.from.equals(revisions.from) ? inOrder(engine, parts) : engine.scan(range)),

@@ -5,7 +5,7 @@
  * end. Values stay on disk and are read on demand.
  */
 import { defined } from '../../base/assert.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
@@ -50,7 +50,7 @@ type RestoreTarget = Pick<StoreState, 'index' | 'yieldToLoop'>
  */
 export async function restore(
   engine: Engine,
-  counts: Counts,
+  counts: RowCounter,
   yieldToLoop: StoreState['yieldToLoop'],
 ): Promise<RestoredIndex & { readonly index: KeyIndex; readonly checkpoint: CheckpointLoadResult }> {
   const { checkpointStorage } = engine
@@ -75,7 +75,7 @@ export async function restore(
 export async function restoreIndex(
   restoring: RestoreTarget,
   source: RevisionSource,
-  counts: Counts,
+  counts: RowCounter,
 ): Promise<RestoredIndex> {
   const compaction = await readCompactionMarkers(source)
   counts.add('history', compaction.markers.length)
@@ -94,7 +94,7 @@ async function restoreFromCheckpoint(
   { index, yieldToLoop }: RestoreTarget,
   engine: Engine,
   checkpointStorage: CheckpointStorage,
-  counts: Counts,
+  counts: RowCounter,
 ): Promise<
   (RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly unusable: string } | undefined
 > {
@@ -103,7 +103,7 @@ async function restoreFromCheckpoint(
   const reader = new IndexCheckpointReader(index)
   let counting: Promise<number> | undefined
   const read = await checkpointStorage.read((block) => {
-    const unusable = reader.take(block)
+    const unusable = reader.readBlock(block)
     if (unusable !== undefined) return unusable
     if (scheduled !== finished) return 'a compaction was interrupted'
     if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'

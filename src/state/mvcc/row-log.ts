@@ -4,7 +4,7 @@
  * Rows are kept in revision order. Each batch also carries the applied index, so the engine's rows always match the
  * applied index stored with them. Exact row counts are maintained alongside.
  */
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { EngineWrite } from '../../storage/engine/engine.ts'
 import { revisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
 import { Slab } from './slab.ts'
@@ -23,7 +23,7 @@ export class RowLog {
   readonly slab = new Slab()
   /** Rows added since startup. */
   rowsAdded = 0
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   readonly #existingMarkers = new Set<Buffer>()
   #ops: EngineWrite[] = []
   /** Rows of a paused apply. They are excluded from batches until the apply finishes. */
@@ -36,7 +36,7 @@ export class RowLog {
    * @param flushedRevision the newest revision in the storage engine
    * @param markers the keys of the compaction markers that exist
    */
-  constructor(counts: Counts, flushedRevision: number, markers: readonly Buffer[]) {
+  constructor(counts: RowCounter, flushedRevision: number, markers: readonly Buffer[]) {
     this.#counts = counts
     this.#flushedRevision = flushedRevision
     for (const marker of markers) this.#existingMarkers.add(marker)
@@ -82,7 +82,7 @@ export class RowLog {
     this.#counts.add('revisions', -1)
   }
 
-  mark(marker: Buffer, revision: number): void {
+  writeCompactionMarker(marker: Buffer, revision: number): void {
     const value = Buffer.alloc(8)
     value.writeBigUInt64BE(BigInt(revision))
     this.#ops.push({ key: marker, value })

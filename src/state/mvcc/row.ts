@@ -46,7 +46,7 @@ export function packRow(
   lease: bigint,
 ): Buffer {
   const bytes = rowBytes(key, createRevision, modRevision, version, value, lease)
-  const packed = slab.take(bytes + revisionKeyBytes + trailerBytes)
+  const packed = slab.allocate(bytes + revisionKeyBytes + trailerBytes)
   const end = writeRow(packed, key, createRevision, modRevision, version, value, lease)
   writeRevisionKey(packed, modRevision, sub, end)
   finishPackedRow(packed, revisionKeyBytes)
@@ -57,7 +57,7 @@ export function packRow(
 export function packTombstone(slab: Slab, key: string, main: number, sub: number): Buffer {
   const row = encodeTombstone(key)
   const rowKey = revisionKey(main, sub, true)
-  const packed = slab.take(row.length + rowKey.length + trailerBytes)
+  const packed = slab.allocate(row.length + rowKey.length + trailerBytes)
   packed.set(row)
   packed.set(rowKey, row.length)
   finishPackedRow(packed, rowKey.length)

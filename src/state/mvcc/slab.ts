@@ -14,7 +14,7 @@ export class Slab {
   #used = 0
 
   /** Returns an uninitialized Buffer of `size` bytes. */
-  take(size: number): Buffer {
+  allocate(size: number): Buffer {
     if (size > sharedMax) return Buffer.allocUnsafeSlow(size)
     if (this.#used + size > blockBytes) {
       this.#block = Buffer.allocUnsafeSlow(blockBytes)

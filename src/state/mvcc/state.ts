@@ -116,7 +116,7 @@ export class StoreState {
   /** Attaches all live keys to their leases. Call it once, after a restore. */
   attachLeases(): void {
     const { slots } = this.index
-    for (let slot = 0; slot < slots.used; slot++) {
+    for (let slot = 0; slot < slots.highWaterMark; slot++) {
       const lease = slots.leaseOf(slot)
       if (lease === 0n || this.index.versionOf(slot, newest) === 0) continue
       if (this.leases.exists(lease)) this.leases.attach(lease, slots.keyOf(slot))
@@ -133,8 +133,8 @@ export class StoreState {
     const index = this.index
     return {
       key: index.slots.keyOf(slot),
-      createRevision: index.createOf(slot, newest),
-      modRevision: index.mainOf(slot, newest),
+      createRevision: index.createRevisionOf(slot, newest),
+      modRevision: index.mainRevisionOf(slot, newest),
       version: index.versionOf(slot, newest),
       value,
       lease: index.slots.leaseOf(slot),
@@ -148,7 +148,11 @@ export class StoreState {
       this.stats.cacheHits++
       return cached
     }
-    const row = this.rowInMemory(this.index.mainOf(slot, newest), this.index.subOf(slot, newest), loaded)
+    const row = this.rowInMemory(
+      this.index.mainRevisionOf(slot, newest),
+      this.index.subRevisionOf(slot, newest),
+      loaded,
+    )
     return row === undefined ? undefined : decodeRow(row).value
   }
 
@@ -158,7 +162,7 @@ export class StoreState {
   }
 
   newestRef(slot: number): RowRef {
-    return { main: this.index.mainOf(slot, newest), sub: this.index.subOf(slot, newest) }
+    return { main: this.index.mainRevisionOf(slot, newest), sub: this.index.subRevisionOf(slot, newest) }
   }
 
   /**
@@ -183,7 +187,8 @@ export class StoreState {
   #cacheIfNewest(ref: RowRef, kv: KeyValue): void {
     const slot = this.index.find(kv.key)
     if (slot < 0 || !this.index.isLive(slot)) return
-    if (this.index.mainOf(slot, newest) !== ref.main || this.index.subOf(slot, newest) !== ref.sub) return
+    if (this.index.mainRevisionOf(slot, newest) !== ref.main || this.index.subRevisionOf(slot, newest) !== ref.sub)
+      return
     this.cache.set(slot, kv.value.length === 0 ? emptyValue : kv.value)
   }
 }

@@ -130,7 +130,7 @@ class StoreWithModel {
   async #stop(): Promise<void> {
     await this.#real.store.close()
     await this.#real.flush()
-    const counted = this.#real.counts.frozen()
+    const counted = this.#real.counts.toRowCounts()
     const { rowBytes } = this.#real.store
     await this.#reopen()
     assert.deepEqual(this.#found, counted)
@@ -294,12 +294,12 @@ test('stopping in the middle of an apply leaves no trace in the engine or the ro
   const test = await TestStore.open({ steps: tinySteps })
   for (const key of ['a', 'b', 'c']) test.store.applyPut(putOf(key, 'value'))
   await test.flush()
-  const [rows, counted] = [[...test.engine.rows.keys()], test.counts.frozen()]
+  const [rows, counted] = [[...test.engine.rows.keys()], test.counts.toRowCounts()]
   let pauses = 0
   await test.apply(test.store.applyDeleteRange({ key: 'a', rangeEnd: 'z', prevKv: false }), async () => {
     pauses++
     await test.flush()
-    assert.deepEqual([[...test.engine.rows.keys()], test.counts.frozen()], [rows, counted])
+    assert.deepEqual([[...test.engine.rows.keys()], test.counts.toRowCounts()], [rows, counted])
   })
   assert.equal(pauses, 3)
   await test.flush()

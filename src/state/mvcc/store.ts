@@ -10,10 +10,10 @@
  */
 import { defined } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
-import type { Counts } from '../../storage/engine/applied.ts'
+import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
-import { deleteKeys, deleteNow, deleteRange } from './delete.ts'
+import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
 import { hashRows, type KvHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
@@ -48,7 +48,7 @@ export interface StoreOptions {
    * Row counts. The store adds the rows found at startup, and then keeps the counts consistent with the writes that
    * `takeOps` returns.
    */
-  readonly counts: Counts
+  readonly counts: RowCounter
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
   readonly cachedValuesMax?: number
@@ -118,14 +118,14 @@ export class Store {
       signal: this.#closing.signal,
       onBegin: (revision, previous) => this.#hashCompaction(revision, previous),
     })
-    this.#compactor.restored(finished)
+    this.#compactor.setFinishedRevision(finished)
     this.#checkpointer = new IndexCheckpointer(this.#state, {
       rows: () => options.counts.of('revisions'),
       finishedCompactRevision: () => this.finishedCompactRevision,
       onCheckpointFailed: options.onCheckpointFailed,
       onFailure: options.onFailure,
     })
-    if (checkpoint !== undefined && 'revision' in checkpoint) this.#checkpointer.found(checkpoint)
+    if (checkpoint !== undefined && 'revision' in checkpoint) this.#checkpointer.recordExistingCheckpoint(checkpoint)
   }
 
   /**
@@ -246,7 +246,7 @@ export class Store {
     const writer = this.#writer
     writer.begin(false)
     const context = this.#newContext()
-    const result = deleteNow(context, writer, request)
+    const result = tryDeleteSync(context, writer, request)
     if (result === undefined) return this.#runStep(this.#deleteRange(context, request))
     this.#state.stats.deletes++
     return { ok: { ...result, revision: writer.commit() } }
@@ -259,7 +259,7 @@ export class Store {
 
   applyTxn(request: TxnRequest): Outcome<TxnResult> {
     const run = new TxnExecution(request, this.#newContext(), this.#writer)
-    return run.tryNow() ?? this.#runStep(run.steps())
+    return run.trySync() ?? this.#runStep(run.steps())
   }
 
   /** The new compact revision takes effect before this method returns. */
@@ -269,7 +269,7 @@ export class Store {
     if (revision > state.revision) return { failed: 'FutureRevision' }
     const previous = state.compactRevision
     state.compactRevision = revision
-    state.log.mark(scheduledCompactionKey, revision)
+    state.log.writeCompactionMarker(scheduledCompactionKey, revision)
     return { ok: { revision: state.revision, finished: this.#schedule(revision, previous) } }
   }
 
@@ -288,7 +288,7 @@ export class Store {
   readTxn(request: TxnRequest): TxnResult | Promise<TxnResult> {
     const loaded = new LoadedRows()
     const run = new TxnExecution(request, this.#newContext(loaded), undefined)
-    const outcome = run.tryNow()
+    const outcome = run.trySync()
     if (outcome !== undefined) return unwrapOutcome(outcome)
     const steps = run.steps()
     // Its ranges may read any uncompacted revision, so pin the oldest.
@@ -360,7 +360,7 @@ export class Store {
     this.#checkReadable(request.revision)
     state.stats.ranges++
     const run = new RangeExecution(state, request, state.revision, counting)
-    return run.tryNow(this.#noRows) ?? this.#rangeInSteps(run)
+    return run.trySync(this.#noRows) ?? this.#rangeInSteps(run)
   }
 
   #applyPutWithPrevious(request: PutRequest): Outcome<PutResult> {

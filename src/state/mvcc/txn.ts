@@ -9,7 +9,7 @@
 import { defined } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import { evaluateCompareInSteps, tryEvaluateCompare } from './compare.ts'
-import { deleteNow, deleteRange } from './delete.ts'
+import { deleteRange, tryDeleteSync } from './delete.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { RangeExecution } from './range.ts'
 import type {
@@ -65,8 +65,8 @@ export class TxnExecution {
   }
 
   /** Returns the outcome if it takes one step and everything needed is in memory. Otherwise continue with `steps`. */
-  tryNow(): Outcome<TxnResult> | undefined {
-    const decision = this.#decideNow()
+  trySync(): Outcome<TxnResult> | undefined {
+    const decision = this.#tryDecideSync()
     if (decision === undefined) return undefined
     const failed = this.#begin(decision)
     if (failed !== undefined) return { failed }
@@ -102,7 +102,7 @@ export class TxnExecution {
    * Returns undefined if the branch has a nested transaction, or if the compares exceed one step or need values from
    * disk.
    */
-  #decideNow(): Decision | undefined {
+  #tryDecideSync(): Decision | undefined {
     const { compare, success, failure } = this.#request
     let succeeded = true
     for (const condition of compare) {
@@ -206,7 +206,7 @@ export class TxnExecution {
     switch (request.case) {
       case 'requestRange': {
         const run = this.#range(request.value)
-        const value = run.tryNow(loaded)
+        const value = run.trySync(loaded)
         budget.chargeKeys(run.keysVisited)
         return value === undefined ? undefined : { case: 'responseRange', value }
       }
@@ -214,7 +214,7 @@ export class TxnExecution {
         if (findRowToLoadForPut(state, request.value, loaded) !== undefined) return undefined
         return { case: 'responsePut', value: this.#put(request.value) }
       case 'requestDeleteRange': {
-        const value = deleteNow(this.#context, this.#requireWriter(), request.value)
+        const value = tryDeleteSync(this.#context, this.#requireWriter(), request.value)
         return value === undefined ? undefined : { case: 'responseDeleteRange', value }
       }
     }

@@ -54,7 +54,7 @@ export class UnsyncedWatchers {
   }
 
   add(watcher: Watcher): void {
-    watcher.place = 'behind'
+    watcher.status = 'behind'
     this.#groups.add(watcher)
     this.#queue.add(watcher)
     this.#running ??= this.#run()
@@ -67,7 +67,7 @@ export class UnsyncedWatchers {
 
   /** Drops the cached slices. Call it when no watcher is behind or blocked. */
   clearSliceCache(): void {
-    this.#slices.forget()
+    this.#slices.clear()
   }
 
   async close(): Promise<void> {
@@ -158,7 +158,7 @@ export class UnsyncedWatchers {
   }
 
   /** True if the watcher is still behind and has not received revision `upTo`. */
-  #needsRevision({ place, next }: Watcher, upTo: number): boolean {
+  #needsRevision({ status: place, next }: Watcher, upTo: number): boolean {
     return place === 'behind' && next <= upTo && !this.#closed
   }
 

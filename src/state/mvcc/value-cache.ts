@@ -6,7 +6,7 @@
  * because it can still be read from its buffered row. Each insert does a small amount of eviction work, so no put pays
  * for a long eviction.
  */
-import { cell, type KeySlots, pageOffset, queuedFlag, usedFlag } from './key-slots.ts'
+import { type KeySlots, pageOffset, queuedFlag, readColumn, usedFlag } from './key-slots.ts'
 
 /** The approximate overhead per cached Buffer. */
 const valueOverheadBytes = 160
@@ -40,7 +40,7 @@ export class ValueCache {
     const page = this.#slots.page(slot)
     const at = pageOffset(slot)
     const value = page.values[at]
-    if (value !== undefined) page.flags[at] = cell(page.flags, at) | usedFlag
+    if (value !== undefined) page.flags[at] = readColumn(page.flags, at) | usedFlag
     return value
   }
 
@@ -58,7 +58,7 @@ export class ValueCache {
     else this.#bytes -= before.length + valueOverheadBytes
     page.values[at] = value
     this.#bytes += value.length + valueOverheadBytes
-    const flags = cell(page.flags, at)
+    const flags = readColumn(page.flags, at)
     if ((flags & queuedFlag) === 0) {
       page.flags[at] = flags | queuedFlag
       this.#queue.push(slot)
@@ -67,7 +67,7 @@ export class ValueCache {
   }
 
   /** Evicts a slot's value. Must be called before the value is cleared in any other way. */
-  forget(slot: number): void {
+  delete(slot: number): void {
     const page = this.#slots.page(slot)
     const at = pageOffset(slot)
     const value = page.values[at]
@@ -88,7 +88,7 @@ export class ValueCache {
       this.#head++
       const page = this.#slots.page(slot)
       const at = pageOffset(slot)
-      const flags = cell(page.flags, at)
+      const flags = readColumn(page.flags, at)
       const value = page.values[at]
       if (value !== undefined && (flags & usedFlag) !== 0) {
         page.flags[at] = flags & ~usedFlag

@@ -57,7 +57,7 @@ export interface WatchStats {
   readonly pendingEvents: number
 }
 
-interface Batch {
+interface RevisionChanges {
   readonly revision: number
   readonly changes: readonly Change[]
 }
@@ -70,7 +70,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly #synced = new WatcherGroups()
   readonly #behind: UnsyncedWatchers
   readonly #streams = new Set<HubStream>()
-  #pending: Batch[] = []
+  #pending: RevisionChanges[] = []
   /** Set while the first pending batch is being published incrementally. */
   #incrementalPublish: Promise<void> | undefined = undefined
   #closed = false
@@ -91,7 +91,10 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#options = options
     this.#nowMs = options.nowMs
     this.fragmentBytes = options.fragmentBytes
-    this.#behind = new UnsyncedWatchers(store.state, { ...options, onCaughtUp: (watcher) => this.place(watcher) })
+    this.#behind = new UnsyncedWatchers(store.state, {
+      ...options,
+      onCaughtUp: (watcher) => this.registerWatcher(watcher),
+    })
     store.listen(this)
   }
 
@@ -173,17 +176,17 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     return first === undefined ? this.#store.revision : first.revision - 1
   }
 
-  place(watcher: Watcher): void {
+  registerWatcher(watcher: Watcher): void {
     if (watcher.next > this.#store.revision) {
-      watcher.place = 'synced'
+      watcher.status = 'synced'
       this.#synced.add(watcher)
       this.#clearCacheIfAllSynced()
     } else this.#behind.add(watcher)
   }
 
-  displace(watcher: Watcher): void {
-    if (watcher.place === 'synced') this.#synced.remove(watcher)
-    else if (watcher.place === 'behind') this.#behind.remove(watcher)
+  unregisterWatcher(watcher: Watcher): void {
+    if (watcher.status === 'synced') this.#synced.remove(watcher)
+    else if (watcher.status === 'behind') this.#behind.remove(watcher)
     this.#clearCacheIfAllSynced()
   }
 
@@ -209,7 +212,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#streams.delete(stream)
   }
 
-  #publish({ revision, changes }: Batch): void {
+  #publish({ revision, changes }: RevisionChanges): void {
     for (const group of this.#synced.routeChanges(changes)) this.#notifyGroup(group, revision, group.takeChanges())
   }
 
@@ -264,7 +267,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   #fallBehind(watcher: Watcher): void {
     this.#synced.remove(watcher)
     if (watcher.stream.full) watcher.stream.block(watcher)
-    else this.place(watcher)
+    else this.registerWatcher(watcher)
   }
 
   #clearCacheIfAllSynced(): void {

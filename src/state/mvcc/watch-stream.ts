@@ -55,9 +55,9 @@ export interface WatchStreamHost {
   readonly compactRevision: number
   readonly fragmentBytes: number
   /** Registers a new or unblocked watcher as synced or behind, depending on its `next`. */
-  place(watcher: Watcher): void
+  registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
-  displace(watcher: Watcher): void
+  unregisterWatcher(watcher: Watcher): void
   readonly hasCapacityForWatcher: boolean
   countWatcher(watcher: Watcher, change: 1 | -1): void
   /** Adjusts the number of watchers that are blocked on a full stream. */
@@ -113,7 +113,7 @@ export class HubStream implements WatchStream {
     host.countWatcher(watcher, 1)
     this.#send({ ...blank, watchId: id, revision: host.revision, created: true })
     if (watcher.next < host.compactRevision) this.cancelAsCompacted(watcher)
-    else host.place(watcher)
+    else host.registerWatcher(watcher)
   }
 
   cancel(watchId: number): void {
@@ -146,7 +146,7 @@ export class HubStream implements WatchStream {
     const blocked = [...this.#blocked]
     this.#blocked.clear()
     this.#host.countBlocked(-blocked.length)
-    for (const watcher of blocked) this.#host.place(watcher)
+    for (const watcher of blocked) this.#host.registerWatcher(watcher)
   }
 
   close(): void {
@@ -163,22 +163,22 @@ export class HubStream implements WatchStream {
       host.countWatcher(watcher, 1)
       // A synced watcher's `next` advances only when it receives events, but it is up to date as of
       // `publishedRevision`.
-      if (watcher.place === 'synced') watcher.next = Math.max(watcher.next, publishedRevision + 1)
+      if (watcher.status === 'synced') watcher.next = Math.max(watcher.next, publishedRevision + 1)
       // The new hub cancels a watcher whose next revision is compacted.
-      if (watcher.place !== 'compacted') host.place(watcher)
+      if (watcher.status !== 'compacted') host.registerWatcher(watcher)
     }
   }
 
   /** Parks a watcher that is behind until the sink has drained. */
   block(watcher: Watcher): void {
-    watcher.place = 'blocked'
+    watcher.status = 'blocked'
     this.#blocked.add(watcher)
     this.#host.countBlocked(1)
   }
 
   /** Cancels a watcher whose next revision is compacted. It keeps its id until the client cancels it. */
   cancelAsCompacted(watcher: Watcher): void {
-    watcher.place = 'compacted'
+    watcher.status = 'compacted'
     const compactRevision = this.#host.compactRevision
     this.#send({ ...blank, watchId: watcher.id, canceled: true, compactRevision })
   }
@@ -226,8 +226,8 @@ export class HubStream implements WatchStream {
     this.#watchers.delete(watcher.id)
     this.#host.countWatcher(watcher, -1)
     if (this.#blocked.delete(watcher)) this.#host.countBlocked(-1)
-    this.#host.displace(watcher)
-    watcher.place = 'canceled'
+    this.#host.unregisterWatcher(watcher)
+    watcher.status = 'canceled'
   }
 
   #send(message: WatchMessage): void {

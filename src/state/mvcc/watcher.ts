@@ -39,7 +39,7 @@ export class Watcher {
   readonly key: string
   readonly rangeEnd: string
   readonly #flags: number
-  place: WatcherStatus = 'synced'
+  status: WatcherStatus = 'synced'
   /** The first requested revision. */
   readonly start: number
   /** The first revision not yet delivered. */
@@ -86,7 +86,7 @@ export class Watcher {
    * after the last reported revision, and would then receive events that it meant to skip.
    */
   canReportProgress(revision: number): boolean {
-    return this.place === 'synced' && this.start <= revision
+    return this.status === 'synced' && this.start <= revision
   }
 
   /** True if the change passes the watcher's filters. */

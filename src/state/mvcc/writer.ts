@@ -86,7 +86,7 @@ export class Writer {
     else slot = index.putNew(key, this.#main, this.#sub)
     if (this.#undoable) this.#undo.push({ slot, known, value: oldValue, lease: oldLease })
     if (lease !== oldLease) this.#moveLease(slot, key, oldLease, lease)
-    const create = index.createOf(slot, newest)
+    const create = index.createRevisionOf(slot, newest)
     const version = index.versionOf(slot, newest)
     const packed = packRow(log.slab, key, create, this.#main, this.#sub, version, value, lease)
     log.add(this.#main, packed, false)
@@ -107,7 +107,7 @@ export class Writer {
     const lease = index.slots.leaseOf(slot)
     const previous = this.#recordingChanges ? this.#previous(slot, loaded) : undefined
     if (this.#undoable) this.#undo.push({ slot, known: true, value: cache.get(slot), lease })
-    cache.forget(slot)
+    cache.delete(slot)
     index.tombstone(slot, this.#main, this.#sub)
     if (lease !== 0n) this.#moveLease(slot, key, lease, 0n)
     const packed = packTombstone(log.slab, key, this.#main, this.#sub)
@@ -201,7 +201,7 @@ export class Writer {
     this.#leaseMoves.length = 0
     this.#changes = []
     for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) {
-      cache.forget(undo.slot)
+      cache.delete(undo.slot)
       index.undo(undo.slot)
       if (undo.known) {
         index.slots.setLease(undo.slot, undo.lease)
@@ -233,7 +233,7 @@ export class Writer {
     if (record === newest) return this.#state.newestKv(slot, loaded)
     // This request has already changed the key once.
     if (record === none) return undefined
-    const row = this.#state.rowInMemory(index.mainOf(slot, record), index.subOf(slot, record), loaded)
+    const row = this.#state.rowInMemory(index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record), loaded)
     return row === undefined ? undefined : decodeRow(row)
   }
 }

@@ -5,26 +5,26 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import {
   type Applied,
   appliedKey,
-  Counts,
   countRows,
   decodeApplied,
   encodeApplied,
+  RowCounter,
   readApplied,
   stateTooOld,
-  verifyCounts,
+  verifyRowCounts,
 } from './applied.ts'
 import { idKey, replicatedSpaces, revisionKey, spaceKey } from './keyspace.ts'
 import { openMemory } from './memory.ts'
 
-const counts = new Counts()
+const counts = new RowCounter()
 counts.add('revisions', 2 ** 40)
 counts.add('users', 3)
 counts.add('users', -1)
-const applied: Applied = { index: 2 ** 50, term: 7, confState: Buffer.from('voters'), rows: counts.frozen() }
+const applied: Applied = { index: 2 ** 50, term: 7, confState: Buffer.from('voters'), rows: counts.toRowCounts() }
 
 test('the applied record round-trips', () => {
   assert.deepEqual(decodeApplied(encodeApplied(applied)), applied)
-  const empty: Applied = { index: 0, term: 0, confState: Buffer.alloc(0), rows: new Counts().frozen() }
+  const empty: Applied = { index: 0, term: 0, confState: Buffer.alloc(0), rows: new RowCounter().toRowCounts() }
   assert.deepEqual(decodeApplied(encodeApplied(empty)), empty)
 })
 
@@ -35,7 +35,7 @@ test('a key space missing from an older record is read as empty', () => {
   const decoded = decodeApplied(record.subarray(0, record.length - 9))
   assert.equal(decoded.rows.length, replicatedSpaces.length)
   assert.equal(decoded.rows.at(-1), 0)
-  assert.equal(new Counts(decoded.rows).of('users'), 2)
+  assert.equal(new RowCounter(decoded.rows).of('users'), 2)
 })
 
 test('a record with another format version is rejected', () => {
@@ -66,11 +66,11 @@ test('only rows in replicated key spaces are counted', async (t) => {
 })
 
 test('a count mismatch reports the key space, both numbers and the remedy', () => {
-  const found = new Counts(counts.frozen())
-  verifyCounts(counts.frozen(), found, '/state')
+  const found = new RowCounter(counts.toRowCounts())
+  verifyRowCounts(counts.toRowCounts(), found, '/state')
   found.add('users', 1)
   found.add('revisions', -5)
-  assert.throws(() => verifyCounts(counts.frozen(), found, '/state'), {
+  assert.throws(() => verifyRowCounts(counts.toRowCounts(), found, '/state'), {
     name: 'StorageError',
     failure: 'RowsLost',
     message: /users: 2 rows written, 3 found; revisions: 1099511627776 rows written, 1099511627771 found.*To repair/,
@@ -78,8 +78,8 @@ test('a count mismatch reports the key space, both numbers and the remedy', () =
 })
 
 test('a count cannot go below zero, and only replicated key spaces have one', () => {
-  assert.throws(() => new Counts().add('leases', -1), /the row count of leases is not negative/)
-  assert.throws(() => new Counts().of('engine'), /only replicated spaces are counted/)
+  assert.throws(() => new RowCounter().add('leases', -1), /the row count of leases is not negative/)
+  assert.throws(() => new RowCounter().of('engine'), /only replicated spaces are counted/)
 })
 
 test('the error for a state older than the log names the missing entries', () => {

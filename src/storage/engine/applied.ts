@@ -36,7 +36,7 @@ const spacePositions = new Map(replicatedSpaces.map((space, position) => [space,
  * The exact row count of each replicated key space. Each state module updates its own counts, because the engine cannot
  * tell an insert from an overwrite.
  */
-export class Counts {
+export class RowCounter {
   readonly #rows: number[]
 
   constructor(rows: RowCounts = []) {
@@ -56,7 +56,7 @@ export class Counts {
   }
 
   /** Returns a copy for an applied record. */
-  frozen(): RowCounts {
+  toRowCounts(): RowCounts {
     return this.#rows.slice()
   }
 
@@ -107,7 +107,7 @@ export function decodeApplied(record: Buffer, directory = ''): Applied {
     throw new StorageError('Damaged', directory, text)
   }
   const confStateEnd = 21 + record.readUInt32BE(17)
-  const counts = new Counts()
+  const counts = new RowCounter()
   let at = confStateEnd + 1
   for (let i = record.readUInt8(confStateEnd); i > 0; i--, at += 9) {
     const prefix = record.readUInt8(at)
@@ -121,7 +121,7 @@ export function decodeApplied(record: Buffer, directory = ''): Applied {
     index: Number(record.readBigUInt64BE(1)),
     term: Number(record.readBigUInt64BE(9)),
     confState: Buffer.from(record.subarray(21, confStateEnd)),
-    rows: counts.frozen(),
+    rows: counts.toRowCounts(),
     ...(at < record.length ? { proposals: Buffer.from(record.subarray(at)) } : {}),
   }
 }
@@ -191,7 +191,7 @@ async function readNewestApplied(
  * Compares the row counts in the applied record with those found by the startup scans.
  * @throws StorageError `RowsLost`, with the key spaces, the counts and the remedy
  */
-export function verifyCounts(expected: RowCounts, found: Counts, directory: string): void {
+export function verifyRowCounts(expected: RowCounts, found: RowCounter, directory: string): void {
   const mismatches = replicatedSpaces
     .map((space, position) => ({ space, expected: expected[position] ?? 0, found: found.of(space) }))
     .filter((row) => row.expected !== row.found)
@@ -202,8 +202,8 @@ export function verifyCounts(expected: RowCounts, found: Counts, directory: stri
 }
 
 /** Counts the rows of all replicated spaces. */
-export async function countRows(engine: Engine): Promise<Counts> {
-  const counts = new Counts()
+export async function countRows(engine: Engine): Promise<RowCounter> {
+  const counts = new RowCounter()
   for (const space of replicatedSpaces) counts.add(space, await engine.count(spaceRange(space)))
   return counts
 }

@@ -61,7 +61,7 @@ export interface ScanOptions extends ViewScan {
   readonly chunkBytes?: number
 }
 
-export interface Sizes {
+export interface EngineSizes {
   /** Bytes held in files and in memory awaiting a flush. Reported as etcd's `dbSize`. */
   readonly totalBytes: number
   /** An estimate of the bytes that are not overwritten or deleted. Reported as etcd's `dbSizeInUse`. */
@@ -157,7 +157,7 @@ export interface Engine extends AsyncDisposable {
    * Synchronous and takes a few microseconds, so call it per batch rather than per request. Reflects new writes
    * immediately.
    */
-  sizes(): Sizes
+  sizes(): EngineSizes
 
   /** Synchronously reads statistics for a metrics scrape. Only the on-disk engine has any. */
   stats?(): EngineStats
@@ -184,6 +184,6 @@ export interface EngineView extends AsyncDisposable {
   close(): Promise<void>
 }
 
-export function mustBeKey(key: Buffer): void {
+export function assertValidKey(key: Buffer): void {
   assert(Buffer.isBuffer(key) && key.length > 0, 'a key is a Buffer that is not empty')
 }

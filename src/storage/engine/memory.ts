@@ -9,14 +9,14 @@ import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { Files } from '../../platform/io/files.ts'
 import {
+  assertValidKey,
   type Engine,
+  type EngineSizes,
   type EngineView,
   type EngineWrite,
   type KeyRange,
-  mustBeKey,
   type Row,
   type ScanOptions,
-  type Sizes,
   type ViewScan,
 } from './engine.ts'
 import { readDump, writeDump } from './memory-dump.ts'
@@ -70,7 +70,7 @@ class MemoryEngine implements Engine {
     this.#checkWritable()
     for (const { packed, key, value } of ops) {
       if (packed !== undefined) continue
-      mustBeKey(key)
+      assertValidKey(key)
       assert(value === undefined || Buffer.isBuffer(value), 'a value is a Buffer')
     }
     for (const { packed, key, value } of ops) {
@@ -84,7 +84,7 @@ class MemoryEngine implements Engine {
 
   async get(key: Buffer): Promise<Buffer | undefined> {
     this.#mustBeOpen()
-    mustBeKey(key)
+    assertValidKey(key)
     return copied(this.#rows.get(latin1(key)))
   }
 
@@ -94,8 +94,8 @@ class MemoryEngine implements Engine {
 
   scan(options: ScanOptions): AsyncIterable<readonly Row[]> {
     this.#mustBeOpen()
-    mustBeKey(options.from)
-    mustBeKey(options.to)
+    assertValidKey(options.from)
+    assertValidKey(options.to)
     return scanChunks(this.#rows.takeSnapshot(), options, () => this.#mustBeOpen())
   }
 
@@ -113,8 +113,8 @@ class MemoryEngine implements Engine {
 
   async deleteRange({ from, to }: KeyRange): Promise<void> {
     this.#checkWritable()
-    mustBeKey(from)
-    mustBeKey(to)
+    assertValidKey(from)
+    assertValidKey(to)
     for (const [key] of iterateSnapshot(this.#rows.takeSnapshot(), latin1(from), latin1(to))) this.#rows.delete(key)
     this.#changes++
   }
@@ -144,7 +144,7 @@ class MemoryEngine implements Engine {
     this.#mustBeOpen()
   }
 
-  sizes(): Sizes {
+  sizes(): EngineSizes {
     this.#mustBeOpen()
     return { totalBytes: this.#rows.bytes, liveBytes: this.#rows.bytes }
   }

@@ -9,7 +9,7 @@
  */
 import { setImmediate as eventLoopTurn, setTimeout as pause } from 'node:timers/promises'
 import { assert } from '../../base/assert.ts'
-import { type EngineWrite, mustBeKey } from './engine.ts'
+import { assertValidKey, type EngineWrite } from './engine.ts'
 import type {
   BatchContext,
   DatabaseContext,
@@ -27,7 +27,7 @@ const opsPerYield = 4096
 /**
  * The result of one cursor step, in reverse order: value, key, value, key, and so on. `last` is true if no rows follow.
  */
-export interface Step {
+export interface CursorStep {
   readonly backwards: readonly unknown[]
   readonly last: boolean
 }
@@ -35,7 +35,7 @@ export interface Step {
 export interface Cursor {
   /** Seeks synchronously. Must not be called while a step is running. */
   seek(key: Buffer): void
-  step(): Promise<Step>
+  step(): Promise<CursorStep>
   /** Idempotent, and may be called while a step is running. */
   end(): Promise<void>
 }
@@ -96,7 +96,7 @@ export class RocksDbHandle {
         continue
       }
       const { key, value } = op
-      mustBeKey(key)
+      assertValidKey(key)
       if (value === undefined) {
         this.#binding.batch_del(batch, key)
       } else {
@@ -118,7 +118,7 @@ export class RocksDbHandle {
 
   getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     // The native call drops empty keys, which would shift all later values.
-    for (const key of keys) mustBeKey(key)
+    for (const key of keys) assertValidKey(key)
     return this.#run((resolve, reject) => {
       this.#binding.db_get_many(this.#database, keys, { fillCache: true }, (error, values = []) =>
         error ? reject(error) : resolve(values),
@@ -127,8 +127,8 @@ export class RocksDbHandle {
   }
 
   clear(from: Buffer, to: Buffer): Promise<void> {
-    mustBeKey(from)
-    mustBeKey(to)
+    assertValidKey(from)
+    assertValidKey(to)
     return this.#run((resolve, reject) => {
       this.#binding.db_clear(this.#database, { gte: from, lt: to }, settle(resolve, reject))
     })
@@ -136,8 +136,8 @@ export class RocksDbHandle {
 
   /** Both bounds are inclusive. */
   compactRange(from: Buffer, to: Buffer): Promise<void> {
-    mustBeKey(from)
-    mustBeKey(to)
+    assertValidKey(from)
+    assertValidKey(to)
     return this.#run((resolve, reject) => {
       this.#binding.db_compact_range(this.#database, from, to, settle(resolve, reject))
     })
@@ -168,8 +168,8 @@ export class RocksDbHandle {
   /** Opens a cursor on a snapshot of the current data. */
   cursor(options: IteratorOptions): Cursor {
     this.#mustBeOpen()
-    mustBeKey(options.gte)
-    mustBeKey(options.lt)
+    assertValidKey(options.gte)
+    assertValidKey(options.lt)
     const iterator = this.#binding.iterator_init(this.#database, options)
     const cursor: NativeCursor = new NativeCursor(this.#binding, iterator, {
       mustBeOpen: () => this.#mustBeOpen(),
@@ -260,17 +260,17 @@ class NativeCursor implements Cursor {
 
   seek(key: Buffer): void {
     this.#owner.mustBeOpen()
-    mustBeKey(key)
+    assertValidKey(key)
     assert(!this.#stepping && this.#ended === undefined, 'a cursor seeks only while it is open and idle')
     this.#binding.iterator_seek(this.#iterator, key)
   }
 
-  async step(): Promise<Step> {
+  async step(): Promise<CursorStep> {
     assert(!this.#stepping, 'a cursor takes one step at a time')
     this.#stepping = true
     try {
       // The promise is essential: the native module breaks if a step starts inside the previous step's callback.
-      return await this.#owner.run<Step>((resolve, reject) => {
+      return await this.#owner.run<CursorStep>((resolve, reject) => {
         this.#binding.iterator_next(this.#iterator, (error, backwards = [], last = true) =>
           error ? reject(error) : resolve({ backwards, last }),
         )

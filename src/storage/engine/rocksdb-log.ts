@@ -85,7 +85,7 @@ function findContiguousEnd(bytes: Buffer, expected: bigint | undefined): { end: 
   return { end, next }
 }
 
-export interface Hole {
+export interface LogHole {
   readonly file: string
   /** The offset at which to truncate the file. */
   readonly offset: number
@@ -94,7 +94,7 @@ export interface Hole {
 }
 
 /** Finds the first corruption in a database's live logs. Undefined if they are intact or there is no database. */
-export async function findHole(directory: string): Promise<Hole | undefined> {
+export async function findHole(directory: string): Promise<LogHole | undefined> {
   const names = await realFiles.list(directory)
   if (!names.includes('CURRENT')) return undefined
   const manifest = (await realFiles.readFile(join(directory, 'CURRENT'))).toString('latin1').trim()
@@ -148,7 +148,7 @@ export function firstLiveLog(manifest: Buffer): number {
 /**
  * Truncates the log at the hole, and renames later logs so that RocksDB ignores them. The database must not be open.
  */
-export async function truncateAtHole({ file, offset, later }: Hole): Promise<void> {
+export async function truncateAtHole({ file, offset, later }: LogHole): Promise<void> {
   // Rename the later logs first, so that after a crash between the two steps the hole is found again.
   for (const log of later) await realFiles.rename(log, `${log}.unusable`)
   const open = await realFiles.open(file, { mode: 'write' })

@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts'
 import type { EngineView, KeyRange, Row, ViewScan } from './engine.ts'
 import { damaged, translateReadError } from './rocksdb-errors.ts'
-import type { Cursor, Step } from './rocksdb-handle.ts'
+import type { Cursor, CursorStep } from './rocksdb-handle.ts'
 import { getRowNote, openRow } from './row-envelope.ts'
 
 /**
@@ -128,11 +128,11 @@ async function* steps(
   keysOnly: boolean,
   directory: string,
 ): AsyncGenerator<readonly Row[], void, undefined> {
-  let next: Promise<Step> | undefined = start(cursor)
+  let next: Promise<CursorStep> | undefined = start(cursor)
   let last: Row | undefined
   try {
     while (next !== undefined) {
-      const step: Step = await next
+      const step: CursorStep = await next
       next = step.last ? undefined : start(cursor)
       const rows = decodeStepRows(step, keysOnly, last?.key, directory)
       last = rows.at(-1) ?? last
@@ -145,7 +145,7 @@ async function* steps(
   }
 }
 
-function start(cursor: Cursor): Promise<Step> {
+function start(cursor: Cursor): Promise<CursorStep> {
   const step = cursor.step()
   // The step may fail while the caller processes earlier rows. The error is rethrown when the step is awaited.
   step.catch(() => undefined)
@@ -153,7 +153,7 @@ function start(cursor: Cursor): Promise<Step> {
 }
 
 function decodeStepRows(
-  { backwards }: Step,
+  { backwards }: CursorStep,
   keysOnly: boolean,
   before: Buffer | undefined,
   directory: string,

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
-import { type Applied, Counts, openStateView, readApplied } from './applied.ts'
+import { type Applied, openStateView, RowCounter, readApplied } from './applied.ts'
 import { collect, engineContract, put } from './engine.contract.ts'
 import type { PackedRow } from './engine.ts'
 import { revisionKey, revisionRange } from './keyspace.ts'
@@ -56,9 +56,9 @@ function laidRevision(revision: number, value: Buffer): PackedRow {
 }
 
 function appliedWith(index: number, revisions: number): Applied {
-  const counts = new Counts()
+  const counts = new RowCounter()
   counts.add('revisions', revisions)
-  return { index, term: 1, confState: Buffer.from('voters'), rows: counts.frozen() }
+  return { index, term: 1, confState: Buffer.from('voters'), rows: counts.toRowCounts() }
 }
 
 test('rocksdb: the newest applied record is read, whether stored as a row or a note', async (t) => {
@@ -98,7 +98,7 @@ test("rocksdb: a state view's rows match its applied record despite concurrent w
     if (index === 1) await writer.drain()
     const { view, applied } = await openStateView(engine)
     const rows = (await collect(view.scan(revisionRange(0)))).length
-    assert.equal(rows, new Counts(applied.rows).of('revisions'), `at index ${applied.index}`)
+    assert.equal(rows, new RowCounter(applied.rows).of('revisions'), `at index ${applied.index}`)
     await view.close()
   }
   await writer.drain()

@@ -14,15 +14,15 @@ import { fileShares } from '../../platform/io/file-limit.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
 import {
+  assertValidKey,
   type Engine,
+  type EngineSizes,
   type EngineStats,
   type EngineView,
   type EngineWrite,
   type KeyRange,
-  mustBeKey,
   type Row,
   type ScanOptions,
-  type Sizes,
 } from './engine.ts'
 import { spaceKey } from './keyspace.ts'
 import { ReadBatcher } from './read-batcher.ts'
@@ -194,7 +194,7 @@ class RocksDbEngine implements Engine {
 
   async #read(key: Buffer): Promise<{ readonly value: Buffer; readonly note: Buffer | undefined } | undefined> {
     this.#mustBeOpen()
-    mustBeKey(key)
+    assertValidKey(key)
     const found = await this.#reads.read(key).catch((error: unknown) => {
       throw translateReadError(error, this.directory)
     })
@@ -244,7 +244,7 @@ class RocksDbEngine implements Engine {
     if (this.failure !== undefined) throw this.failure
   }
 
-  sizes(): Sizes {
+  sizes(): EngineSizes {
     this.#mustBeOpen()
     const memory = this.#handle.property('cur-size-all-mem-tables')
     return {

@@ -1,6 +1,6 @@
 /** A test state whose rows and row count are fully determined by its applied index. */
 import assert from 'node:assert/strict'
-import { appliedKey, Counts, countRows, encodeApplied, readApplied, verifyCounts } from './applied.ts'
+import { appliedKey, countRows, encodeApplied, RowCounter, readApplied, verifyRowCounts } from './applied.ts'
 import type { Engine, WriteOp } from './engine.ts'
 import { parseRevisionKey, revisionKey, revisionRange } from './keyspace.ts'
 
@@ -13,9 +13,9 @@ export function batchOf(index: number): WriteOp[] {
     key: revisionKey(first + i, 0),
     value: rowValue(first + i),
   }))
-  const counts = new Counts()
+  const counts = new RowCounter()
   counts.add('revisions', index * rowsPerBatch)
-  const applied = { index, term: 1, confState: Buffer.alloc(0), rows: counts.frozen() }
+  const applied = { index, term: 1, confState: Buffer.alloc(0), rows: counts.toRowCounts() }
   return [...rows, { key: appliedKey, value: encodeApplied(applied) }]
 }
 
@@ -29,7 +29,7 @@ function rowValue(revision: number): Buffer {
  */
 export async function verifiedIndex(engine: Engine): Promise<number> {
   const applied = await readApplied(engine)
-  verifyCounts(applied?.rows ?? [], await countRows(engine), engine.directory)
+  verifyRowCounts(applied?.rows ?? [], await countRows(engine), engine.directory)
   return applied?.index ?? 0
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { type Applied, appliedKey, Counts, decodeApplied, readApplied } from './applied.ts'
+import { type Applied, appliedKey, decodeApplied, RowCounter, readApplied } from './applied.ts'
 import { collect, del, put } from './engine.contract.ts'
 import type { Engine, EngineWrite, WriteOp } from './engine.ts'
 import { openMemory } from './memory.ts'
@@ -13,7 +13,7 @@ const appliedAt = (index: number): Applied => ({
   index,
   term: 1,
   confState: Buffer.from('c'),
-  rows: new Counts().frozen(),
+  rows: new RowCounter().toRowCounts(),
 })
 
 /** An engine whose writes block until the test completes them. */

@@ -99,7 +99,7 @@ export class WriteBehind implements AsyncDisposable {
    * An upper bound on the index of the applied record in its separate row. A note must have a higher index: see
    * `readApplied`.
    */
-  #ownRowIndex: number
+  #appliedRowIndex: number
   #pendingBytes = 0
   #failed: Error | undefined
   #waiters: Waiter[] = []
@@ -115,7 +115,7 @@ export class WriteBehind implements AsyncDisposable {
     this.#pushedIndex = flushedIndex
     this.#flushedIndex = flushedIndex
     this.#syncedIndex = 0
-    this.#ownRowIndex = flushedIndex
+    this.#appliedRowIndex = flushedIndex
   }
 
   /** Bytes of keys and values not yet in the engine, including the write in flight. */
@@ -266,11 +266,11 @@ export class WriteBehind implements AsyncDisposable {
     for (const batch of batches) for (const op of batch.ops) ops.push(op)
     const last = ops.at(-1)
     const fitsNote = this.#engine.note !== undefined && record.length <= noteBytesMax
-    if (fitsNote && last?.packed !== undefined && applied.index > this.#ownRowIndex) {
+    if (fitsNote && last?.packed !== undefined && applied.index > this.#appliedRowIndex) {
       ops[ops.length - 1] = { packed: last.packed, note: record }
     } else {
       ops.push({ key: appliedKey, value: record })
-      this.#ownRowIndex = applied.index
+      this.#appliedRowIndex = applied.index
     }
     this.#writeStarted = this.#now()
     await this.#engine.write(ops)

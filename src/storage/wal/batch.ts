@@ -6,16 +6,16 @@
  * known only when the flush starts.
  */
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMarker } from './entry.ts'
-import { flushAlignment, flushMarkBytes, putFlushMark } from './flush-mark.ts'
+import { flushAlignment, flushMarkerBytes, putFlushMarker } from './flush-mark.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
 import { type LogState, stateAfterEntry, stateAfterReceivedSnapshot } from './replay.ts'
 
 /** Larger buffers are not reused after their flush. */
 const maxReusedBufferBytes = 4 * 1024 * 1024
 
-export class Batch {
+export class RecordBatch {
   #bytes: Buffer
-  #length = flushMarkBytes
+  #length = flushMarkerBytes
   #chain: number
   #state: LogState
   #highestIndex = 0
@@ -48,11 +48,11 @@ export class Batch {
   }
 
   get isEmpty(): boolean {
-    return this.#length === flushMarkBytes
+    return this.#length === flushMarkerBytes
   }
 
   get recordBytes(): number {
-    return this.#length - flushMarkBytes
+    return this.#length - flushMarkerBytes
   }
 
   /** True if a caller is waiting for this batch to become durable. */
@@ -94,7 +94,7 @@ export class Batch {
     this.#reserve(end - this.#length)
     const flush = this.#bytes.subarray(0, end)
     flush.fill(0, this.#length)
-    putFlushMark(flush, { offset, sequence, chain })
+    putFlushMarker(flush, { offset, sequence, chain })
     return flush
   }
 

@@ -24,14 +24,14 @@ import { crc32c } from '../../base/crc32c.ts'
 import { recordHeadBytes, recordKinds } from './record.ts'
 
 export const flushAlignment = 32
-export const flushMarkBytes = 32
+export const flushMarkerBytes = 32
 /** The smallest unit that a disk writes atomically. With 4096-byte sectors, eight of these change together. */
 export const sectorBytes = 512
 const markerSuffix = Buffer.from('FLSH')
 
-assert(sectorBytes % flushAlignment === 0 && flushMarkBytes <= flushAlignment, 'a flush marker fits in one sector')
+assert(sectorBytes % flushAlignment === 0 && flushMarkerBytes <= flushAlignment, 'a flush marker fits in one sector')
 
-export interface FlushMark {
+export interface FlushMarker {
   readonly offset: number
   readonly bytes: number
   readonly zeroTails: number
@@ -40,7 +40,7 @@ export interface FlushMark {
 /**
  * Writes the marker into the first bytes of `flush`, which must otherwise be complete and will be written at `offset`.
  */
-export function putFlushMark(
+export function putFlushMarker(
   flush: Buffer,
   { offset, sequence, chain }: { offset: number; sequence: number; chain: number },
 ): void {
@@ -51,7 +51,7 @@ export function putFlushMark(
     flush.length,
   )
   assert(offset + flush.length < 2 ** 32, 'segment offsets fit in 32 bits', offset, flush.length)
-  flush.writeUInt32LE(flushMarkBytes - recordHeadBytes, 0)
+  flush.writeUInt32LE(flushMarkerBytes - recordHeadBytes, 0)
   flush.writeUInt32LE(recordKinds.flush, 8)
   flush.writeUInt32LE(offset, 12)
   flush.writeUInt32LE(flush.length, 16)
@@ -59,43 +59,43 @@ export function putFlushMark(
   // "FLSH" terminates any zero tail, so the fields before it that are still unwritten do not affect the total.
   flush.writeUInt32LE(zeroTails(flush, { start: 0, end: flush.length, position: offset }), 20)
   flush.writeUInt32LE(ownCrc(flush, 0, sequence), 24)
-  flush.writeUInt32LE(crc32c(flush, chain, recordHeadBytes, flushMarkBytes), 4)
+  flush.writeUInt32LE(crc32c(flush, chain, recordHeadBytes, flushMarkerBytes), 4)
 }
 
 /** Reads the marker at `at`. If `chain` is undefined, the CRC chain is not checked. */
-export function tryReadMark(
+export function tryReadFlushMarker(
   bytes: Buffer,
   at: number,
   sequence: number,
   chain: number | undefined,
-): FlushMark | undefined {
-  if (at + flushMarkBytes > bytes.length) return undefined
+): FlushMarker | undefined {
+  if (at + flushMarkerBytes > bytes.length) return undefined
   if (
     bytes.compare(markerSuffix, 0, 4, at + 28, at + 32) !== 0 ||
-    bytes.readUInt32LE(at) !== flushMarkBytes - recordHeadBytes
+    bytes.readUInt32LE(at) !== flushMarkerBytes - recordHeadBytes
   ) {
     return undefined
   }
   if (bytes.readUInt32LE(at + 8) !== recordKinds.flush || bytes.readUInt32LE(at + 12) !== at) return undefined
   if (bytes.readUInt32LE(at + 24) !== ownCrc(bytes, at, sequence)) return undefined
-  const crc = chain === undefined ? undefined : crc32c(bytes, chain, at + recordHeadBytes, at + flushMarkBytes)
+  const crc = chain === undefined ? undefined : crc32c(bytes, chain, at + recordHeadBytes, at + flushMarkerBytes)
   if (crc !== undefined && bytes.readUInt32LE(at + 4) !== crc) return undefined
   const size = bytes.readUInt32LE(at + 16)
-  if (size <= flushMarkBytes || size % flushAlignment !== 0) return undefined
+  if (size <= flushMarkerBytes || size % flushAlignment !== 0) return undefined
   return { offset: at, bytes: size, zeroTails: bytes.readUInt32LE(at + 20) }
 }
 
 /** Finds the next marker after `at` without using the CRC chain. */
-export function findLaterMark(bytes: Buffer, at: number, sequence: number): FlushMark | undefined {
+export function findLaterFlushMarker(bytes: Buffer, at: number, sequence: number): FlushMarker | undefined {
   for (let later = at + flushAlignment; later < bytes.length; later += flushAlignment) {
-    const mark = tryReadMark(bytes, later, sequence, undefined)
+    const mark = tryReadFlushMarker(bytes, later, sequence, undefined)
     if (mark !== undefined) return mark
   }
   return undefined
 }
 
 /** True if a torn write can explain the bad bytes in a flush. */
-export function isTorn(bytes: Buffer, { offset, bytes: size, zeroTails: written }: FlushMark): boolean {
+export function isTorn(bytes: Buffer, { offset, bytes: size, zeroTails: written }: FlushMarker): boolean {
   return zeroTails(bytes, { start: offset, end: offset + size, position: offset }) > written
 }
 
@@ -103,10 +103,10 @@ export function isTorn(bytes: Buffer, { offset, bytes: size, zeroTails: written 
  * True if a torn write can explain the segment's invalid last marker at `at`: zeros run from inside it to the end of
  * its sector.
  */
-export function isMarkTorn(bytes: Buffer, at: number): boolean {
+export function isMarkerTorn(bytes: Buffer, at: number): boolean {
   const sectorEnd = at + sectorBytes - (at % sectorBytes)
   const zeros = zeroTails(bytes, { start: at, end: sectorEnd, position: at })
-  return sectorEnd - zeros < at + flushMarkBytes
+  return sectorEnd - zeros < at + flushMarkerBytes
 }
 
 /** Sums the trailing zeros of each sector between `start` and `end`. `position` is the file offset of `start`. */

@@ -18,13 +18,13 @@ import type { Files } from '../../platform/io/files.ts'
 import type { LogEntry, LogSlot } from './entry.ts'
 import { WalCorruptError } from './errors.ts'
 import {
-  type FlushMark,
-  findLaterMark,
+  type FlushMarker,
+  findLaterFlushMarker,
   flushAlignment,
-  flushMarkBytes,
-  isMarkTorn,
+  flushMarkerBytes,
+  isMarkerTorn,
   isTorn,
-  tryReadMark,
+  tryReadFlushMarker,
 } from './flush-mark.ts'
 import { isZero, type RawRecord, tryParseRecord, tryReadRecord } from './record.ts'
 import { type LogState, Replay } from './replay.ts'
@@ -205,7 +205,7 @@ function readFlushes(found: Segment, start: ReadPosition, replay: Replay): Flush
   let segment = found
   let position = start
   while (!isZero(segment.bytes, position.offset, segment.bytes.length)) {
-    const mark = tryReadMark(segment.bytes, position.offset, segment.sequence, position.chain)
+    const mark = tryReadFlushMarker(segment.bytes, position.offset, segment.sequence, position.chain)
     if (mark === undefined) return { segment, position, tornTail: classifyBadMarker(segment, position.offset) }
     segment = padWithZeros(segment, mark.offset + mark.bytes)
     const { records, bad } = readRecords(segment.bytes, mark, position.chain)
@@ -226,10 +226,14 @@ function padWithZeros(segment: Segment, end: number): Segment {
 }
 
 /** Returns the valid records of a flush, and the offset at which invalid data starts, if any. */
-function readRecords(bytes: Buffer, mark: FlushMark, chain: number): { records: RawRecord[]; bad: number | undefined } {
+function readRecords(
+  bytes: Buffer,
+  mark: FlushMarker,
+  chain: number,
+): { records: RawRecord[]; bad: number | undefined } {
   const end = mark.offset + mark.bytes
   const records: RawRecord[] = []
-  let at = mark.offset + flushMarkBytes
+  let at = mark.offset + flushMarkerBytes
   let last = chain
   // Padding is shorter than any record, so zeros long enough to hold a record mean that one was lost.
   while (end - at >= flushAlignment) {
@@ -258,13 +262,13 @@ function replayRecord(segment: Segment, raw: RawRecord, replay: Replay): void {
  * otherwise throws.
  */
 function classifyBadMarker(segment: Segment, offset: number): TornTail {
-  const later = findLaterMark(segment.bytes, offset, segment.sequence)
+  const later = findLaterFlushMarker(segment.bytes, offset, segment.sequence)
   if (later !== undefined) {
     throw damaged(segment, offset, `acknowledged data is corrupt (a later write starts at byte ${later.offset})`)
   }
   if (!segment.isLast)
     throw damaged(segment, offset, 'acknowledged data is corrupt (the log continues in a later segment)')
-  if (!isMarkTorn(segment.bytes, offset)) throw damaged(segment, offset, 'a torn write cannot explain these bytes')
+  if (!isMarkerTorn(segment.bytes, offset)) throw damaged(segment, offset, 'a torn write cannot explain these bytes')
   return tornTailAt(segment, offset)
 }
 
@@ -272,7 +276,7 @@ function classifyBadMarker(segment: Segment, offset: number): TornTail {
  * Handles a flush with a valid marker and an invalid record at `bad`. Returns the tail to truncate if the write was
  * torn, and otherwise throws.
  */
-function classifyBadFlush(segment: Segment, mark: FlushMark, bad: number): TornTail {
+function classifyBadFlush(segment: Segment, mark: FlushMarker, bad: number): TornTail {
   const { bytes, isLast } = segment
   const end = mark.offset + mark.bytes
   if (!isZero(bytes, end, bytes.length)) {

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { assert, BrokenInvariant, defined } from '../../base/assert.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Files, OpenFile } from '../../platform/io/files.ts'
-import { Batch } from './batch.ts'
+import { RecordBatch } from './batch.ts'
 import {
   emptyHardState,
   type HardState,
@@ -144,7 +144,7 @@ export class Wal {
   #current: OpenSegment
   /** The state that would survive a power failure. */
   #durable: { state: LogState; chain: number }
-  #filling: Batch
+  #filling: RecordBatch
   #spare: Buffer | undefined
   /** The write loop, while it is running. It never rejects: errors are stored in `#failure`. */
   #writing: Promise<void> | undefined
@@ -189,7 +189,7 @@ export class Wal {
     const wal = new Wal(options, { ...found, current })
     const { metadata, state, entries, slots, tornTail } = found
     try {
-      const needsFastPath = await wal.#convert(found)
+      const needsFastPath = await wal.#convertFastPathFormat(found)
       return {
         wal,
         metadata,
@@ -219,7 +219,7 @@ export class Wal {
     this.#segments = segments.map((segment) => ({ ...segment }))
     this.#current = current
     this.#durable = { state, chain }
-    this.#filling = new Batch({ bytes: Buffer.allocUnsafeSlow(firstBufferBytes), chain, state })
+    this.#filling = new RecordBatch({ bytes: Buffer.allocUnsafeSlow(firstBufferBytes), chain, state })
   }
 
   get stats(): WalStats {
@@ -290,7 +290,7 @@ export class Wal {
   }
 
   /** Converts the files to match `WalOptions.fastPath`. Returns true if they use the fast path format afterwards. */
-  async #convert({ fastPath, state, entries, slots }: RecoveredLog): Promise<boolean> {
+  async #convertFastPathFormat({ fastPath, state, entries, slots }: RecoveredLog): Promise<boolean> {
     if (this.#options.fastPath) {
       if (!fastPath.lastHeader) await this.#switchSegment()
       return true
@@ -353,7 +353,7 @@ export class Wal {
     }
   }
 
-  async #flush(batch: Batch): Promise<void> {
+  async #flush(batch: RecordBatch): Promise<void> {
     const { clock, unsafeNoFsync, onFsync, onWrite } = this.#options
     const segment = this.#current
     const { chain, state } = batch
@@ -385,10 +385,10 @@ export class Wal {
     this.#spare = batch.takeBuffer()
   }
 
-  #nextBatch({ chain, state }: Batch): Batch {
+  #nextBatch({ chain, state }: RecordBatch): RecordBatch {
     const bytes = this.#spare ?? Buffer.allocUnsafeSlow(firstBufferBytes)
     this.#spare = undefined
-    return new Batch({ bytes, chain, state })
+    return new RecordBatch({ bytes, chain, state })
   }
 
   async #switchSegment(): Promise<void> {

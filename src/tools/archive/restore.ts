@@ -28,7 +28,7 @@ export async function* buildSnapshot(replay: Replay): AsyncGenerator<Buffer> {
   const writer = writeSmallBuckets(new BoltWriter(shape), buckets, size)
   const hash = createHash('sha256')
   const takePages = function* (): Generator<Buffer> {
-    const pages = Buffer.concat(writer.take())
+    const pages = Buffer.concat(writer.takePages())
     hash.update(pages)
     if (pages.length > 0) yield pages
   }

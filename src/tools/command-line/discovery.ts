@@ -17,7 +17,7 @@ export interface Discovery {
 }
 
 /** A member as described by its SRV record. */
-export interface Discovered {
+export interface DiscoveredMember {
   readonly scheme: 'https' | 'http'
   readonly host: string
   readonly port: number
@@ -44,7 +44,7 @@ export async function discoverEndpoints(
   return used.map(endpointOf)
 }
 
-export function endpointOf({ scheme, host, port }: Discovered): string {
+export function endpointOf({ scheme, host, port }: DiscoveredMember): string {
   return `${scheme}://${host}:${port}`
 }
 
@@ -55,14 +55,14 @@ export function endpointOf({ scheme, host, port }: Discovered): string {
 export async function discoverMembers(
   { domain, name, service }: Pick<Discovery, 'domain' | 'name'> & { readonly service: 'etcd-client' | 'etcd-server' },
   resolve: Resolve = resolveSrv,
-): Promise<readonly Discovered[]> {
+): Promise<readonly DiscoveredMember[]> {
   if (domain === '') return []
   const services = [
     { scheme: 'https', records: `${service}-ssl` },
     { scheme: 'http', records: service },
   ] as const
   const failures: Error[] = []
-  const found: Discovered[] = []
+  const found: DiscoveredMember[] = []
   for (const { scheme, records: kind } of services) {
     const srvName = `_${kind}${name === '' ? '' : `-${name}`}._tcp.${domain}`
     try {

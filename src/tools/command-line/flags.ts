@@ -6,7 +6,7 @@
 
 import { errorMessage } from '../../base/error-message.ts'
 import { formatGoDuration, parseBool, parseDuration } from '../../server/config/go-values.ts'
-import { nearest } from '../../server/config/nearest.ts'
+import { suggestName } from '../../server/config/nearest.ts'
 import { ExitCode, Failure } from './failure.ts'
 import { parseInt64, quote } from './go-text.ts'
 
@@ -31,7 +31,7 @@ export interface FlagSpec<T> {
 export type FlagSpecs = { readonly [name: string]: FlagSpec<unknown> }
 export type FlagValues<F extends FlagSpecs> = { readonly [K in keyof F]: F[K] extends FlagSpec<infer T> ? T : never }
 
-export interface Parsed {
+export interface ParsedFlags {
   readonly values: { readonly [name: string]: unknown }
   /** The names of the flags that were set explicitly. */
   readonly given: ReadonlySet<string>
@@ -97,7 +97,7 @@ export function list(help: string, fallback: readonly string[]): FlagSpec<readon
 }
 
 /** @throws Failure for an unknown flag or an invalid value */
-export function parseFlags(words: readonly string[], specs: FlagSpecs): Parsed {
+export function parseFlags(words: readonly string[], specs: FlagSpecs): ParsedFlags {
   const values: Record<string, unknown> = {}
   const given = new Set<string>()
   const args: string[] = []
@@ -173,7 +173,7 @@ function withShort(name: string, specs: FlagSpecs): string {
 }
 
 function unknownFlag(name: string, specs: FlagSpecs): Failure {
-  const near = nearest(name, Object.keys(specs))
+  const near = suggestName(name, Object.keys(specs))
   return usageFailure(`unknown flag: --${name}${near === undefined ? '' : `\nDid you mean --${near}?`}`)
 }
 

@@ -12,7 +12,7 @@ import { type Evidence, groupMembersByHash } from './evidence.ts'
 import type { Finding, Severity } from './finding.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 
-type Check = (evidence: Evidence) => readonly Finding[]
+type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 
 /** All metrics that the checks read. Members send only these to the console. */
 export const checkedMetrics = {
@@ -29,7 +29,7 @@ export const checkedMetrics = {
 const dayMs = 86_400_000
 
 /** Each check reports its problems, or that it passed. */
-export const checks: readonly Check[] = [
+export const checks: readonly DoctorCheck[] = [
   quorum,
   size,
   leader,
@@ -206,9 +206,9 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
   })
 }
 
-const lagNote = 1000
+const lagWarningEntries = 1000
 /** At this lag, a member rejects new proposals. */
-const lagCritical = 5000
+const lagCriticalEntries = 5000
 
 function lag({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'lag'
@@ -217,15 +217,21 @@ function lag({ view: { members } }: Evidence): readonly Finding[] {
   const revision = Math.max(0, ...reachable.map(({ status }) => status.header?.revision ?? 0))
   const behind = reachable.flatMap(({ member, status }): Finding[] => {
     const entries = index - status.raftAppliedIndex
-    if (entries < lagNote) return []
+    if (entries < lagWarningEntries) return []
     const revisions = revision - (status.header?.revision ?? 0)
-    const severity: Severity = entries >= lagCritical && !member.isLearner ? 'critical' : 'warning'
+    const severity: Severity = entries >= lagCriticalEntries && !member.isLearner ? 'critical' : 'warning'
     const finding = `is behind by ${entries} unapplied entries (${revisions} revisions)`
     const advice = 'run the check again; if the member does not catch up, its disk, CPU or network is too slow'
     return [{ check, severity, member: getMemberDisplayName(member), finding, advice }]
   })
   if (behind.length > 0 || reachable.length === 0) return behind
-  return [{ check, severity: 'ok', finding: `all reachable members are within ${lagNote} entries of index ${index}` }]
+  return [
+    {
+      check,
+      severity: 'ok',
+      finding: `all reachable members are within ${lagWarningEntries} entries of index ${index}`,
+    },
+  ]
 }
 
 function quota({ view: { members } }: Evidence): readonly Finding[] {

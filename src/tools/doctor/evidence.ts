@@ -13,7 +13,7 @@ export interface CertificateEvidence {
   readonly trouble: string
 }
 
-export interface Hash {
+export interface MemberHash {
   readonly memberId: bigint
   readonly hash: number
   readonly revision: number
@@ -24,13 +24,13 @@ export interface Evidence {
   readonly view: ClusterView
   readonly certificates: readonly CertificateEvidence[]
   /** The hashes of the reachable members, or undefined if hashes were not requested. */
-  readonly hashes: readonly Hash[] | undefined
+  readonly hashes: readonly MemberHash[] | undefined
   /** The local time, in Unix milliseconds. */
   readonly nowMs: number
 }
 
 /** Groups member ids by hash, for reporting. */
-export function groupMembersByHash(hashes: readonly Hash[]): ReadonlyMap<string, readonly string[]> {
+export function groupMembersByHash(hashes: readonly MemberHash[]): ReadonlyMap<string, readonly string[]> {
   const groups = new Map<string, string[]>()
   for (const { memberId, hash, compactRevision } of hashes) {
     // Hashes with different compact revisions are expected to differ.

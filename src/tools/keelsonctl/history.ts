@@ -3,7 +3,7 @@ import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../g
 import { badArguments } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { checkFlagRange, explore, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, checkFlagRange, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'
 import type { Report, Session } from './shared/session.ts'
 
@@ -23,7 +23,7 @@ approximate, and is "-" for revisions written before the member started.`,
     let left = checkFlagRange('limit', flags.limit, 0, Number.MAX_SAFE_INTEGER) || Number.POSITIVE_INFINITY
     for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
       const request = { key: parseKeyArgument(key), before, limit: Math.min(left, pageRevisions) }
-      const page: HistoryResponse = await explore(session, ExplorerService.methods.history, request)
+      const page: HistoryResponse = await callExplorer(session, ExplorerService.methods.history, request)
       for (const revision of page.revisions) await session.print(revisionReport(session, revision))
       if (!page.more && page.compactRevision > 0)
         session.printStderr(`History before revision ${page.compactRevision} is compacted.`)

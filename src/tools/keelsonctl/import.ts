@@ -8,7 +8,7 @@ import { bool, text } from '../command-line/flags.ts'
 import { splitIntoBatches } from '../key-files/batches.ts'
 import type { Pair, ReadOptions } from '../key-files/key-files.ts'
 import { command } from './shared/command.ts'
-import { changesJson, explore, formatChanges, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, changesJson, formatChanges, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
 import type { Report, Session } from './shared/session.ts'
 
 /** The default of a member's `--max-request-bytes`, which a client cannot query. */
@@ -44,9 +44,9 @@ file is validated before anything is written. Existing keys are overwritten and 
       value: { entries: batch.map(({ key, value }) => ({ key, value: keyBytes(value) })) },
     }))
     const previews: EditResponse[] = []
-    for (const edit of edits) previews.push(await explore(session, ExplorerService.methods.preview, { edit }))
+    for (const edit of edits) previews.push(await callExplorer(session, ExplorerService.methods.preview, { edit }))
     for (const [i, edit] of flags['dry-run'] ? [] : edits.entries()) {
-      await explore(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' }).catch(
+      await callExplorer(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' }).catch(
         (error: unknown) => {
           if (i > 0)
             session.printStderr(

@@ -7,7 +7,7 @@ import { command } from './shared/command.ts'
 import { field, headerFields, leaseField } from './shared/fields.ts'
 import { readLeaseId } from './shared/ids.ts'
 import { inlineHeaderJson } from './shared/messages.ts'
-import type { Piece } from './shared/session.ts'
+import type { OutputChunk } from './shared/session.ts'
 
 export const leaseTimeToLive = command({
   name: 'timetolive',
@@ -47,9 +47,13 @@ export const leaseTimeToLive = command({
   },
 })
 
-function simple({ id, ttl, grantedTtl }: LeaseTimeToLiveResponse, keys: readonly Buffer[], withKeys: boolean): Piece[] {
+function simple(
+  { id, ttl, grantedTtl }: LeaseTimeToLiveResponse,
+  keys: readonly Buffer[],
+  withKeys: boolean,
+): OutputChunk[] {
   if (grantedTtl === 0 && ttl === -1) return [`lease ${formatLeaseId(id)} already expired\n`]
-  const times: Piece[] = [`lease ${formatLeaseId(id)} granted with TTL(${grantedTtl}s), remaining(${ttl}s)`]
+  const times: OutputChunk[] = [`lease ${formatLeaseId(id)} granted with TTL(${grantedTtl}s), remaining(${ttl}s)`]
   if (!withKeys) return [...times, '\n']
   const list = keys.flatMap((key, at) => (at === 0 ? [key] : [' ', key]))
   return [...times, ', attached keys([', ...list, '])\n']

@@ -46,7 +46,7 @@ async function runLocked(
     ETCD_LOCK_REV: String(held.header.revision),
   })
   // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
-  void aborted(interrupt.signal).then(() => interrupt.by === 'SIGTERM' && child.kill('SIGTERM'))
+  void aborted(interrupt.signal).then(() => interrupt.receivedSignal === 'SIGTERM' && child.kill('SIGTERM'))
   void aborted(owner.lost).then(() =>
     session.printStderr(`the lock is lost while ${program} is still running: another client may now hold it`),
   )

@@ -3,7 +3,7 @@ import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { explore, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'
 
 export const revert = command({
@@ -28,10 +28,10 @@ so a revert can itself be reverted. If one of these keys changes concurrently, n
       dropEndedLeases: flags['drop-ended-leases'],
     }
     const edit = { case: 'revert', value } as const
-    const preview = await explore(session, ExplorerService.methods.preview, { edit })
+    const preview = await callExplorer(session, ExplorerService.methods.preview, { edit })
     if (flags['dry-run']) return session.print(editReport(session, preview, true))
     if (flags.digest === '') rejectAmbiguousPrefix(session, value.key, preview)
-    const applied = await explore(session, ExplorerService.methods.apply, {
+    const applied = await callExplorer(session, ExplorerService.methods.apply, {
       edit,
       digest: flags.digest || preview.digest,
     })

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PermissionType } from '../../generated/authpb/auth.ts'
-import { permissionPieces } from './role.ts'
+import { formatPermissions } from './role.ts'
 
 test('role: keys, ranges, prefixes and open-ended ranges are listed under read and write', () => {
   const { READ, WRITE, READWRITE } = PermissionType
-  const pieces = permissionPieces('r1', [
+  const pieces = formatPermissions('r1', [
     { permType: READWRITE, key: 'a', rangeEnd: 'z' },
     { permType: READ, key: 'pre', rangeEnd: 'prf' },
     { permType: WRITE, key: 'z', rangeEnd: '\0' },

@@ -12,7 +12,7 @@ import { command, type Group } from './shared/command.ts'
 import { field, headerFields } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'
 import { sentenceReport } from './shared/sentence.ts'
-import type { Piece } from './shared/session.ts'
+import type { OutputChunk } from './shared/session.ts'
 
 const { methods } = AuthService
 
@@ -62,7 +62,7 @@ const get = command({
     if (role === undefined || args.length > 1) throw badArguments('role get command requires role name as its argument')
     const response = await (await session.client()).call(methods.roleGet, { role })
     const { perm } = response
-    const report = sentenceReport(methods.roleGet, response, permissionPieces(role, perm), {
+    const report = sentenceReport(methods.roleGet, response, formatPermissions(role, perm), {
       perm: perm.map(({ permType, key, rangeEnd }) => {
         return omitZeroValues({ permType, key: keyBytes(key), range_end: keyBytes(rangeEnd) })
       }),
@@ -154,7 +154,7 @@ function permissionFields({ permType, key, rangeEnd }: Permission): string {
 }
 
 /** Formats a role and its read and write permissions. */
-export function permissionPieces(role: string, permissions: readonly Permission[]): Piece[] {
+export function formatPermissions(role: string, permissions: readonly Permission[]): OutputChunk[] {
   const section = (type: PermissionType) =>
     permissions
       .filter(({ permType }) => permType === type || permType === PermissionType.READWRITE)
@@ -162,7 +162,7 @@ export function permissionPieces(role: string, permissions: readonly Permission[
   return [`Role ${role}\nKV Read:\n`, ...section(PermissionType.READ), 'KV Write:\n', ...section(PermissionType.WRITE)]
 }
 
-function rangePieces(key: string, rangeEnd: string): Piece[] {
+function rangePieces(key: string, rangeEnd: string): OutputChunk[] {
   if (rangeEnd === '') return [keyBytes(key)]
   if (rangeEnd === openEnd) return ['[', keyBytes(key), ', <open ended>']
   const range = ['[', keyBytes(key), ', ', keyBytes(rangeEnd), ')']

@@ -2,7 +2,7 @@
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
-import { permissionPieces } from './role.ts'
+import { formatPermissions } from './role.ts'
 import { command, type Group } from './shared/command.ts'
 import { sentenceReport } from './shared/sentence.ts'
 import type { Session } from './shared/session.ts'
@@ -69,7 +69,7 @@ const get = command({
     await session.out(`User: ${name}\n`)
     for (const role of roles) {
       const { perm } = await client.call(methods.roleGet, { role })
-      await session.out('\n', ...permissionPieces(role, perm))
+      await session.out('\n', ...formatPermissions(role, perm))
     }
   },
 })

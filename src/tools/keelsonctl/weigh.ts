@@ -5,7 +5,7 @@ import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/exp
 import { badArguments } from '../command-line/failure.ts'
 import { duration, integer, text } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { checkFlagRange, explore, formatKeyOrValue, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, checkFlagRange, formatKeyOrValue, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
 import type { Json } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
 
@@ -32,7 +32,7 @@ only since the last compaction and, with --since, only since the member started.
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 1) throw badArguments('weigh takes one argument at most, the prefix')
-    const response = await explore(session, ExplorerService.methods.weigh, {
+    const response = await callExplorer(session, ExplorerService.methods.weigh, {
       prefix: parseKeyArgument(args[0] ?? ''),
       depth: checkFlagRange('depth', flags.depth, 1, 100),
       order: parseFlagChoice('sort-by', flags['sort-by'], orders),

@@ -23,7 +23,7 @@ export interface ReadOptions {
 interface Entry extends Pair {
   readonly at: number
 }
-type Fields = ReadonlyMap<string, SyntaxNode>
+type FieldsByName = ReadonlyMap<string, SyntaxNode>
 
 /** A few lines of nested YAML aliases can expand to billions of keys. */
 const maxFlattenedKeys = 1_000_000
@@ -66,7 +66,7 @@ function readBase64(node: SyntaxNode, name: string): Bytes {
   }
 }
 
-function readFields({ fields }: MappingNode): Fields {
+function readFields({ fields }: MappingNode): FieldsByName {
   const byName = new Map<Bytes, SyntaxNode>()
   for (const [node, value] of fields) {
     const name = readText(node, 'name')
@@ -77,7 +77,7 @@ function readFields({ fields }: MappingNode): Fields {
 }
 
 function readEntry(node: SyntaxNode): Entry {
-  const fields: Fields = node.kind === 'mapping' ? readFields(node) : new Map()
+  const fields: FieldsByName = node.kind === 'mapping' ? readFields(node) : new Map()
   // Entries from etcdctl or Consul use base64 under the plain field names, unless a script has decoded them.
   const foreign = fields.has('valueBase64') ? undefined : ['mod_revision', 'flags'].find((name) => fields.has(name))
   if (foreign !== undefined) {
@@ -93,7 +93,7 @@ function readEntry(node: SyntaxNode): Entry {
   return { at: node.at, key: read('key'), value: read('value') }
 }
 
-function isEtcdctlOutput(fields: Fields): boolean {
+function isEtcdctlOutput(fields: FieldsByName): boolean {
   const header = fields.get('header')
   if (header?.kind !== 'mapping') return false
   return fields.has('kvs') || header.fields.some(([{ text }]) => text === 'cluster_id')
@@ -118,7 +118,7 @@ function readEtcdctlOutput(kvs: SyntaxNode | undefined, at: number): Entry[] {
 }
 
 /** An empty list or mapping is stored as `[]` or `{}`, so that its key is not lost. */
-function flattenFields(fields: Fields): Entry[] {
+function flattenFields(fields: FieldsByName): Entry[] {
   const entries: Entry[] = []
   let bytes = 0
   const visit = (key: Bytes, node: SyntaxNode, depth: number): void => {

@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { everyInterface, formatHostPort, isWildcardHost, thisMachine } from '../../base/address.ts'
-import { separateBlocks } from '../../base/pem.ts'
+import { normalizePem } from '../../base/pem.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { duration, text } from '../command-line/flags.ts'
 import type { Target } from '../proxy/gateway/targets.ts'
@@ -27,11 +27,7 @@ export const gateway = proxyCommand({
     const listenAddress = flags['listen-addr']
     const listen = parseHostPort(listenAddress, everyInterface, `failed to validate listen address: ${listenAddress}`)
     const caFile = flags['trusted-ca-file']
-    const targets = await resolveTargets(
-      flags,
-      caFile === '' ? undefined : separateBlocks(readFileSync(caFile)),
-      logger,
-    )
+    const targets = await resolveTargets(flags, caFile === '' ? undefined : normalizePem(readFileSync(caFile)), logger)
     await rejectSelfEndpoint(listen, targets)
     const log = logger.child('tools/proxy/gateway/tcp-gateway.ts')
     const proxy = new TcpGateway({ targets, retryDelayMs: flags['retry-delay'], timers, log })

@@ -1,7 +1,7 @@
 /** The etcd-compatible flags of `keelson grpc-proxy start`, and their validation. */
 
 import { ConfigError } from '../../server/config/config-error.ts'
-import { type TlsLimits, tlsLimits } from '../../server/config/tls.ts'
+import { type SharedTlsSettings, tlsLimits } from '../../server/config/tls.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, duration, type FlagValues, integer, list, text } from '../command-line/flags.ts'
 import { memberFlags } from './members.ts'
@@ -69,7 +69,7 @@ export const grpcProxyFlags = {
 export type GrpcProxyFlags = FlagValues<typeof grpcProxyFlags>
 
 /** @throws Failure, with etcd's message where etcd also rejects the flags */
-export function checkFlags(flags: GrpcProxyFlags): TlsLimits {
+export function checkFlags(flags: GrpcProxyFlags): SharedTlsSettings {
   const prefix = flags['resolver-prefix']
   const ttl = flags['resolver-ttl']
   if (prefix !== '' && ttl < 1) throw startupFailure(`invalid resolver-ttl ${ttl}`)

@@ -14,7 +14,7 @@ import type { Timer } from '../../protocols/api/service.ts'
 import { Profiles } from '../../protocols/http/profiles.ts'
 import { ClientPort } from '../../protocols/rpc/client-port.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
-import type { TlsLimits } from '../../server/config/tls.ts'
+import type { SharedTlsSettings } from '../../server/config/tls.ts'
 import { type ClientTls, openPortTls } from '../../server/tls-policy/client-tls.ts'
 import { endpointOf } from '../command-line/discovery.ts'
 import { fieldsPrinter } from '../command-line/http2-debug.ts'
@@ -136,7 +136,7 @@ function register(flags: GrpcProxyFlags, client: Client, logger: Logger): ProxyR
 /** Returns the TLS settings for the client port, if a certificate flag or `--auto-tls` enables TLS. */
 async function portTls(
   flags: GrpcProxyFlags,
-  limits: TlsLimits,
+  limits: SharedTlsSettings,
   host: string,
   logger: Logger,
 ): Promise<ClientTls | undefined> {

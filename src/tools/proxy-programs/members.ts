@@ -4,7 +4,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { connectTls, dialTlsOptions } from '../../platform/tls/connect.ts'
-import { type Discovered, discoverMembers, endpointOf } from '../command-line/discovery.ts'
+import { type DiscoveredMember, discoverMembers, endpointOf } from '../command-line/discovery.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, list, text } from '../command-line/flags.ts'
 
@@ -33,7 +33,7 @@ export async function membersFromDns(
   flags: MemberFlags,
   ca: Buffer | undefined,
   logger: Logger,
-): Promise<readonly Discovered[] | undefined> {
+): Promise<readonly DiscoveredMember[] | undefined> {
   const domain = flags['discovery-srv']
   if (domain === '') return undefined
   const found = await discoverMembers({ domain, name: flags['discovery-srv-name'], service: 'etcd-client' })
@@ -52,7 +52,11 @@ export async function membersFromDns(
 }
 
 /** Returns the reason why a member cannot be trusted, or undefined if it can. */
-async function tlsProblem(member: Discovered, domain: string, ca: Buffer | undefined): Promise<string | undefined> {
+async function tlsProblem(
+  member: DiscoveredMember,
+  domain: string,
+  ca: Buffer | undefined,
+): Promise<string | undefined> {
   if (member.scheme !== 'https') return 'it has no TLS, and --insecure-discovery was not given'
   const { host, port } = member
   try {

@@ -25,7 +25,7 @@ export class FakeMember implements AsyncDisposable {
   /** Start revisions of all watches created so far. */
   readonly starts: number[] = []
   /** Tokens that are no longer valid. */
-  readonly refused = new Set<string>()
+  readonly invalidTokens = new Set<string>()
   readonly #events: { readonly revision: number; readonly key: string }[] = []
   readonly #waiting = new Set<() => void>()
   #server: FakeServer | undefined
@@ -70,7 +70,7 @@ export class FakeMember implements AsyncDisposable {
   }
 
   #check(token: string): void {
-    if (this.refused.has(token)) throw new RequestError('InvalidAuthToken')
+    if (this.invalidTokens.has(token)) throw new RequestError('InvalidAuthToken')
   }
 
   #onStream(call: WatchStream): void {
@@ -88,7 +88,7 @@ export class FakeMember implements AsyncDisposable {
       if (requestUnion?.case !== 'createRequest') return
       const { key, startRevision } = requestUnion.value
       this.starts.push(startRevision)
-      if (this.refused.has(token)) {
+      if (this.invalidTokens.has(token)) {
         call.emit('error', toStatus(new RequestError('InvalidAuthToken')))
         return
       }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { buildAddress } from '../../../src/protocols/console/page/formats/address.ts'
+import { buildPageUrl } from '../../../src/protocols/console/page/formats/address.ts'
 import { type Steps, stored, write } from './step.ts'
 
 const markup = `<script>alert(1)</script><img src=x onerror=alert(1)>"'`
@@ -12,11 +12,11 @@ export const hostileSteps: Steps = {
   async 'markup, bidirectional marks and control characters stay text on every screen'({ tab, client }) {
     const { header } = await client.kv.put(Buffer.from(key, 'latin1'), Buffer.from(value, 'latin1'))
     const addresses = [
-      buildAddress('search', '/odd/', { q: 'onerror' }),
-      buildAddress('watch', '/odd/', { rev: header.revision }),
-      buildAddress('weight', '/odd/'),
-      buildAddress('history', key),
-      buildAddress('keys', key),
+      buildPageUrl('search', '/odd/', { q: 'onerror' }),
+      buildPageUrl('watch', '/odd/', { rev: header.revision }),
+      buildPageUrl('weight', '/odd/'),
+      buildPageUrl('history', key),
+      buildPageUrl('keys', key),
     ]
     for (const address of addresses) {
       await tab.go(address.slice(2))

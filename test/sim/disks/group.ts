@@ -16,7 +16,7 @@ import { StalledMember } from '../../../src/server/member/loop/stalled-member.ts
 import { Leadership } from '../../../src/server/member/members/leadership.ts'
 import type { PeerLink } from '../../../src/server/member/peers/peer-link.ts'
 import { Membership } from '../../../src/state/cluster/membership.ts'
-import { Counts } from '../../../src/storage/engine/applied.ts'
+import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
 
@@ -92,7 +92,7 @@ export class SimMember {
       clock,
       logger: silentLogger,
       consensus: this.consensus,
-      membership: new Membership(new Counts()),
+      membership: new Membership(new RowCounter()),
       confState: () => confState,
       peers: peers as PeerLink,
       managed: false,

@@ -9,7 +9,7 @@ import type { Host } from '../../../src/server/member/host.ts'
 import { writeInitialState } from '../../../src/server/member/start/bootstrap.ts'
 import { copyState } from '../../../src/server/member/start/import-backup.ts'
 import { initializeMember } from '../../../src/server/member/start/initialize-member.ts'
-import { Counts } from '../../../src/storage/engine/applied.ts'
+import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { databasePath, etcdFilesOf, logPath, promotedFilesOf, withBucket } from '../../support/starts/etcd-data-dir.ts'
@@ -75,7 +75,7 @@ test('a member that an earlier release migrated as a learner, with no voters, co
       const { memberId, clusterId } = await readEtcdLog(files, [`${dataDir}/${logPath}`])
       const path = `${dataDir}/${databasePath}`
       await using database = await EtcdDatabase.open(files, path, { bytes: left.get(databasePath)?.length ?? 0 })
-      const counts = new Counts()
+      const counts = new RowCounter()
       await copyState(database, engine, counts)
       const self = { id: memberId, name: 'a', peerUrls: ['http://10.0.0.1:2380'], clientUrls: [], isLearner: true }
       return {

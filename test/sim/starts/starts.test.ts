@@ -17,7 +17,7 @@ import { swapInNextState } from '../../../src/server/member/transfer/incoming-st
 import { receiveStateSnapshot } from '../../../src/server/member/transfer/snapshot-transfer.ts'
 import { openStateStream } from '../../../src/server/member/transfer/state-stream.ts'
 import { bootstrapMembers } from '../../../src/state/cluster/membership.ts'
-import { Counts } from '../../../src/storage/engine/applied.ts'
+import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { openEngine } from '../../../src/storage/engine/open.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { Wal } from '../../../src/storage/wal/wal.ts'
@@ -116,7 +116,7 @@ test("etcd's files stay unchanged until the migration is complete", async (t) =>
 /** Writes the state and then the WAL directly to their final locations, as early 0.1 builds did. */
 async function beginInPlace(files: Files, backup?: () => Promise<BackupState>): Promise<void> {
   await using engine = await openEngine({ kind: 'memory', directory: `${dataDir}/member/state`, files })
-  const counts = new Counts()
+  const counts = new RowCounter()
   if (backup !== undefined) await importBackup(await backup(), { engine, counts, bumpRevision: 0 })
   const { firstWrite, ...identity } = await bootstrapEngine({
     engine,

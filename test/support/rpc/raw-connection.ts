@@ -109,8 +109,8 @@ export class RawConnection {
         allWaiting: this.allWaiting,
         onDirty: () => undefined,
         openStream: (connection, id, head) => {
-          head.meaning ??= routes.read(head, false)
-          const meaning = head.meaning as RoutingResult
+          head.routingResult ??= routes.read(head, false)
+          const meaning = head.routingResult as RoutingResult
           if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)
           return new RejectedStream(connection, id, head, meaning as RoutingResult & { readonly kind: 'refused' })
         },

@@ -97,7 +97,7 @@ export async function withBucket(database: Buffer, name: string, rows: readonly 
   }
   const writer = write(new BoltWriter(write(new BoltWriter()).finish()))
   writer.finish()
-  return Buffer.concat(writer.take())
+  return Buffer.concat(writer.takePages())
 }
 
 function walOf(records: readonly LogRecord[]): Buffer {

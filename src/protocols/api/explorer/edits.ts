@@ -4,7 +4,7 @@ import { Code, RequestError } from '../../../base/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
 import { type KeyspaceReader, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { none } from '../../../state/mvcc/key-index.ts'
-import type { Span } from '../../../state/mvcc/key-tree.ts'
+import type { KeySpan } from '../../../state/mvcc/key-tree.ts'
 import { type Failure, failure } from '../service.ts'
 import type { EditPlan } from './plan.ts'
 
@@ -37,10 +37,10 @@ export async function planEdit(
  * Returns the span of a key or prefix.
  * @throws RequestError unless the caller may read the whole span, because a partial edit would look complete
  */
-export function readableSpan(survey: KeyspaceReader, key: string, isPrefix = false): Span {
+export function readableSpan(survey: KeyspaceReader, key: string, isPrefix = false): KeySpan {
   if (key === '' && !isPrefix) throw new RequestError('EmptyKey')
   const span = isPrefix ? prefixSpan(key) : { from: key, to: `${key}\0` }
-  const [part] = survey.within(span)
+  const [part] = survey.readablePartsOf(span)
   if (part?.from !== span.from || part.to !== span.to) throw new RequestError('PermissionDenied')
   return span
 }

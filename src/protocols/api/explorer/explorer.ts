@@ -45,19 +45,19 @@ export class Explorer {
   }
 
   async tree(request: Wire.TreeRequest): Promise<Wire.TreeResponseInit> {
-    const survey = this.#survey()
+    const survey = this.#openReader()
     const level = await listLevel(survey, { ...request, limit: clampLimit(request, { usual: 500, most: 5000 }) })
     return { header: header(this.#backend, survey.revision), ...level }
   }
 
   async search(request: Wire.SearchRequest, stream: ResponseStream<Wire.SearchResponseInit>): Promise<void> {
-    const survey = this.#survey()
+    const survey = this.#openReader()
     const limit = clampLimit(request, { usual: 1000, most: 10_000 })
     await search({ ...request, limit }, { survey, stream, header: header(this.#backend), timers: this.#ports.timers })
   }
 
   async weigh(request: Wire.WeighRequest): Promise<Wire.WeighResponseInit> {
-    const survey = this.#survey()
+    const survey = this.#openReader()
     const order = measures[request.order]
     if (order === undefined) throw new RequestError('InvalidSortOption')
     const since = this.#since(request.seconds, Math.max(0, survey.state.compactRevision))
@@ -68,7 +68,7 @@ export class Explorer {
 
   async history(request: Wire.HistoryRequest): Promise<Wire.HistoryResponseInit> {
     await this.#linearize()
-    const survey = this.#survey()
+    const survey = this.#openReader()
     readableSpan(survey, request.key)
     const { revisions, more } = await readKeyHistory(survey, {
       ...request,
@@ -87,7 +87,7 @@ export class Explorer {
   }
 
   async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
-    const survey = this.#survey()
+    const survey = this.#openReader()
     const start = (request.seconds > 0 ? this.#ports.times?.revisionAgo(request.seconds) : undefined) ?? 0
     const after = Math.max(start, survey.state.compactRevision)
     // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
@@ -103,7 +103,7 @@ export class Explorer {
   }
 
   async locks({ prefix }: Wire.LocksRequest): Promise<Wire.LocksResponseInit> {
-    const { locks, more } = await findLocks(this.#survey(), prefix)
+    const { locks, more } = await findLocks(this.#openReader(), prefix)
     return {
       header: header(this.#backend),
       locks: locks.map((lock) => ({
@@ -130,7 +130,7 @@ export class Explorer {
     return this.#editResponse(plan, result.revision)
   }
 
-  #survey(): KeyspaceReader {
+  #openReader(): KeyspaceReader {
     const { keys } = this.#backend
     return keys.survey(this.#call, () => {
       if (this.#call.canceled) throw failure(Code.Canceled, 'context canceled')
@@ -144,7 +144,7 @@ export class Explorer {
 
   #since(seconds: number, compactRevision: number): { sinceRevision: number; sinceMs: number } {
     const { times } = this.#ports
-    const mark = seconds > 0 ? times?.ago(seconds) : undefined
+    const mark = seconds > 0 ? times?.sampleAgo(seconds) : undefined
     if (mark !== undefined && mark.revision >= compactRevision)
       return { sinceRevision: mark.revision, sinceMs: mark.atMs }
     return { sinceRevision: compactRevision, sinceMs: times?.timeOf(compactRevision) ?? 0 }
@@ -152,7 +152,7 @@ export class Explorer {
 
   async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; revision: number }> {
     await this.#linearize()
-    const survey = this.#survey()
+    const survey = this.#openReader()
     const plan = new EditPlan(this.#backend.limits.maxRequestBytes)
     await planEdit(survey, request, plan)
     return { plan, revision: survey.revision }

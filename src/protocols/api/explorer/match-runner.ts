@@ -7,7 +7,7 @@
 import { fork } from 'node:child_process'
 import { Worker } from 'node:worker_threads'
 import type { SearchMatchInit } from '../../../generated/keelson/explorer.ts'
-import type { Batch } from '../../../state/mvcc/explore/batch.ts'
+import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 
 export interface Hit extends Pick<SearchMatchInit, 'inKey' | 'inValue' | 'before' | 'match' | 'after'> {
   /** The index within the batch. */
@@ -32,7 +32,7 @@ interface Listeners {
 
 export interface Runner {
   /** Must not be called again until `onHits` has been called. */
-  send(content: Batch['content']): void
+  send(content: KeyValueBatch['content']): void
   stop(): Promise<unknown>
 }
 

@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { FakeTimers } from '../../../../test/support/fakes/api.ts'
 import { SearchRequest } from '../../../generated/keelson/explorer.ts'
-import { Batch } from '../../../state/mvcc/explore/batch.ts'
+import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { compilesQuickly } from './match-runner.ts'
 import { Matcher } from './matcher.ts'
 
-function batchOf(value: string): Batch {
-  const batch = new Batch()
+function batchOf(value: string): KeyValueBatch {
+  const batch = new KeyValueBatch()
   batch.add('k', Buffer.from(value), 2, false)
   return batch
 }
@@ -26,7 +26,7 @@ for (const { request, same } of patterns) {
     const padded = fc.tuple(word, fc.constantFrom(0, 0, 12_000, 40_000), word).map(([a, n, b]) => a + ' '.repeat(n) + b)
     await fc.assert(
       fc.asyncProperty(fc.array(fc.tuple(word, padded), { maxLength: 6 }), async (pairs) => {
-        const batch = new Batch()
+        const batch = new KeyValueBatch()
         for (const [key, value] of pairs) batch.add(`ab${key}`, Buffer.from(value), 2, false)
         const wanted = pairs.map(([key, value], at) => ({ at, inKey: same.test(key), inValue: same.test(value) }))
         assert.deepEqual(

@@ -4,7 +4,7 @@
  */
 import { Code } from '../../../base/errors.ts'
 import { type SearchRequest, SearchTarget } from '../../../generated/keelson/explorer.ts'
-import type { Batch } from '../../../state/mvcc/explore/batch.ts'
+import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { failure, type Timers } from '../service.ts'
 import { compilesQuickly, type Hit, type Runner, startProcessRunner, startThreadRunner } from './match-runner.ts'
 
@@ -49,7 +49,7 @@ export class Matcher {
   }
 
   /** Calls must not overlap. */
-  async match({ content, count }: Batch): Promise<readonly Hit[]> {
+  async match({ content, count }: KeyValueBatch): Promise<readonly Hit[]> {
     if (this.#ended !== undefined) throw this.#ended
     const late = `keelson: the pattern took over ${batchSecondsMax} s for ${count} keys: avoid nested repetition such as (a+)+, and a leading .*`
     const timer = this.#timers.after(batchSecondsMax * 1000, () => this.#end(failure(Code.InvalidArgument, late)))

@@ -19,7 +19,7 @@ export class RevisionTimes {
     this.#wallMs = wallMs
   }
 
-  note(revision: number): void {
+  record(revision: number): void {
     if (revision <= (this.#samples.at(-1)?.revision ?? 0)) return
     if (this.#samples.push({ revision, atMs: this.#wallMs() }) < maxSamples) return
     this.#samples = this.#samples.filter((_, i) => i >= maxSamples / 2 || i % 2 === 0)
@@ -44,7 +44,7 @@ export class RevisionTimes {
   }
 
   /** Returns a few hundred samples. A sample is omitted if the time between its neighbors is at most 1% of its age. */
-  outline(): RevisionSample[] {
+  downsample(): RevisionSample[] {
     const nowMs = this.#wallMs()
     let keptMs = Number.NEGATIVE_INFINITY
     return this.#samples.filter(({ atMs }, i) => {
@@ -56,7 +56,7 @@ export class RevisionTimes {
   }
 
   /** Returns the revision as of `seconds` ago, or the first sample if that is later. */
-  ago(seconds: number): RevisionSample | undefined {
+  sampleAgo(seconds: number): RevisionSample | undefined {
     const atMs = this.#wallMs() - seconds * 1000
     const mark = this.#samples.findLast((each) => each.atMs <= atMs)
     return mark === undefined ? this.#samples[0] : { revision: mark.revision, atMs }

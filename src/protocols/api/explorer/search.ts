@@ -10,7 +10,7 @@ import {
   type SearchResponseInit,
   SearchTarget,
 } from '../../../generated/keelson/explorer.ts'
-import { Batch } from '../../../state/mvcc/explore/batch.ts'
+import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { scan } from '../../../state/mvcc/explore/scan.ts'
 import { failure, type ResponseStream, type Timers } from '../service.ts'
@@ -44,7 +44,7 @@ export async function search(request: SearchRequest, searching: SearchContext): 
   searching.stream.onEnd(() => matcher.cancel())
   try {
     // Match an empty batch so that an invalid pattern is reported even if there are no keys.
-    await matcher.match(new Batch())
+    await matcher.match(new KeyValueBatch())
     await sendMatches(request, matcher, searching)
   } finally {
     await matcher.close()
@@ -79,7 +79,10 @@ async function sendMatches(request: SearchRequest, matcher: Matcher, searching: 
   stream.write({ ...progress, total: progress.scanned })
 }
 
-async function* throttled(source: AsyncIterable<Batch>, { survey, timers }: SearchContext): AsyncGenerator<Batch> {
+async function* throttled(
+  source: AsyncIterable<KeyValueBatch>,
+  { survey, timers }: SearchContext,
+): AsyncGenerator<KeyValueBatch> {
   let startMs = timers.nowMs()
   for await (const batch of source) {
     yield batch
@@ -92,9 +95,9 @@ async function* throttled(source: AsyncIterable<Batch>, { survey, timers }: Sear
 
 /** Fills the next batch while the thread matches the current one. */
 async function* matched(
-  source: AsyncGenerator<Batch>,
+  source: AsyncGenerator<KeyValueBatch>,
   matcher: Matcher,
-): AsyncGenerator<{ batch: Batch; hits: readonly Hit[] }> {
+): AsyncGenerator<{ batch: KeyValueBatch; hits: readonly Hit[] }> {
   try {
     for (let step = await source.next(); step.done !== true; ) {
       const [hits, next] = await Promise.all([matcher.match(step.value), source.next()])

@@ -6,7 +6,7 @@ import type { Connection } from '../http2/connection.ts'
 import type { RequestHead } from '../http2/request-head.ts'
 import type { Stream } from '../http2/stream.ts'
 import { GrpcStream, type RoutedCall } from './grpc-stream.ts'
-import { encodeMessagePrefix, sendMessage, tooLong } from './reply.ts'
+import { checkMessageSize, encodeMessagePrefix, sendMessage } from './reply.ts'
 import type { GrpcSession } from './session.ts'
 import { noMessage, UnaryStream } from './unary-stream.ts'
 
@@ -43,11 +43,11 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   #wantsDrain = false
 
   get ended(): boolean {
-    return this.over
+    return this.isFinished
   }
 
   write(response: unknown): boolean {
-    if (this.over) return true
+    if (this.isFinished) return true
     this.sendHead()
     let bytes: number
     try {
@@ -60,9 +60,9 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   }
 
   writeEncoded(parts: readonly Buffer[]): boolean {
-    if (this.over) return true
+    if (this.isFinished) return true
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
-    const wrong = tooLong(bytes)
+    const wrong = checkMessageSize(bytes)
     if (wrong !== undefined) {
       this.end(wrong)
       return true
@@ -88,13 +88,13 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
       this.#onDrain = listener
       return
     }
-    if (!this.#wantsDrain || this.over) return
+    if (!this.#wantsDrain || this.isFinished) return
     this.#wantsDrain = false
     this.#onDrain?.()
   }
 
   end(error?: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     if (error === undefined) this.finish(Code.OK, '')
     else {
       const { code, message } = toFailure(error, this.session.ports.log, this.span)
@@ -103,11 +103,11 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   }
 
   onEnd(listener: () => void): void {
-    if (this.over) listener()
+    if (this.isFinished) listener()
     else this.#endListeners.push(listener)
   }
 
-  protected override onOver(): void {
+  protected override onFinished(): void {
     for (const listener of this.#endListeners.splice(0)) listener()
   }
 

@@ -35,13 +35,13 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   protected readonly session: GrpcSession
   protected readonly route: Route
   /** True once the status is sent or the call is cancelled. */
-  protected over = false
+  protected isFinished = false
   /** True once the response headers are sent. */
   protected headSent = false
   /** While true, no messages are delivered. */
   protected paused = false
   /** The response metadata. Most calls have none. */
-  protected answer: ResponseMetadataFields | undefined = undefined
+  protected responseMetadata: ResponseMetadataFields | undefined = undefined
   readonly #routed: RoutedCall
   readonly #startMs: number
   #partial: PartialMessage | undefined = undefined
@@ -76,7 +76,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   protected abstract onHalfClose(): void
 
   /** Called when either side ends the call, except for a unary call that responded normally. */
-  protected abstract onOver(): void
+  protected abstract onFinished(): void
 
   get commonName(): string | undefined {
     return this.session.commonName
@@ -97,15 +97,18 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   setResponseMetadata(place: 'initial' | 'trailing', name: string, value: string | Buffer): void {
-    this.answer ??= { initial: [], trailing: [] }
-    this.answer[place].push(metadataField(name, value))
+    this.responseMetadata ??= { initial: [], trailing: [] }
+    this.responseMetadata[place].push(metadataField(name, value))
   }
 
   /** Sends the response headers unless they are already sent. */
   protected sendHead(): void {
     if (this.headSent) return
     this.headSent = true
-    const fields = this.answer === undefined ? responseHeaderFields : [...responseHeaderFields, ...this.answer.initial]
+    const fields =
+      this.responseMetadata === undefined
+        ? responseHeaderFields
+        : [...responseHeaderFields, ...this.responseMetadata.initial]
     this.connection.sender.headers(this, fields, false)
   }
 
@@ -125,7 +128,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   protected read(buffer: Buffer, from: number, to: number): number {
     let at = from
     let usedBytes = 0
-    while (at < to && !this.over && !this.paused) {
+    while (at < to && !this.isFinished && !this.paused) {
       if (this.#partial === undefined && to - at >= prefixBytes) {
         const bytes = readUint32(buffer, at + 1)
         const next = at + prefixBytes + bytes
@@ -139,48 +142,48 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
       at = this.#collect(buffer, at, to)
     }
     if (usedBytes > 0) this.connection.credit(this, usedBytes)
-    return this.over ? to : at
+    return this.isFinished ? to : at
   }
 
   protected readEnd(): void {
-    if (this.over) return
+    if (this.isFinished) return
     if (this.#partial === undefined) this.onHalfClose()
     else this.finish(Code.Unknown, 'unexpected EOF')
   }
 
   override onReset(): void {
-    if (this.over) return
+    if (this.isFinished) return
     this.canceled = true
     this.close(Code.Canceled)
-    this.onOver()
+    this.onFinished()
   }
 
   onDeadline(): void {
-    if (this.over) return
+    if (this.isFinished) return
     this.canceled = true
     this.finish(Code.DeadlineExceeded, 'context deadline exceeded')
   }
 
   /** Sends the status, which ends the response. */
   protected finish(code: Code, text: string): void {
-    if (this.over) return
+    if (this.isFinished) return
     this.close(code)
     const { sender } = this.connection
-    if (this.answer !== undefined && this.answer.initial.length > 0) this.sendHead()
+    if (this.responseMetadata !== undefined && this.responseMetadata.initial.length > 0) this.sendHead()
     if (this.headSent) sender.end(this, this.withTrailing(statusTrailers(code, text)))
     else sender.headers(this, this.withTrailing(trailersOnlyFields(code, text)), true)
-    this.onOver()
+    this.onFinished()
   }
 
   /** Appends the trailing metadata to the trailers. */
   protected withTrailing(fields: readonly SentField[]): readonly SentField[] {
-    return this.answer === undefined ? fields : [...fields, ...this.answer.trailing]
+    return this.responseMetadata === undefined ? fields : [...fields, ...this.responseMetadata.trailing]
   }
 
   /** Marks the call as finished and records its metrics. */
   protected close(code: Code): void {
     const { deadlines, observer, timers, warnUnaryMs } = this.session.ports
-    this.over = true
+    this.isFinished = true
     if (this.waitSlot >= 0) deadlines.remove(this)
     this.#dropPartial()
     // Read the clock instead of the time cached by `ports.nowMs`, because the handler itself may have been slow.

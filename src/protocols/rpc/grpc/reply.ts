@@ -48,7 +48,7 @@ function tryWrite(session: GrpcSession, stream: Stream, route: Route, response: 
   if (end < 0) return -1
   const bodyBytes = end - bodyAt
   if (end + frameHeaderBytes + trailers.length > buffer.length) return -1
-  if (!sender.spend(stream, bodyBytes)) return -1
+  if (!sender.tryConsumeWindow(stream, bodyBytes)) return -1
   const { id } = stream
   writeBlock(buffer, output.at, head, Flag.EndHeaders, id)
   writeHeader(buffer, dataAt, bodyBytes, FrameType.Data, 0, id)
@@ -82,7 +82,7 @@ function tryWriteMessage(stream: Stream, route: Route, response: unknown, room: 
   const bodyAt = at + frameHeaderBytes
   const messageAt = bodyAt + prefixBytes
   const end = tryEncode(route, response, buffer, messageAt)
-  if (end < 0 || !sender.spend(stream, end - bodyAt)) return -1
+  if (end < 0 || !sender.tryConsumeWindow(stream, end - bodyAt)) return -1
   writeHeader(buffer, at, end - bodyAt, FrameType.Data, 0, stream.id)
   buffer[bodyAt] = 0
   writeUint32(buffer, bodyAt + 1, end - messageAt)
@@ -135,12 +135,12 @@ function encode(route: Route, response: unknown): Buffer {
   try {
     return route.response.encode(response, prefixBytes)
   } catch (error) {
-    throw error instanceof MessageTooLong ? tooLong(error.bytes) : error
+    throw error instanceof MessageTooLong ? checkMessageSize(error.bytes) : error
   }
 }
 
 /** Returns grpc-go's error for an oversized message, or undefined if the size is allowed. */
-export function tooLong(bytes: number): Failure | undefined {
+export function checkMessageSize(bytes: number): Failure | undefined {
   if (bytes <= messageBytesMax) return undefined
   const text = `grpc: trying to send message larger than max (${bytes} vs. ${messageBytesMax})`
   return failure(Code.ResourceExhausted, text)

@@ -35,8 +35,8 @@ class ReplyBlocks {
    */
   ready(encoder: HpackEncoder): boolean {
     if (this.#version === encoder.version) return true
-    const head = encoder.encodeUnchanged(responseHeaderFields)
-    const trailers = encoder.encodeUnchanged(okTrailers)
+    const head = encoder.encodeIfCacheable(responseHeaderFields)
+    const trailers = encoder.encodeIfCacheable(okTrailers)
     if (head === undefined || trailers === undefined) return false
     this.head = head
     this.trailers = trailers
@@ -51,7 +51,7 @@ export class GrpcSession {
   /** The common name in the client certificate. */
   readonly commonName: string | undefined
   readonly replyBlocks = new ReplyBlocks()
-  readonly longAnswers: ChunkScheduler
+  readonly chunkScheduler: ChunkScheduler
   readonly uploads: Uploads
 
   /** @param peer the client's address, for log lines */
@@ -59,7 +59,7 @@ export class GrpcSession {
     this.ports = ports
     this.peer = peer
     this.commonName = commonName
-    this.longAnswers = new ChunkScheduler(ports.soon)
+    this.chunkScheduler = new ChunkScheduler(ports.soon)
     this.uploads = new Uploads(ports.allUnfinished, ports.maxMessageBytes)
   }
 }

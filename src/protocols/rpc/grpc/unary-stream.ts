@@ -6,7 +6,7 @@ import { type ChunkedResponse, toFailure, type UnaryCall } from '../../api/servi
 import { ErrorCode } from '../http2/frames.ts'
 import { GrpcStream } from './grpc-stream.ts'
 import { prefixBytes } from './message-reader.ts'
-import { encodeBody, sendReply, tooLong } from './reply.ts'
+import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
 import { okTrailers } from './status.ts'
 
 /** grpc-go's error for a call without a message. grpc-go accepts extra messages and uses the first. */
@@ -68,7 +68,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   /** Called while a batch is being applied, so an error in one response must fail only its own call. */
   reply(response: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     try {
       this.#send(response)
     } catch (error) {
@@ -78,7 +78,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   #send(response: unknown): void {
     const { path } = this.route
-    if (this.answer !== undefined) {
+    if (this.responseMetadata !== undefined) {
       const body = encodeBody(this.route, response)
       this.sendHead()
       this.connection.sender.body(this, body)
@@ -93,8 +93,8 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   replyInChunks(parts: ChunkedResponse<unknown>): void {
     const { bytes } = parts
-    const wrong = tooLong(bytes)
-    if (this.over || wrong !== undefined) {
+    const wrong = checkMessageSize(bytes)
+    if (this.isFinished || wrong !== undefined) {
       parts.close()
       this.fail(wrong)
       return
@@ -104,21 +104,21 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.boundsOwnQueue = true
     this.#pendingChunks = { parts, bytes, begun: false }
     this.close(Code.OK)
-    this.session.longAnswers.add(this)
+    this.session.chunkScheduler.add(this)
   }
 
   fail(error: unknown): void {
-    if (this.over) return
+    if (this.isFinished) return
     const { code, message } = toFailure(error, this.session.ports.log, this.span)
     this.finish(code, message)
   }
 
   override onDrain(): void {
-    if (this.#pendingChunks !== undefined) this.session.longAnswers.onChunkSent(this)
+    if (this.#pendingChunks !== undefined) this.session.chunkScheduler.onChunkSent(this)
   }
 
   override onReset(): void {
-    if (this.#pendingChunks !== undefined) this.#endParts(this.#pendingChunks)
+    if (this.#pendingChunks !== undefined) this.#closeChunks(this.#pendingChunks)
     super.onReset()
   }
 
@@ -142,7 +142,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     const { sender } = this.connection
     if (part === undefined) {
       if (rest.bytes !== 0) throw new Error(`the response chunks ended ${rest.bytes} bytes short of the announced size`)
-      this.#endParts(rest)
+      this.#closeChunks(rest)
       sender.end(this, this.withTrailing(okTrailers))
       return
     }
@@ -153,9 +153,9 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     if (this.waiting === undefined) this.onDrain()
   }
 
-  #endParts({ parts }: PendingChunks): void {
+  #closeChunks({ parts }: PendingChunks): void {
     this.#pendingChunks = undefined
-    this.session.longAnswers.remove(this)
+    this.session.chunkScheduler.remove(this)
     parts.close()
   }
 
@@ -170,7 +170,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.connection.failStream(this, ErrorCode.RefusedStream)
   }
 
-  protected override onOver(): void {
+  protected override onFinished(): void {
     if (!this.canceled || this.#cancelListeners === undefined) return
     for (const listener of this.#cancelListeners.splice(0)) listener()
   }

@@ -41,11 +41,11 @@ export class Backlog {
   reserve(bytes: number): void {
     this.#reservedBytes += bytes
     this.#ports.allWaiting.bytes += bytes
-    if (bytes < 0) this.onTaken()
+    if (bytes < 0) this.onBacklogReduced()
   }
 
   /** Called when queued data has been sent. */
-  onTaken(): void {
+  onBacklogReduced(): void {
     if (this.#heldBack.length === 0 || this.#scheduled) return
     this.#scheduled = true
     this.#ports.soon(() => {

@@ -36,7 +36,7 @@ export class BlockCache {
   }
 
   /** Caches a decoded block. The dynamic table must be unchanged since the call to {@link find}. */
-  keep(buffer: Buffer, from: number, to: number, head: RequestHead): void {
+  add(buffer: Buffer, from: number, to: number, head: RequestHead): void {
     if (to - from > blockBytesMax) return
     this.#entries[this.#next] = { block: Buffer.from(buffer.subarray(from, to)), head }
     this.#next = (this.#next + 1) % entriesMax

@@ -51,7 +51,7 @@ export class Connection {
   #receiveWindow: number
   #uncredited = 0
   #sawSettings = false
-  #goingAway: 'no' | 'firstSent' | 'finalSent' = 'no'
+  #goAwayState: 'no' | 'firstSent' | 'finalSent' = 'no'
   #closed = false
   #transportFull = false
   #dirty = false
@@ -72,7 +72,7 @@ export class Connection {
       {
         onStreamDone: (stream) => this.#onStreamDone(stream),
         onDirty: () => this.#onDirty(),
-        onLessWaiting: () => this.backlog.onTaken(),
+        onLessWaiting: () => this.backlog.onBacklogReduced(),
       },
       ports.allWaiting,
     )
@@ -176,14 +176,14 @@ export class Connection {
 
   /** Stops accepting new streams, and closes once the open ones finish. */
   drain(): void {
-    if (this.#closed || this.#goingAway !== 'no') return
+    if (this.#closed || this.#goAwayState !== 'no') return
     if (!this.#sawSettings) {
       this.fail(ErrorCode.NoError, '')
       return
     }
     // Graceful shutdown takes two GOAWAYs (RFC 9113 6.8), so streams opened before the client reads the first are still
     // served.
-    this.#goingAway = 'firstSent'
+    this.#goAwayState = 'firstSent'
     this.sender.goAway(max31, ErrorCode.NoError, '')
     this.sender.ping(drainPing, false)
   }
@@ -209,7 +209,7 @@ export class Connection {
 
   /** Time during which we stopped reading because of backpressure does not count against the client. */
   #areHeadersLate(nowMs: number): boolean {
-    if (this.#headers.openStart === undefined || this.#transportFull) return false
+    if (this.#headers.incompleteBlock === undefined || this.#transportFull) return false
     return nowMs - Math.max(this.#headers.sinceMs, this.#lastDrainedMs) > this.limits.headersTimeoutMs
   }
 
@@ -234,7 +234,7 @@ export class Connection {
 
   /** Called by the frame reader for each complete frame. The payload starts at `from`. */
   onFrame(type: number, flags: number, id: number, buffer: Buffer, from: number, length: number) {
-    const open = this.#headers.openStart
+    const open = this.#headers.incompleteBlock
     if (open !== undefined && (type !== FrameType.Continuation || id !== open.id)) {
       this.fail(ErrorCode.ProtocolError, 'a header block was interrupted')
       return
@@ -298,15 +298,16 @@ export class Connection {
     if ((flags & Flag.EndStream) !== 0) this.#onBodyEnd(stream, buffer, from, to)
     else if (from === to) this.#charge(costs.noOpFrame)
     else {
-      stream.contentLeft -= to - from
-      if (stream.head.contentLength >= 0 && stream.contentLeft < 0) this.failStream(stream, ErrorCode.ProtocolError)
+      stream.remainingContentBytes -= to - from
+      if (stream.head.contentLength >= 0 && stream.remainingContentBytes < 0)
+        this.failStream(stream, ErrorCode.ProtocolError)
       else stream.onData(buffer, from, to, false)
     }
   }
 
   #onBodyEnd(stream: Stream, buffer: Buffer, from: number, to: number) {
     // A body whose length differs from content-length is malformed (RFC 9113 8.1.1).
-    if (stream.head.contentLength >= 0 && stream.contentLeft !== to - from) {
+    if (stream.head.contentLength >= 0 && stream.remainingContentBytes !== to - from) {
       return this.failStream(stream, ErrorCode.ProtocolError)
     }
     stream.remoteClosed = true
@@ -316,7 +317,7 @@ export class Connection {
   /** Handles DATA on a stream that is not open. */
   #onUnknownStream(id: number) {
     if (this.#isIdle(id)) return this.fail(ErrorCode.ProtocolError, 'DATA on an idle stream')
-    if (this.#goingAway !== 'finalSent' && !this.#recentlyReset.has(id))
+    if (this.#goAwayState !== 'finalSent' && !this.#recentlyReset.has(id))
       this.sender.resetStream(id, ErrorCode.StreamClosed)
     this.#charge(costs.noOpFrame)
   }
@@ -326,7 +327,7 @@ export class Connection {
    * errors.
    */
   #isIdle(id: number): boolean {
-    return id % 2 === 0 || (id > this.#lastId && this.#goingAway !== 'finalSent')
+    return id % 2 === 0 || (id > this.#lastId && this.#goAwayState !== 'finalSent')
   }
 
   #onHeaders(flags: number, id: number, buffer: Buffer, start: number, length: number) {
@@ -346,7 +347,7 @@ export class Connection {
   }
 
   #onContinuation(flags: number, buffer: Buffer, from: number, length: number) {
-    if (this.#headers.openStart === undefined) {
+    if (this.#headers.incompleteBlock === undefined) {
       return this.fail(ErrorCode.ProtocolError, 'CONTINUATION without HEADERS')
     }
     if (!this.#headers.append(buffer, from, from + length)) return this.#onLongBlock()
@@ -374,7 +375,7 @@ export class Connection {
   }
 
   #onRequest({ id, endStream, dependsOnItself }: BlockStart, head: RequestHead | undefined): void {
-    if (this.#goingAway === 'finalSent') return
+    if (this.#goAwayState === 'finalSent') return
     this.#firstSkippedId = this.#lastId + 2
     this.#lastId = id
     const wrong = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, dependsOnItself)
@@ -463,7 +464,7 @@ export class Connection {
     if (length !== 8) return this.fail(ErrorCode.FrameSizeError, 'PING')
     const payload = buffer.subarray(from, from + 8)
     if (flags & Flag.Ack) {
-      if (this.#goingAway === 'firstSent' && payload.equals(drainPing)) this.#sendFinalGoAway()
+      if (this.#goAwayState === 'firstSent' && payload.equals(drainPing)) this.#sendFinalGoAway()
       return
     }
     this.#pings.openCalls = this.#streams.size
@@ -492,7 +493,7 @@ export class Connection {
 
   /** Sends the final GOAWAY. The client has seen the first, so it opens no more streams. */
   #sendFinalGoAway(): void {
-    this.#goingAway = 'finalSent'
+    this.#goAwayState = 'finalSent'
     this.sender.goAway(this.#lastId, ErrorCode.NoError, '')
     if (this.#streams.size === 0) this.#close()
   }
@@ -505,17 +506,17 @@ export class Connection {
       this.#recentlyReset.add(stream.id)
     }
     this.#streams.delete(stream.id)
-    if (this.#goingAway === 'finalSent' && this.#streams.size === 0) this.#close()
+    if (this.#goAwayState === 'finalSent' && this.#streams.size === 0) this.#close()
   }
 
   /** Removes a stream that was reset. */
   #drop(stream: Stream): void {
-    this.sender.forget(stream)
+    this.sender.dropQueued(stream)
     stream.localClosed = true
     stream.remoteClosed = true
     this.#streams.delete(stream.id)
     stream.onReset()
-    if (this.#goingAway === 'finalSent' && this.#streams.size === 0) this.#close()
+    if (this.#goAwayState === 'finalSent' && this.#streams.size === 0) this.#close()
   }
 
   #charge(micros: number): void {
@@ -535,7 +536,7 @@ export class Connection {
     const streams = [...this.#streams.values()]
     this.#streams.clear()
     for (const stream of streams) {
-      this.sender.forget(stream)
+      this.sender.dropQueued(stream)
       stream.localClosed = true
       stream.remoteClosed = true
       stream.onReset()

@@ -37,7 +37,7 @@ export class HeaderReader {
   }
 
   /** The start of the incomplete block, if any. Only CONTINUATION frames for that stream may follow. */
-  get openStart(): BlockStart | undefined {
+  get incompleteBlock(): BlockStart | undefined {
     return this.#start
   }
 
@@ -82,7 +82,7 @@ export class HeaderReader {
     const fields = this.readFields(buffer, from, to)
     if (fields === undefined) return undefined
     const head = new RequestHead(fields)
-    if (this.#decoder.version === version) this.#cache.keep(buffer, from, to, head)
+    if (this.#decoder.version === version) this.#cache.add(buffer, from, to, head)
     return head
   }
 

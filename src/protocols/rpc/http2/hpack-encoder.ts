@@ -65,7 +65,7 @@ export class HpackEncoder {
    * Like `encode`, but returns undefined if the block would change the table. The result can therefore be cached and
    * resent.
    */
-  encodeUnchanged(fields: readonly SentField[]): Buffer | undefined {
+  encodeIfCacheable(fields: readonly SentField[]): Buffer | undefined {
     if (this.#pendingSizeUpdate !== undefined) return undefined
     for (const field of fields) if (this.#inserts(field)) return undefined
     return this.encode(fields)

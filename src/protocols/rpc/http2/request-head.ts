@@ -16,7 +16,7 @@ export class RequestHead {
    * The routing result, cached by the gRPC host. Requests with identical header blocks share one head, and therefore
    * this result.
    */
-  meaning: unknown = undefined
+  routingResult: unknown = undefined
 
   constructor(fields: readonly HeaderField[]) {
     this.fields = fields

@@ -150,7 +150,7 @@ export class Sender {
    * Deducts body bytes from the windows, for a caller that writes its own frame to the output. Returns false if they
    * cannot be sent in one frame now.
    */
-  spend(stream: Stream, bytes: number): boolean {
+  tryConsumeWindow(stream: Stream, bytes: number): boolean {
     if (bytes > stream.sendWindow || bytes > this.window || bytes > this.maxFrameBytes) return false
     if (this.#unsentBytes >= busyBytes) return false
     this.#consumeWindow(stream, bytes)
@@ -180,7 +180,7 @@ export class Sender {
   }
 
   /** Drops the queued data of a stream that was reset. */
-  forget(stream: Stream): void {
+  dropQueued(stream: Stream): void {
     if (stream.waiting === undefined) return
     this.#waiting.delete(stream)
     this.#addQueuedBytes(stream, -stream.waitingBytes)

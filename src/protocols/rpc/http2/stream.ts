@@ -17,7 +17,7 @@ export abstract class Stream {
   /** Bytes consumed but not yet returned to the window. */
   uncredited = 0
   /** Body bytes still expected according to `content-length`. Negative if that header is absent. */
-  contentLeft: number
+  remainingContentBytes: number
   /** True once the client has finished sending. */
   remoteClosed = false
   /** True once our last frame is written or either side has reset the stream. */
@@ -35,7 +35,7 @@ export abstract class Stream {
     this.head = head
     this.sendWindow = connection.sender.initialWindow
     this.receiveWindow = connection.limits.streamWindowBytes
-    this.contentLeft = head.contentLength
+    this.remainingContentBytes = head.contentLength
   }
 
   /** Called when the stream opens. A response may be sent from now on. */

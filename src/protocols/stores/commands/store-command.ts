@@ -33,7 +33,7 @@ export interface StoreCommand<F extends StoreFlags = StoreFlags> {
 /** An invalid command line. */
 export class StoreUsageError extends Error {}
 
-export function isSet(value: string): boolean {
+export function isTrue(value: string): boolean {
   return value === 'true'
 }
 

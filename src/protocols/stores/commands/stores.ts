@@ -33,7 +33,7 @@ export async function translate(name: StoreName, words: readonly string[]): Prom
     const own = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`)
     const named = ours.map((word) => /^--?([^=]+)/.exec(word)?.[1])
     const argv = [...own.filter((_, i) => !named.includes(Object.keys(settings)[i])), ...ours]
-    const msg = `started with the command line of ${command.store}; in flags of keelson it is`
+    const msg = `translated the command line of ${command.store} to keelson flags`
     return { argv, line: { level: 'info', msg, fields: { flags: own.join(' ') } } }
   } catch (error) {
     if (!(error instanceof StoreUsageError)) throw error

@@ -7,7 +7,7 @@ import { HttpError, quoteValue } from './http-error.ts'
 import { keyText } from './key-path.ts'
 
 /** The mod revision of a key that does not exist. No ETag matches it. */
-export const absent = 0
+export const absentRevision = 0
 
 /** The revisions that a header lists, or `*` for every revision of an existing key. */
 type Tags = readonly number[] | '*'
@@ -42,16 +42,16 @@ export function findFalseCondition({ match, noneMatch }: Conditions, revision: n
 
 /** Guesses the key's mod revision, so that a write whose conditions hold usually takes one transaction. */
 export function guessRevision({ match, noneMatch }: Conditions): number {
-  if (match !== undefined && match !== '*') return match[0] ?? absent
-  return noneMatch === '*' ? absent : Number.MAX_SAFE_INTEGER - 1
+  if (match !== undefined && match !== '*') return match[0] ?? absentRevision
+  return noneMatch === '*' ? absentRevision : Number.MAX_SAFE_INTEGER - 1
 }
 
 /** Returns an interval around `revision` in which the conditions hold. It is empty if they are false at `revision`. */
 export function findSatisfyingInterval(conditions: Conditions, revision: number): RevisionInterval {
-  if (findFalseCondition(conditions, revision) !== undefined) return { above: absent, below: absent }
+  if (findFalseCondition(conditions, revision) !== undefined) return { above: absentRevision, below: absentRevision }
   const { match, noneMatch = [] } = conditions
   if ((match !== undefined && match !== '*') || noneMatch === '*') return { above: revision - 1, below: revision + 1 }
-  let above = match === '*' ? absent : absent - 1
+  let above = match === '*' ? absentRevision : absentRevision - 1
   let below = Number.MAX_SAFE_INTEGER
   for (const excluded of noneMatch) {
     if (excluded < revision) above = Math.max(above, excluded)
@@ -63,7 +63,7 @@ export function findSatisfyingInterval(conditions: Conditions, revision: number)
 /** The 412 response for a key at this mod revision. */
 export function preconditionFailed(key: string, revision: number): HttpError {
   const name = quoteValue(keyText(key))
-  if (revision === absent) return new HttpError(412, `${name} does not exist`)
+  if (revision === absentRevision) return new HttpError(412, `${name} does not exist`)
   return new HttpError(412, `${name} was last modified at revision ${revision}`, { etag: formatEtag(revision) })
 }
 
@@ -74,7 +74,7 @@ export function rejectConditions(headers: IncomingHttpHeaders): void {
 }
 
 function includes(tags: Tags, revision: number): boolean {
-  return revision !== absent && (tags === '*' || tags.includes(revision))
+  return revision !== absentRevision && (tags === '*' || tags.includes(revision))
 }
 
 /** Omits the tags that can never match. Missing quotes are tolerated, because shells strip them. */

@@ -31,7 +31,7 @@ const heartbeatMs = 15_000
 
 const definition = WatchService.methods.watch
 
-export interface Watched {
+export interface WatchTarget {
   /** Converts a stored key to the name that clients use, without this API's key prefix. */
   readonly nameOf: (key: string) => string
   readonly key: string
@@ -43,7 +43,7 @@ export interface Watched {
  * Resolves when the client disconnects or the watch ends.
  * @throws HttpError if the watch cannot be created
  */
-export async function sendEvents(context: RequestContext, watched: Watched): Promise<void> {
+export async function sendEvents(context: RequestContext, watched: WatchTarget): Promise<void> {
   const { request, response, options } = context
   const last = request.headers['last-event-id']
   if (last !== undefined && !/^\d{1,15}$/.test(String(last))) {
@@ -88,7 +88,7 @@ interface Creation {
   readonly startRevision: number
 }
 
-interface EventStreamOptions extends Watched {
+interface EventStreamOptions extends WatchTarget {
   readonly create: Creation
   readonly onEnd: () => void
   /** Called if the stream fails before the response has started, so the caller must send the error. */

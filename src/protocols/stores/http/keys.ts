@@ -12,7 +12,7 @@ import {
 } from '../../../generated/etcdserverpb/kv.ts'
 import type { KeyValueInit } from '../../../generated/mvccpb/kv.ts'
 import {
-  absent,
+  absentRevision,
   type Conditions,
   findFalseCondition,
   findSatisfyingInterval,
@@ -94,7 +94,7 @@ async function writeConditionally(
     const result = await context.invoke(txn, { compare, success: [{ request: change }], failure: [readCurrent] })
     if (result.succeeded === true) return result.header?.revision ?? 0
     const { response } = defined(result.responses?.[0], 'a transaction returns a response for each operation')
-    revision = (response?.case === 'responseRange' ? response.value.kvs?.[0]?.modRevision : undefined) ?? absent
+    revision = (response?.case === 'responseRange' ? response.value.kvs?.[0]?.modRevision : undefined) ?? absentRevision
     if (findFalseCondition(conditions, revision) !== undefined) throw preconditionFailed(key, revision)
   }
 }

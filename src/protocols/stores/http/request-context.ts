@@ -111,7 +111,7 @@ export class RequestContext {
       return await attempt()
     } catch (error) {
       // A token cached from an earlier request may have expired. Log in again with this request's name and password.
-      const isOld = error instanceof RpcError && error.isOldToken
+      const isOld = error instanceof RpcError && error.isTokenOutdated
       if (!isOld || !this.options.logins.forget(this.request.headers.authorization)) throw error
       return await attempt()
     }
@@ -213,7 +213,7 @@ function throwAsRpcError(error: unknown): never {
 /** A service error, mapped to an HTTP status. */
 export class RpcError extends HttpError {
   readonly code: Code
-  readonly isOldToken: boolean
+  readonly isTokenOutdated: boolean
 
   constructor({ code, message }: Failure) {
     // Clients of these APIs set no deadline, so this means that the cluster timed out.
@@ -227,6 +227,6 @@ export class RpcError extends HttpError {
       wantsLogin ? { 'www-authenticate': 'Basic realm="keelson", charset="UTF-8"' } : {},
     )
     this.code = code
-    this.isOldToken = code === Code.Unauthenticated || /revision of auth store is old/.test(message)
+    this.isTokenOutdated = code === Code.Unauthenticated || /revision of auth store is old/.test(message)
   }
 }

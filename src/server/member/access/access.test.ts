@@ -11,7 +11,7 @@ import { maxAuthRowBytes } from '../../../state/auth/row-limit.ts'
 import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Leases } from '../../../state/lease/leases.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Call, CommandRequest } from '../member-port.ts'
 import { Access } from './access.ts'
 
@@ -40,8 +40,8 @@ const callOf = (metadata: Readonly<Record<string, string>> = {}, commonName?: st
  * read index.
  */
 function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) => void } = {}) {
-  const auth = new AuthStore(new Counts())
-  const alarms = new Alarms(new Counts())
+  const auth = new AuthStore(new RowCounter())
+  const alarms = new Alarms(new RowCounter())
   const tokens = new SimpleTokens(60, () => 0)
   const proposed: { readonly request: CommandRequest; readonly who: Caller | undefined }[] = []
   const elsewhere: (() => void)[] = []
@@ -49,7 +49,7 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
   let rounds = 0
   const access: Access = new Access({
     auth,
-    leases: new Leases(new Counts()),
+    leases: new Leases(new RowCounter()),
     alarms,
     tokens,
     passwords: plainPasswords(() => options.during?.(auth)),
@@ -87,7 +87,7 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
   const put = (key: string, call: Call) => propose({ case: 'put', value: PutRequest.create({ key }) }, call)
   const login = (user: string, at: number): string => {
     const entry = { user, prefix: 'x', index: at, revision: auth.revision }
-    tokens.remember(entry, { monotonicMs: realClock.monotonicMs(), wallMs: 0 })
+    tokens.recordLogin(entry, { monotonicMs: realClock.monotonicMs(), wallMs: 0 })
     return tokens.issue(entry)
   }
   return {

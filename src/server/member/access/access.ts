@@ -135,7 +135,7 @@ export class Access implements AuthPort {
   /** True if this member must catch up before it can validate the call's token. */
   #isTokenAhead(call: Call): boolean {
     const token = extractToken(call)
-    return token !== undefined && this.#options.tokens.isAhead(token, this.#options.appliedIndex())
+    return token !== undefined && this.#options.tokens.isFromUnappliedEntry(token, this.#options.appliedIndex())
   }
 
   #now(): Now {
@@ -431,15 +431,15 @@ export class Access implements AuthPort {
       case 'authenticate': {
         const { name, simpleToken } = request.value
         const login = { user: name, prefix: simpleToken, index, revision: this.#auth.revision }
-        tokens.remember(login, this.#now())
+        tokens.recordLogin(login, this.#now())
         return
       }
       case 'authDisable':
-        tokens.forgetAll()
+        tokens.invalidateAll()
         return
       case 'authUserDelete':
       case 'authUserChangePassword':
-        tokens.forget(request.value.name)
+        tokens.invalidateUser(request.value.name)
         return
     }
   }

@@ -1,6 +1,6 @@
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import type { Sizes } from '../../../storage/engine/engine.ts'
+import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { createMemoryBudget, type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import { AlarmType } from '../member-port.ts'
 import { AutoCompactor } from './auto-compactor.ts'
@@ -18,7 +18,7 @@ export class BackgroundTasks {
   readonly #reclaimer: SpaceReclaimer
   readonly #compactor: AutoCompactor
   readonly #parts: MemberParts
-  #engineSizes: Sizes
+  #engineSizes: EngineSizes
 
   constructor(parts: MemberParts, isLeader: () => boolean) {
     const { machine, clock, logger, observe } = parts
@@ -35,7 +35,7 @@ export class BackgroundTasks {
   start(): void {
     this.#compactor.start()
     this.corruption.start()
-    this.space.announce()
+    this.space.logQuota()
   }
 
   /** Stops the tasks that make proposals. */
@@ -58,7 +58,7 @@ export class BackgroundTasks {
     // RocksDB retries failed flushes and compactions in the background, so no call reports them and they must be
     // polled.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
-    this.measure()
+    this.refreshSizes()
     this.space.tick()
     // The truncator's own check misses entries applied during a truncation or in later slices of a batch. Check again
     // here, in case no further write arrives.
@@ -66,7 +66,7 @@ export class BackgroundTasks {
   }
 
   /** Refreshes the engine's sizes without waiting for the next tick. */
-  measure(): void {
+  refreshSizes(): void {
     this.#engineSizes = this.#parts.machine.engine.sizes()
   }
 
@@ -74,7 +74,7 @@ export class BackgroundTasks {
    * `liveBytes` is the size that the quota applies to. The files may be smaller because of compression, but that cannot
    * be relied on.
    */
-  get sizes(): Sizes {
+  get sizes(): EngineSizes {
     const { logicalBytes } = this.#parts.machine
     return { totalBytes: Math.max(this.#engineSizes.totalBytes, logicalBytes), liveBytes: logicalBytes }
   }

@@ -52,7 +52,7 @@ function setUp(
 test('a member is blamed only if its hash differs at the same revision and compact revision', async () => {
   const rows = [{}, { hash: 1 }, { hash: 2, hashRevision: 8 }, { hash: 3, compactRevision: 6 }, undefined]
   const { check, asked } = setUp(rows)
-  assert.deepEqual(await check.differing(), [3n])
+  assert.deepEqual(await check.findDivergedMembers(), [3n])
   assert.deepEqual(new Set(asked), new Set([9]), 'everybody is asked for the revision that was hashed here')
 })
 
@@ -134,7 +134,7 @@ test('no hashes are compared or served while members use different hash algorith
     check.start()
     clock.advance(1_000)
     await new Promise((resolve) => setImmediate(resolve))
-    assert.deepEqual([await check.differing(), raised, asked], [[], [], []])
+    assert.deepEqual([await check.findDivergedMembers(), raised, asked], [[], [], []])
     await assert.rejects(check.serveHash(0), { reason: 'NotCapable' })
     check.stop()
   }

@@ -78,7 +78,7 @@ export class CorruptionCheck {
    * Queries all peers once.
    * @returns the members whose data differs from this member's
    */
-  async differing(): Promise<bigint[]> {
+  async findDivergedMembers(): Promise<bigint[]> {
     const own = await this.#options.hashKv(0)
     const groups = this.#groupByHash(own, await this.#fetchHashes(own.hashRevision)).byHash
     return [...groups].flatMap(([hash, ids]) => (hash === own.hash ? [] : ids))

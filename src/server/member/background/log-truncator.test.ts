@@ -60,7 +60,7 @@ test('the log is not truncated after a failed engine sync', async () => {
   for (const appliedIndex of [20, 40, 60]) {
     machine.appliedIndex = appliedIndex
     truncator.onApplied()
-    await truncator.settled()
+    await truncator.waitUntilIdle()
     firstIndexes.push(storage.firstIndex())
   }
   assert.deepEqual(firstIndexes, [16, 16, 16])
@@ -75,7 +75,10 @@ test('truncating past the synced index fails an assertion and truncates nothing'
   const confStateRecord = encodeConfState(confState)
   const machine = { appliedIndex: 60, syncedIndex: 40, appliedBytes: 0, confStateRecord, sync: async () => 60 }
   const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
-  await assert.rejects(new LogTruncator({ machine, storage, log, ...rest }, 0).trim(0), /never truncated past.*60, 40/)
+  await assert.rejects(
+    new LogTruncator({ machine, storage, log, ...rest }, 0).truncate(0),
+    /never truncated past.*60, 40/,
+  )
   assert.equal(storage.firstIndex(), 1)
   await log.close()
 })

@@ -56,7 +56,7 @@ export class LogTruncator {
     if (entries < snapshotCount && machine.appliedBytes < limits.logInMemory.bound) return
     // Keep fewer entries when they are large, because memory use depends on their size.
     const keepEntries = Math.min(this.#options.keepEntries, entries >> 1)
-    this.#running = this.trim(keepEntries)
+    this.#running = this.truncate(keepEntries)
       .catch((error: unknown) => {
         this.#failed = true
         if (error instanceof BrokenInvariant) throwToProcess(error)
@@ -77,12 +77,12 @@ export class LogTruncator {
   }
 
   /** Waits for a truncation in progress. */
-  async settled(): Promise<void> {
+  async waitUntilIdle(): Promise<void> {
     await this.#running
   }
 
   /** Syncs the engine, writes a snapshot marker, and truncates the log to `keepEntries` before the marker. */
-  async trim(keepEntries: number): Promise<void> {
+  async truncate(keepEntries: number): Promise<void> {
     const { machine, storage, log, logger, nowMs = () => 0 } = this.#options
     machine.appliedBytes = 0
     const confState = machine.confStateRecord

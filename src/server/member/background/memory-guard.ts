@@ -2,7 +2,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { txnPutCost } from '../state/quota.ts'
-import { type CountKeys, countingKeys, deleteHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
+import { type CountKeys, createKeyCounter, deleteHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { cachedValueHeapBytes, type Footprint, type MemoryBudget } from './memory-budget.ts'
 
@@ -74,7 +74,7 @@ export class MemoryGuard {
     if (atMost === 0) return undefined
     const used = this.footprint.heapBytes + cache.count * cachedValueHeapBytes + hub.watcherBytes
     const available = this.#budget.requestHeapBytes(used)
-    if (atMost <= available || heapBytes(request, countingKeys(index)) <= available) return undefined
+    if (atMost <= available || heapBytes(request, createKeyCounter(index)) <= available) return undefined
     return new RequestError('RangeTooLargeForMemory')
   }
 

@@ -4,7 +4,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import { AlarmType, type CommandRequest } from '../member-port.ts'
 import { SpaceQuota, type SpaceQuotaOptions } from './space-quota.ts'
 
@@ -13,7 +13,7 @@ type Finish = (error: RequestError | undefined) => void
 /** Creates member 1 of 3 with a quota of 1000 bytes. Proposals are applied when the test calls `commit`. */
 function setUp(options: Partial<SpaceQuotaOptions> = {}) {
   const state = { bytes: 0, leads: false, nowMs: 0 }
-  const alarms = new Alarms(new Counts())
+  const alarms = new Alarms(new RowCounter())
   const proposed: { request: CommandRequest; finish: Finish }[] = []
   const space = new SpaceQuota({
     nowMs: () => state.nowMs,

@@ -67,7 +67,7 @@ export class SpaceQuota {
   }
 
   /** Logs the quota at startup, as etcd does. */
-  announce(): void {
+  logQuota(): void {
     const { logger, quotaBytes } = this.#options
     const logFields = { 'quota-size-bytes': quotaBytes }
     if (quotaBytes <= 0) logger.info('disabled backend quota', logFields)
@@ -76,7 +76,7 @@ export class SpaceQuota {
   }
 
   /** Returns true and raises the alarm if `costBytes` more would not fit. */
-  isOver(costBytes: number): boolean {
+  raiseAlarmIfExceeded(costBytes: number): boolean {
     const { quotaBytes, logicalBytes, memoryUsage } = this.#options
     if ((quotaBytes <= 0 || logicalBytes() + costBytes < quotaBytes) && memoryUsage() < 1) return false
     this.#raise()
@@ -85,7 +85,7 @@ export class SpaceQuota {
 
   /** Rejects a request that would grow a store that is over its quota. */
   check(costBytes: number): RequestError | undefined {
-    return costBytes > 0 && this.isOver(costBytes) ? new RequestError('NoSpace') : undefined
+    return costBytes > 0 && this.raiseAlarmIfExceeded(costBytes) ? new RequestError('NoSpace') : undefined
   }
 
   /** Called once a compaction's rows are deleted from this member. */

@@ -11,7 +11,7 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { FileLocksUnsupported, type Files } from '../../../platform/io/files.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { type FirstWrite, type MemberIdentity, writeInitialState } from '../start/bootstrap.ts'
 import { copyState } from '../start/import-backup.ts'
@@ -44,7 +44,7 @@ export function etcdDatabasePath(member: string): string {
   return join(member, 'snap', 'db')
 }
 
-export interface Adopted extends MemberIdentity {
+export interface EtcdImportResult extends MemberIdentity {
   readonly firstWrite: FirstWrite
   readonly revision: number
   readonly members: number
@@ -54,11 +54,11 @@ export interface Adopted extends MemberIdentity {
  * Imports etcd's data into an empty engine.
  * @throws Error with the reason and the remedy
  */
-export async function adoptEtcdData(options: {
+export async function importEtcdData(options: {
   readonly files: Files
   readonly data: EtcdData
   readonly engine: Engine
-}): Promise<Adopted> {
+}): Promise<EtcdImportResult> {
   const { files, engine, data } = options
   await ensureEtcdStopped(files, data.database)
   const { memberId, clusterId, lastIndex, hasHistory, ...log } = await readEtcdLog(files, data.log)
@@ -81,7 +81,7 @@ export async function adoptEtcdData(options: {
   if (members.length > 1 && hasHistory) {
     throw new Error(`this is the data of one of ${members.length} members of a running etcd cluster: ${advice}`)
   }
-  const counts = new Counts()
+  const counts = new RowCounter()
   await copyState(database, engine, counts)
   // Continue from etcd's term, because clients such as Patroni reject a term lower than one they have already seen.
   const firstWrite = await writeInitialState({

@@ -14,7 +14,7 @@ import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
-import { type Applied, Counts } from '../../../storage/engine/applied.ts'
+import { type Applied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineView, Row } from '../../../storage/engine/engine.ts'
 import { keyWithoutPrefix, type SpaceName, spaceKey, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
@@ -44,11 +44,11 @@ export async function smallBuckets(
   view: EngineView,
   { applied, storageVersion }: { readonly applied: Applied; readonly storageVersion: string },
 ): Promise<ReadonlyMap<string, readonly Row[]>> {
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   await membership.restore(view)
-  const alarms = new Alarms(new Counts())
+  const alarms = new Alarms(new RowCounter())
   await alarms.restore(view)
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   await leases.restore(view)
   const settings = await readSpace(view, 'authSettings')
   const markers = await readSpace(view, 'history')

@@ -11,7 +11,7 @@ import type { Files, OpenFile } from '../../../platform/io/files.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { leaseRow } from '../../../state/lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/engine/bolt/reader.ts'
 import type { Engine, KeyRange, Row } from '../../../storage/engine/engine.ts'
 import { type SpaceName, spaceKey, spaceRange } from '../../../storage/engine/keyspace.ts'
@@ -175,7 +175,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   }
 
   async *#alarms(): AsyncGenerator<readonly Row[]> {
-    const alarms = new Alarms(new Counts())
+    const alarms = new Alarms(new RowCounter())
     for (const { key } of await readBucket(this.#bolt, 'alarm')) {
       const { memberId, alarm } = AlarmMember.decode(key)
       if (alarm === 1 || alarm === 2) alarms.activate(memberId, alarm)

@@ -2,7 +2,7 @@
  * Implements `Maintenance.Snapshot` by writing the state as an etcd snapshot file, which is a bbolt database. `etcdutl`
  * can read it and etcd can start from it, so users can migrate back to etcd.
  */
-import { Counts, openStateView } from '../../../storage/engine/applied.ts'
+import { openStateView, RowCounter } from '../../../storage/engine/applied.ts'
 import { BoltWriter, type BucketSize, boltFileBytes } from '../../../storage/engine/bolt/writer.ts'
 import type { Engine, EngineView, Row } from '../../../storage/engine/engine.ts'
 import { spaceRange } from '../../../storage/engine/keyspace.ts'
@@ -33,7 +33,7 @@ export async function openEtcdSnapshot(
   const { view, applied } = await openStateView(engine)
   try {
     const bytes = knownBytes?.() ?? (await revisionBytes(view))
-    const size = { rows: new Counts(applied.rows).of(sharedBuckets.key), bytes, keyBytes: revisionKeyBytesMax }
+    const size = { rows: new RowCounter(applied.rows).of(sharedBuckets.key), bytes, keyBytes: revisionKeyBytesMax }
     const small = await smallBuckets(view, { applied, storageVersion })
     const shape = writeSmallBuckets(new BoltWriter(), small, size).finish()
     return {
@@ -73,10 +73,10 @@ async function* pieces(writer: BoltWriter, view: EngineView): AsyncGenerator<Buf
   try {
     for await (const rows of view.scan(spaceRange(sharedBuckets.key))) {
       for (const { key, value } of rows) writer.add(key.subarray(1), value)
-      yield* writer.take()
+      yield* writer.takePages()
     }
     writer.finish()
-    yield* writer.take()
+    yield* writer.takePages()
   } finally {
     await view.close()
   }

@@ -48,7 +48,7 @@ export class LeaseCalls {
   constructor(options: LeaseCallsOptions) {
     this.#options = options
     this.#renewals = new ForwardedRenewals({
-      callLeader: (ids) => options.leadership.ask('leaseRenewMany', ids),
+      callLeader: (ids) => options.leadership.callLeader('leaseRenewMany', ids),
       soon: setImmediate,
     })
   }
@@ -59,7 +59,7 @@ export class LeaseCalls {
       if (leadership.isLeader) return { ttlSeconds: await lessor.renew(id) }
       const ttlSeconds = await this.#renewals.renew(id)
       if (ttlSeconds !== leaseExpiredTtl) return { ttlSeconds }
-      const response = await leadership.ask('leaseRenew', LeaseKeepAliveRequest.encode({ id }))
+      const response = await leadership.callLeader('leaseRenew', LeaseKeepAliveRequest.encode({ id }))
       return { ttlSeconds: LeaseKeepAliveResponse.decode(response).ttl }
     })
   }
@@ -70,7 +70,9 @@ export class LeaseCalls {
     return this.#retryOnLeaderChange(async () => {
       if (leadership.isLeader) return this.localTimeToLive(id, withKeys)
       const body = LeaseTimeToLiveRequest.encode({ id, keys: withKeys })
-      const { ttl, grantedTtl, keys } = LeaseTimeToLiveResponse.decode(await leadership.ask('leaseTimeToLive', body))
+      const { ttl, grantedTtl, keys } = LeaseTimeToLiveResponse.decode(
+        await leadership.callLeader('leaseTimeToLive', body),
+      )
       return ttl < 0 ? undefined : { remainingSeconds: ttl, grantedSeconds: grantedTtl, keys }
     })
   }

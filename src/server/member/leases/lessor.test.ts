@@ -3,14 +3,14 @@ import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { Leases } from '../../../state/lease/leases.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { Lessor } from './lessor.ts'
 
 /** Creates a lessor whose revokes are applied under the test's control. */
 function setUp({ checkpoints = false } = {}) {
   const clock = new SimulatedClock()
-  const leases = new Leases(new Counts())
+  const leases = new Leases(new RowCounter())
   const open: { readonly request: CommandRequest; readonly finish: (error: RequestError | undefined) => void }[] = []
   let expired = 0
   const leadership = { confirmLeader: () => Promise.resolve(), appliesEarlierTerm: false }

@@ -13,7 +13,7 @@ import type { RequestError } from '../../../base/errors.ts'
 import { RequestError as Failure } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
-import { LeaseClock } from '../../../state/lease/expiry.ts'
+import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
 import type { CommandRequest } from '../member-port.ts'
@@ -64,7 +64,7 @@ interface PendingClear {
 
 export class Lessor {
   readonly #options: LessorOptions
-  readonly #expiry = new LeaseClock()
+  readonly #expiry = new LeaseExpiryTracker()
   readonly #quorum: RecentQuorum
   readonly #timers: Timer[] = []
   #inheritTimer: Timer | undefined = undefined
@@ -207,7 +207,7 @@ export class Lessor {
     return this.#expiry.remainingMs(id, this.#options.clock.monotonicMs())
   }
 
-  byRemaining(): readonly bigint[] {
+  listByExpiry(): readonly bigint[] {
     if (this.#expiry.primary) return this.#expiry.listByExpiry()
     return [...this.#options.leases.list()].map(({ id }) => id)
   }

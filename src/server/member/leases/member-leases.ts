@@ -78,7 +78,7 @@ export class MemberLeases implements LeasesPort {
   }
 
   ids(call: Call): readonly bigint[] {
-    const ids = this.lessor.byRemaining()
+    const ids = this.lessor.listByExpiry()
     if (this.#auth.enabled) this.#auth.checkLeases(call, ids)
     return ids
   }

@@ -95,7 +95,7 @@ export class Consensus {
   }
 
   get tracedEntries(): number {
-    return this.#spans?.followed ?? 0
+    return this.#spans?.tracedCount ?? 0
   }
 
   get failure(): Error | undefined {
@@ -263,7 +263,7 @@ export class Consensus {
       const { isLeader, term, lastIndex } = this.#position()
       if (isLeader) {
         span.set('keelson.raft.index', lastIndex)
-        this.#spans?.follow({ index: lastIndex, term, cause: span })
+        this.#spans?.traceEntry({ index: lastIndex, term, cause: span })
       }
     }
     this.#schedule()

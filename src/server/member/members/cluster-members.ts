@@ -24,8 +24,8 @@ export interface MemberChanger {
 function plainChanger(changes: MemberChanges): MemberChanger {
   return {
     add: (peerUrls, isLearner) => changes.add(peerUrls, isLearner),
-    remove: async (memberId) => (await changes.make({ kind: MemberChangeKind.REMOVE, memberId })).members,
-    promote: async (memberId) => (await changes.make({ kind: MemberChangeKind.PROMOTE, memberId })).members,
+    remove: async (memberId) => (await changes.execute({ kind: MemberChangeKind.REMOVE, memberId })).members,
+    promote: async (memberId) => (await changes.execute({ kind: MemberChangeKind.PROMOTE, memberId })).members,
   }
 }
 
@@ -85,7 +85,7 @@ export class ClusterMembers implements ClusterPort {
 
   async updateMember(id: bigint, peerUrls: readonly string[], call: Call): Promise<readonly MemberInfo[]> {
     await this.#auth.require(call, 'admin')
-    return (await this.changes.make({ kind: MemberChangeKind.UPDATE, memberId: id, peerUrls })).members
+    return (await this.changes.execute({ kind: MemberChangeKind.UPDATE, memberId: id, peerUrls })).members
   }
 
   async promoteMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]> {

@@ -20,21 +20,21 @@ export interface LeaderView extends LeaderLog {
   readonly standing: ReadonlyMap<bigint, ReplicaStatus>
 }
 
-export interface Leader {
+export interface LeaderViewSources {
   readonly consensus: Pick<Consensus, 'fullStatus'>
   readonly membership: Pick<Membership, 'members'>
   readonly reach: PeerConnectivity
 }
 
 /** Returns undefined if this member is not the leader. */
-export function leaderView({ consensus, membership, reach }: Leader): LeaderView | undefined {
+export function leaderView({ consensus, membership, reach }: LeaderViewSources): LeaderView | undefined {
   const { role, progress, commit, id: own, lastIndex } = consensus.fullStatus()
   if (role !== 'leader') return undefined
   const members = membership.members()
   const standing = new Map(
     members.map(({ id }): [bigint, ReplicaStatus] => {
       if (id === own) return [id, { steady: true, match: lastIndex }]
-      return [id, { steady: reach.isSteady(id), match: progress.get(id)?.match ?? 0 }]
+      return [id, { steady: reach.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
     }),
   )
   return { voters: getVoterActivity({ members, standing, commit, leader: own }), standing, commit, lastIndex }
@@ -50,7 +50,7 @@ export function checkQuorumGuard(
   change: Reconfiguration,
   { learners, termApplied }: { readonly learners: number; readonly termApplied: boolean },
 ): string | undefined {
-  if (view === undefined) return 'this member does not lead'
+  if (view === undefined) return 'this member is not the leader'
   if (!termApplied) return 'this leader has not committed an entry of its term yet'
   const { voters, standing } = view
   switch (change.kind) {

@@ -59,7 +59,7 @@ export class Leadership {
     })
   }
 
-  quorumInReach(): boolean {
+  isQuorumReachable(): boolean {
     const { confState, peers } = this.#options
     const { voters } = confState()
     return voters.filter((id) => peers.reach.isConnected(id)).length >= majoritySize(voters.length)
@@ -116,7 +116,7 @@ export class Leadership {
    * Calls the current leader, and fails if the leader changes meanwhile. An unreachable leader is treated as no leader.
    * @throws RequestError NoLeader, LeaderChanged, or the leader's error
    */
-  async ask(name: PeerCall, body: Buffer): Promise<Buffer> {
+  async callLeader(name: PeerCall, body: Buffer): Promise<Buffer> {
     const { consensus, memberId, peers, requestTimeoutMs } = this.#options
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')

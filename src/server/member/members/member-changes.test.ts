@@ -5,19 +5,19 @@ import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
 import { MemberChangeKind as Kind } from '../../../generated/keelson/lifecycle.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { type Member, Membership } from '../../../state/cluster/membership.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import { MemberChanges, type MemberChangesOptions } from './member-changes.ts'
 
 const leading: MemberChangesOptions['leadership'] = {
   isLeader: true,
   waitForLeader: async () => true,
   stepDown: async () => undefined,
-  ask: () => assert.fail('a leader forwards nothing'),
+  callLeader: () => assert.fail('a leader forwards nothing'),
 }
 
 /** Proposed changes are applied only when the test calls `onApplied`. */
 function setUp(options: Partial<MemberChangesOptions> = {}) {
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   const member = (id: bigint): Member => ({
     id,
     name: `m${id}`,
@@ -30,7 +30,7 @@ function setUp(options: Partial<MemberChangesOptions> = {}) {
   let id = 0n
   const changes = new MemberChanges({
     membership,
-    reach: { isConnected: () => true, isSteady: () => true },
+    reach: { isConnected: () => true, isStablyConnected: () => true },
     clock: new SimulatedClock(),
     logger: silentLogger,
     strict: true,
@@ -51,8 +51,8 @@ function setUp(options: Partial<MemberChangesOptions> = {}) {
 
 test('adding a member validates its URLs first', async () => {
   const { changes, proposed } = setUp()
-  await assert.rejects(changes.make({ kind: Kind.ADD_LEARNER, peerUrls: [] }), { reason: 'MemberBadUrls' })
-  await assert.rejects(changes.make({ kind: Kind.ADD_LEARNER, peerUrls: ['http://m4:1/path'] }), {
+  await assert.rejects(changes.execute({ kind: Kind.ADD_LEARNER, peerUrls: [] }), { reason: 'MemberBadUrls' })
+  await assert.rejects(changes.execute({ kind: Kind.ADD_LEARNER, peerUrls: ['http://m4:1/path'] }), {
     reason: 'MemberBadUrls',
   })
   assert.deepEqual(proposed, [])
@@ -61,9 +61,11 @@ test('adding a member validates its URLs first', async () => {
 test('an update to invalid peer URLs is rejected', async () => {
   const { changes, proposed } = setUp()
   for (const urls of [[], ['nonsense'], ['http://m1:1', 'http://m1']]) {
-    await assert.rejects(changes.make({ kind: Kind.UPDATE, memberId: 1n, peerUrls: urls }), { reason: 'MemberBadUrls' })
+    await assert.rejects(changes.execute({ kind: Kind.UPDATE, memberId: 1n, peerUrls: urls }), {
+      reason: 'MemberBadUrls',
+    })
   }
-  await assert.rejects(changes.make({ kind: Kind.UPDATE, memberId: 9n, peerUrls: ['nonsense'] }), {
+  await assert.rejects(changes.execute({ kind: Kind.UPDATE, memberId: 9n, peerUrls: ['nonsense'] }), {
     reason: 'MemberNotFound',
   })
   assert.deepEqual(proposed, [])
@@ -74,13 +76,13 @@ test('the only voter cannot be removed, even without strict checks', async () =>
   membership.remove(2n)
   membership.remove(3n)
   membership.add({ id: 4n, name: 'm4', peerUrls: ['http://m4:1'], clientUrls: [], isLearner: true })
-  await assert.rejects(changes.make({ kind: Kind.REMOVE, memberId: 1n }), { reason: 'MemberNotEnoughStarted' })
+  await assert.rejects(changes.execute({ kind: Kind.REMOVE, memberId: 1n }), { reason: 'MemberNotEnoughStarted' })
   assert.deepEqual(proposed, [])
 })
 
 test('a removal request completes when peers report that it was applied', async () => {
   const { changes, proposed } = setUp()
-  const removed = changes.make({ kind: Kind.REMOVE, memberId: 1n })
+  const removed = changes.execute({ kind: Kind.REMOVE, memberId: 1n })
   await new Promise((resolve) => setImmediate(resolve))
   assert.equal(proposed.length, 1)
   changes.onRemoved(2n)
@@ -92,12 +94,12 @@ test('a removal request completes when peers report that it was applied', async 
 })
 
 const learner = { kind: Kind.ADD_LEARNER, peerUrls: ['http://m4:1'] }
-const thirdAway = { isConnected: (id: bigint) => id !== 3n, isSteady: (id: bigint) => id !== 3n }
+const thirdAway = { isConnected: (id: bigint) => id !== 3n, isStablyConnected: (id: bigint) => id !== 3n }
 
 test("with one of three members down, etcd's check rejects a learner, but the quorum guard can override it", async () => {
-  await assert.rejects(setUp({ reach: thirdAway }).changes.make(learner), { reason: 'Unhealthy' })
+  await assert.rejects(setUp({ reach: thirdAway }).changes.execute(learner), { reason: 'Unhealthy' })
   const { changes, proposed } = setUp({ reach: thirdAway, guard: () => undefined })
-  await Promise.race([changes.make(learner), new Promise((resolve) => setImmediate(resolve))])
+  await Promise.race([changes.execute(learner), new Promise((resolve) => setImmediate(resolve))])
   assert.equal(proposed[0]?.type, 'addLearnerNode')
 })
 
@@ -106,11 +108,14 @@ test("a follower forwards changes that the leader must check, and returns the gu
   const leadership = {
     ...leading,
     isLeader: false,
-    ask: (_: string, body: Buffer) => leader.changes.handlePeerRequest(body),
+    callLeader: (_: string, body: Buffer) => leader.changes.handlePeerRequest(body),
   }
-  const { changes } = setUp({ leadership, guard: () => 'this member does not lead' })
-  await assert.rejects(changes.make(learner), { reason: 'QuorumAtRisk', cause: new Error('1 of 3 voters are active') })
-  const promotion = setUp({ leadership }).changes.make({ kind: Kind.PROMOTE, memberId: 2n })
+  const { changes } = setUp({ leadership, guard: () => 'this member is not the leader' })
+  await assert.rejects(changes.execute(learner), {
+    reason: 'QuorumAtRisk',
+    cause: new Error('1 of 3 voters are active'),
+  })
+  const promotion = setUp({ leadership }).changes.execute({ kind: Kind.PROMOTE, memberId: 2n })
   await assert.rejects(promotion, { reason: 'MemberNotLearner' })
   assert.equal(leader.changes.promotions.failed.size, 1)
 })

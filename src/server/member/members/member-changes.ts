@@ -52,7 +52,7 @@ export interface MemberChangesOptions {
   readonly learnersMax: number
   readonly requestTimeoutMs: number
   readonly newId: () => bigint
-  readonly leadership: Pick<Leadership, 'isLeader' | 'waitForLeader' | 'stepDown' | 'ask'>
+  readonly leadership: Pick<Leadership, 'isLeader' | 'waitForLeader' | 'stepDown' | 'callLeader'>
   /** True if a learner has enough of the log to become a voter. Called only on the leader. */
   readonly isCaughtUp: (id: bigint) => boolean
   readonly propose: (change: ConfChangeV1, span: Span | undefined) => ProposeResult
@@ -88,7 +88,7 @@ export class MemberChanges {
   }
 
   /** @throws RequestError. For `QuorumAtRisk`, the cause holds the guard's reason. */
-  async make(request: Change): Promise<ChangeResult> {
+  async execute(request: Change): Promise<ChangeResult> {
     const { leadership, ownId, guard, membership } = this.#options
     const change = LifecycleChangeRequest.create({
       ...request,
@@ -116,7 +116,7 @@ export class MemberChanges {
     isLearner: boolean,
   ): Promise<{ member: Member; members: ChangeResult['members'] }> {
     const kind = isLearner ? Kind.ADD_LEARNER : Kind.ADD_VOTER
-    const { members, memberId } = await this.make({ kind, peerUrls })
+    const { members, memberId } = await this.execute({ kind, peerUrls })
     const member = members.find(({ id }) => id === memberId)
     // A lagging member may apply the addition and a later removal in the same batch.
     return { members, member: member ?? { id: memberId, name: '', peerUrls, clientUrls: [], isLearner } }
@@ -127,7 +127,7 @@ export class MemberChanges {
    */
   async handlePeerRequest(request: Buffer): Promise<Buffer> {
     try {
-      return LifecycleChangeResponse.encode(await this.make(LifecycleChangeRequest.decode(request)))
+      return LifecycleChangeResponse.encode(await this.execute(LifecycleChangeRequest.decode(request)))
     } catch (error) {
       if (!(error instanceof RequestError) || error.reason !== 'QuorumAtRisk') throw error
       return LifecycleChangeResponse.encode({ held: causeMessage(error) })
@@ -135,7 +135,7 @@ export class MemberChanges {
   }
 
   async #forward(change: Change): Promise<ChangeResult> {
-    const response = await this.#options.leadership.ask('memberChange', LifecycleChangeRequest.encode(change))
+    const response = await this.#options.leadership.callLeader('memberChange', LifecycleChangeRequest.encode(change))
     const { held, ...changed } = LifecycleChangeResponse.decode(response)
     if (held !== '') throw new RequestError('QuorumAtRisk', { cause: new Error(held) })
     return changed

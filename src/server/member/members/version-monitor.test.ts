@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { type Member, Membership } from '../../../state/cluster/membership.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { VersionMonitor } from './version-monitor.ts'
 
@@ -16,7 +16,7 @@ const settled = () => new Promise((resolve) => setImmediate(resolve))
  */
 function setUp(others: (string | undefined)[] = []) {
   const clock = new SimulatedClock()
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   const member = (id: bigint): Member => ({ id, name: '', peerUrls: [], clientUrls: [], isLearner: false })
   membership.bootstrap(
     7n,

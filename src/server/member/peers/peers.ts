@@ -143,7 +143,7 @@ export class Peers implements PeerLink {
 
   readonly reach = {
     isConnected: (id: bigint): boolean => this.#isSelf(id) || this.connectedSinceMs(id) !== undefined,
-    isSteady: (id: bigint): boolean => {
+    isStablyConnected: (id: bigint): boolean => {
       if (this.#isSelf(id)) return true
       const since = this.connectedSinceMs(id)
       return since !== undefined && this.#options.clock.monotonicMs() - since > steadyMs

@@ -18,8 +18,8 @@ import { bootstrapMembers, Membership } from '../../../state/cluster/membership.
 import {
   type Applied,
   appliedKey,
-  Counts,
   encodeApplied,
+  RowCounter,
   readApplied,
   stateTooOld,
 } from '../../../storage/engine/applied.ts'
@@ -81,9 +81,9 @@ export async function bootstrapEngine(options: {
   initialCluster: readonly InitialMember[]
   token: string
   /** Counts of the rows already in the engine, when the cluster starts from another cluster's state. */
-  counts?: Counts
+  counts?: RowCounter
 }): Promise<MemberIdentity & { readonly firstWrite: FirstWrite }> {
-  const { engine, name, initialCluster, token, counts = new Counts() } = options
+  const { engine, name, initialCluster, token, counts = new RowCounter() } = options
   const { clusterId, members } = bootstrapMembers(initialCluster, token)
   const own = members.find((member) => member.name === name)
   assert(own !== undefined, 'this member is in --initial-cluster', name)
@@ -96,7 +96,7 @@ export async function writeInitialState(options: {
   readonly clusterId: bigint
   readonly members: readonly Member[]
   /** Counts of the rows already in the engine. */
-  readonly counts: Counts
+  readonly counts: RowCounter
   /** The term to continue from, when the cluster has existed before under etcd. */
   readonly term?: number
 }): Promise<FirstWrite> {
@@ -113,7 +113,7 @@ export async function writeInitialState(options: {
     autoLeave: false,
   }
   const record = encodeConfState(confState)
-  const applied: Applied = { index: bootstrapIndex, term: bootstrapTerm, confState: record, rows: counts.frozen() }
+  const applied: Applied = { index: bootstrapIndex, term: bootstrapTerm, confState: record, rows: counts.toRowCounts() }
   await engine.write([...membership.takeOps(), { key: appliedKey, value: encodeApplied(applied) }], { sync: true })
   await engine.sync()
   return {

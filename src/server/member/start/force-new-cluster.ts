@@ -129,7 +129,7 @@ async function forceNewCluster(options: {
     entries.map((entry) => (entry.index > commit && isRemovalOf(memberId, entry) ? toEmptyEntry(entry) : entry)),
   )
   const confState = { voters: [memberId], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
-  const removed = machine.keepOnly(memberId, confState, options.peerUrls)
+  const removed = machine.removeOtherMembers(memberId, confState, options.peerUrls)
   await machine.drain()
   await machine.sync()
   const { appliedIndex: index, appliedTerm } = machine

@@ -7,7 +7,7 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
-import { appliedKey, Counts, encodeApplied, readApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../../storage/engine/engine.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import { SnapshotDamaged } from '../etcd-files/snapshot-file.ts'
@@ -27,7 +27,11 @@ export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
  */
 export async function importBackup(
   state: BackupState,
-  { engine, counts, bumpRevision }: { readonly engine: Engine; readonly counts: Counts; readonly bumpRevision: number },
+  {
+    engine,
+    counts,
+    bumpRevision,
+  }: { readonly engine: Engine; readonly counts: RowCounter; readonly bumpRevision: number },
 ): Promise<{ readonly revision: number; readonly rows: number }> {
   const oldRevision = await state.revision()
   const revision = oldRevision + bumpRevision
@@ -47,7 +51,7 @@ const everything = { from: Buffer.of(0), to: Buffer.of(0xff) }
  * Copies all rows of an old state.
  * @returns the number of rows
  */
-export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, counts: Counts): Promise<number> {
+export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, counts: RowCounter): Promise<number> {
   let copied = 0
   let last: Row | undefined
   for await (const chunk of state.scan(everything)) {
@@ -73,14 +77,14 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
  */
 export async function skipRevisions(engine: Engine, revision: number): Promise<void> {
   const applied = defined(await readApplied(engine), 'the engine has an applied record')
-  const counts = new Counts(applied.rows)
+  const counts = new RowCounter(applied.rows)
   const marker = await compactionMarkerRow(engine, counts, revision + defaultRevisionBump)
-  const record = encodeApplied({ ...applied, rows: counts.frozen() })
+  const record = encodeApplied({ ...applied, rows: counts.toRowCounts() })
   await engine.write([marker, { key: appliedKey, value: record }], { sync: true })
 }
 
 /** Returns a marker that makes the next start compact up to `revision`, which becomes the latest revision. */
-async function compactionMarkerRow(engine: Engine, counts: Counts, revision: number): Promise<Row> {
+async function compactionMarkerRow(engine: Engine, counts: RowCounter, revision: number): Promise<Row> {
   if ((await engine.get(scheduledCompactionKey)) === undefined) counts.add('history', 1)
   const value = Buffer.alloc(8)
   value.writeBigUInt64BE(BigInt(revision))

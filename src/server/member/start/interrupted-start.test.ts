@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { appliedKey, Counts, encodeApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
 import { hasWalMarkerKey } from '../transfer/incoming-state.ts'
@@ -19,9 +19,9 @@ interface State {
 
 async function write(files: Files, { folder = 'state', index, revisions = 0, hasLog = false }: State): Promise<void> {
   await using engine = await openEngine({ kind: 'memory', directory: `/data/member/${folder}`, files })
-  const counts = new Counts()
+  const counts = new RowCounter()
   counts.add('revisions', revisions)
-  const applied = { index, term: 1, confState: encodeConfState(emptyConfState), rows: counts.frozen() }
+  const applied = { index, term: 1, confState: encodeConfState(emptyConfState), rows: counts.toRowCounts() }
   await engine.write([{ key: appliedKey, value: encodeApplied(applied) }])
   if (hasLog) await engine.write([{ key: hasWalMarkerKey, value: Buffer.alloc(0) }])
   await engine.sync()

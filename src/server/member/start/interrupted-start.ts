@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
-import { Counts, readApplied } from '../../../storage/engine/applied.ts'
+import { RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
@@ -72,6 +72,6 @@ async function inspectState(files: Files, path: string): Promise<StateSummary | 
   await using engine = await openEngine({ kind, directory: path, files })
   const applied = await readApplied(engine)
   if (applied === undefined) return undefined
-  const revisions = new Counts(applied.rows).of('revisions')
+  const revisions = new RowCounter(applied.rows).of('revisions')
   return { path, index: applied.index, revisions, hasLog: (await engine.get(hasWalMarkerKey)) !== undefined }
 }

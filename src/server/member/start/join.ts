@@ -17,7 +17,7 @@ import { resolveUrlHosts } from '../../../platform/io/resolved-urls.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { Membership, type NewMember } from '../../../state/cluster/membership.ts'
 import { mayServe, parseVersion } from '../../../state/cluster/versions.ts'
-import { appliedKey, Counts, encodeApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
 import type { FirstWrite, InitialMember, MemberIdentity } from './bootstrap.ts'
@@ -56,21 +56,21 @@ export async function joinCluster(
   const client = new PeerClient({ clock, tls, proofs: new PeerAuthenticator({ secret, entropy }) })
   try {
     const found = config.join.length > 0 ? await joinWithRetry(client, options) : await findSelf(client, options)
-    return await joinAs(engine, found)
+    return await writeJoinState(engine, found)
   } finally {
     client.close()
   }
 }
 
 /** Durably writes a joining member's initial state into an empty engine. */
-export async function joinAs(
+export async function writeJoinState(
   engine: Engine,
   { clusterId, memberId, members }: JoinInfo,
 ): Promise<MemberIdentity & { readonly firstWrite: FirstWrite | undefined }> {
-  const counts = new Counts()
+  const counts = new RowCounter()
   const membership = new Membership(counts)
   membership.bootstrap(clusterId, members)
-  const applied = { index: 0, term: 0, confState: encodeConfState(emptyConfState), rows: counts.frozen() }
+  const applied = { index: 0, term: 0, confState: encodeConfState(emptyConfState), rows: counts.toRowCounts() }
   await engine.write([...membership.takeOps(), { key: appliedKey, value: encodeApplied(applied) }], { sync: true })
   await engine.sync()
   return { memberId, clusterId, firstWrite: undefined }

@@ -5,12 +5,12 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
-import { adoptEtcdData, type EtcdData, findEtcdData } from '../etcd-files/adopt.ts'
+import { type EtcdData, findEtcdData, importEtcdData } from '../etcd-files/adopt.ts'
 import { moveEtcdLogAside } from '../etcd-files/etcd-wal.ts'
 import { requireCompleteEtcdData } from '../etcd-files/incomplete-data.ts'
 import { hasNoVoter } from '../etcd-files/without-voter.ts'
@@ -23,7 +23,7 @@ import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCl
 import { type BackupState, defaultRevisionBump, importBackup } from './import-backup.ts'
 import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
-import { type JoinInfo, type JoinOptions, joinAs, joinCluster } from './join.ts'
+import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'
 import { releaseWalDir } from './restore-directories.ts'
 
 export interface BootstrapMembership {
@@ -76,7 +76,7 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     const hasEtcdLog = etcd !== undefined && etcd.log.length > 0
     await rejectMissingWal(files, directory, { rebuilt: hasEtcdLog || backup !== undefined })
     const toImport = await requireCompleteEtcdData(files, directory, etcd)
-    return toImport === undefined ? bootstrap(options) : adopt(options, toImport)
+    return toImport === undefined ? bootstrap(options) : importFromEtcd(options, toImport)
   }
   if (etcd !== undefined) {
     await moveEtcdLogAside(files, directory.wal)
@@ -142,7 +142,7 @@ async function bootstrap(options: PrepareOptions): Promise<{ readonly bootstrapp
   if (problem !== undefined) throw new Error(problem)
   const joins = config.join.length > 0 || config.initialClusterState === 'existing'
   await initialize(options, async (engine) => {
-    if (config.admitted !== undefined) return joinAs(engine, config.admitted)
+    if (config.admitted !== undefined) return writeJoinState(engine, config.admitted)
     if (joins) return joinCluster({ engine, config, clock, entropy, tls, secret: peerSecret, logger })
     return bootstrapEngine({
       engine,
@@ -165,8 +165,8 @@ function initialize<T extends InitialLog>(options: PrepareOptions, fill: (engine
 }
 
 /** Copies the backup, if any, into the engine and returns the row counts. */
-async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine): Promise<Counts> {
-  const counts = new Counts()
+async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine): Promise<RowCounter> {
+  const counts = new RowCounter()
   if (backup === undefined) return counts
   await using state = await backup()
   const imported = await importBackup(state, { engine, counts, bumpRevision: defaultRevisionBump })
@@ -178,10 +178,10 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
  * Imports etcd's data on the first start, ignoring the bootstrap flags. etcd can still start on the directory until the
  * import completes.
  */
-async function adopt(options: PrepareOptions, data: EtcdData): Promise<{ readonly bootstrapped: boolean }> {
+async function importFromEtcd(options: PrepareOptions, data: EtcdData): Promise<{ readonly bootstrapped: boolean }> {
   const { files, logger, directory } = options
   const { revision, members, memberId, clusterId } = await initialize(options, (engine) =>
-    adoptEtcdData({ files, data, engine }),
+    importEtcdData({ files, data, engine }),
   )
   await moveEtcdLogAside(files, directory.wal)
   logger.info("imported etcd's data; its files are kept but no longer needed", {

@@ -15,7 +15,7 @@ import { leaseRow } from '../../../state/lease/leases.ts'
 import { hashStoredRows } from '../../../state/mvcc/hash-kv.ts'
 import { encodeRow } from '../../../state/mvcc/row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
-import { appliedKey, Counts, encodeApplied, readApplied, verifyCounts } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
 import { BoltWriter } from '../../../storage/engine/bolt/writer.ts'
 import type { Row } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, revisionKey, spaceKey, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
@@ -50,12 +50,17 @@ before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'keelson-restore-'))
   file = join(directory, 'backup.snap')
   await using engine = await openEngine({ kind: 'memory', directory: join(directory, 'source') })
-  const membership = new Membership(new Counts())
+  const membership = new Membership(new RowCounter())
   const old = bootstrapMembers([...members, { name: 'gone', peerUrls: ['http://10.0.0.3:2380'] }], 'old')
   membership.bootstrap(old.clusterId, old.members)
   membership.remove(old.members[2]?.id ?? 0n)
   membership.setVersion('3.7.0')
-  const applied = { index: 12, term: 3, confState: encodeConfState(emptyConfState), rows: new Counts().frozen() }
+  const applied = {
+    index: 12,
+    term: 3,
+    confState: encodeConfState(emptyConfState),
+    rows: new RowCounter().toRowCounts(),
+  }
   await engine.write([...kept, ...membership.takeOps(), { key: appliedKey, value: encodeApplied(applied) }])
   await writeFile(file, withDigest(await bytesOf(await openEtcdSnapshot(engine, '3.7.0'))))
 })
@@ -96,7 +101,7 @@ function optionsFor(name: string, more: Partial<RestoreOptions> = {}): RestoreOp
 async function stateOf(dataDir: string, walDir = join(dataDir, 'member', 'wal')) {
   await using engine = await openEngine({ kind: 'memory', directory: join(dataDir, 'member', 'state') })
   const rows: Row[] = []
-  const counts = new Counts()
+  const counts = new RowCounter()
   for (const space of replicatedSpaces) {
     for await (const chunk of engine.scan(spaceRange(space))) {
       rows.push(...chunk)
@@ -104,8 +109,8 @@ async function stateOf(dataDir: string, walDir = join(dataDir, 'member', 'wal'))
     }
   }
   const applied = await readApplied(engine)
-  verifyCounts(applied?.rows ?? [], counts, dataDir)
-  const membership = new Membership(new Counts())
+  verifyRowCounts(applied?.rows ?? [], counts, dataDir)
+  const membership = new Membership(new RowCounter())
   await membership.restore(engine)
   const log = await Wal.open({ files: realFiles, clock: realClock, directory: walDir })
   const storage = await loadStorage(engine, log)
@@ -204,7 +209,7 @@ function outOfOrderBytes(): Buffer {
   }
   const writer = fill(new BoltWriter(fill(new BoltWriter()).finish()))
   writer.finish()
-  return Buffer.concat(writer.take())
+  return Buffer.concat(writer.takePages())
 }
 
 test('directories that are in use are left alone', async () => {

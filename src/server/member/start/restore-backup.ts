@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { type DirectoryLock, lockDirectory } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { Counts } from '../../../storage/engine/applied.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'
 import { restoringName } from './data-directory.ts'
@@ -92,7 +92,7 @@ async function build(options: RestoreOptions, state: BackupState, stagingPath: s
     wal: { files, clock, directory: walDir === '' ? join(stagingPath, 'wal') : walDir },
     storageEngine,
     fill: async (engine) => {
-      const counts = new Counts()
+      const counts = new RowCounter()
       const imported = await importBackup(state, { engine, counts, bumpRevision })
       return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts })) }
     },

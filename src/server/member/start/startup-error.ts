@@ -39,12 +39,12 @@ export function rejectOlderServer(
   { encodedVersion: cluster }: { readonly encodedVersion: string | undefined },
 ): void {
   if (cluster === undefined || mayServe({ server: encodeVersion(server, supportedLevel), cluster })) return
-  const text = `invalid downgrade; server version is lower than determined cluster version: ${server} here, ${cluster} there`
+  const text = `invalid downgrade; server version is lower than determined cluster version: server ${server}, cluster ${cluster}`
   throw new StartupError('incompatibleVersion', text)
 }
 
 /** @throws StartupError when this member would skip writes that the others apply */
-export function rejectRewrittenState({ lacksProposals, engine }: StateMachine): void {
+export function rejectRewrittenState({ lacksProposalTable: lacksProposals, engine }: StateMachine): void {
   if (!lacksProposals) return
   const text =
     `an earlier release has rewritten the state in ${engine.directory} after the cluster was upgraded, and it may lack writes. ` +

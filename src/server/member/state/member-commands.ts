@@ -28,7 +28,7 @@ export function applyMemberChange(
   })()
   if ('failed' in changed) return changed.failed
   if (type !== 'removeNode' && memberChange.placement.length > 0) {
-    membership.place(id, Buffer.from(memberChange.placement))
+    membership.setPlacement(id, Buffer.from(memberChange.placement))
   }
   return undefined
 }

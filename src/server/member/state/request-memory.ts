@@ -19,7 +19,7 @@ const foundValueHeapBytes = 120
 export type CountKeys = (key: string, rangeEnd: string, past: boolean) => number
 
 /** Exact for the current revision; walks the leaves of the range. */
-export function countingKeys(index: KeyIndex): CountKeys {
+export function createKeyCounter(index: KeyIndex): CountKeys {
   return (key, rangeEnd, past) => {
     const span = keyRange(key, rangeEnd)
     return past ? index.countAll(span) : index.countLive(span)

@@ -29,7 +29,7 @@ import { Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome, type PausedApply } from '../../../state/mvcc/requests.ts'
 import { Store, type StoreOptions } from '../../../state/mvcc/store.ts'
 import { WatchHub } from '../../../state/mvcc/watch-hub.ts'
-import { Counts, readApplied, verifyCounts } from '../../../storage/engine/applied.ts'
+import { RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../../storage/engine/engine.ts'
 import { WriteBehind, type WriteBehindOptions } from '../../../storage/engine/write-behind.ts'
 import { decodeCommandBody } from '../loop/command-prefix.ts'
@@ -88,7 +88,7 @@ export class StateMachine {
   readonly membership: Membership
   readonly alarms: Alarms
   readonly appliedProposals: AppliedProposals
-  readonly #counts: Counts
+  readonly #counts: RowCounter
   readonly #hooks: StateMachineHooks
   readonly #nowMs: () => number
   /** When the last command finished. */
@@ -124,7 +124,7 @@ export class StateMachine {
       auth: AuthStore
       membership: Membership
       alarms: Alarms
-      counts: Counts
+      counts: RowCounter
       index: number
       term: number
       confState: ConfState
@@ -172,7 +172,7 @@ export class StateMachine {
     const { engine } = options
     const applied = await readApplied(engine)
     assert(applied !== undefined, 'an engine is bootstrapped before it is opened', engine.directory)
-    const counts = new Counts()
+    const counts = new RowCounter()
     const leases = new Leases(counts)
     const auth = new AuthStore(counts)
     const membership = new Membership(counts)
@@ -195,7 +195,7 @@ export class StateMachine {
       onFailure: (error) => options.hooks.onDiskFailure(error),
       onCheckpointFailed: (error) => options.hooks.onCheckpointFailed(error),
     })
-    verifyCounts(applied.rows, counts, engine.directory)
+    verifyRowCounts(applied.rows, counts, engine.directory)
     machine = new StateMachine(options, {
       store,
       leases,
@@ -220,7 +220,7 @@ export class StateMachine {
    * True if the protocol level requires the table of applied proposals, but a release without that table wrote this
    * state.
    */
-  get lacksProposals(): boolean {
+  get lacksProposalTable(): boolean {
     return this.membership.protocolLevel >= ProtocolLevel.ProposalIds && !this.appliedProposals.idsEnabled
   }
 
@@ -282,14 +282,14 @@ export class StateMachine {
    * Removes all members except `id`, sets the configuration to `confState`, and returns the removed ids.
    * @param peerUrls the URLs of `id`, needed if it was itself removed
    */
-  keepOnly(id: bigint, confState: ConfState, peerUrls: readonly string[]): bigint[] {
+  removeOtherMembers(id: bigint, confState: ConfState, peerUrls: readonly string[]): bigint[] {
     const others = this.membership.members().flatMap((member) => (member.id === id ? [] : [member.id]))
     for (const other of others) this.membership.remove(other)
     if (this.membership.isRemoved(id)) this.membership.reinstate(id, peerUrls)
-    if (this.lacksProposals) this.appliedProposals.setIdsEnabled(true, this.appliedIndex)
+    if (this.lacksProposalTable) this.appliedProposals.setIdsEnabled(true, this.appliedIndex)
     this.appliedProposals.dropRemovedMembers()
     if (this.membership.member(id)?.isLearner === true) this.membership.promote(id)
-    if (this.membership.member(id)?.placement.length) this.membership.place(id, Buffer.alloc(0))
+    if (this.membership.member(id)?.placement.length) this.membership.setPlacement(id, Buffer.alloc(0))
     this.#confState = confState
     this.#confStateRecord = encodeConfState(confState)
     this.#push(this.#takeOps())
@@ -380,7 +380,7 @@ export class StateMachine {
         index: this.appliedIndex,
         term: this.appliedTerm,
         confState: this.#confStateRecord,
-        rows: this.#counts.frozen(),
+        rows: this.#counts.toRowCounts(),
         proposals: this.appliedProposals.encode(),
       },
     })

@@ -34,7 +34,7 @@ const tracesPerBatch = 16
 const traceRetentionMs = 10_000
 
 /** One trace's span for entries that were appended to this member's log together. */
-interface Batch {
+interface BatchSpan {
   /**
    * `here`: this member was the leader, and `span` is `raft.batch`. `received`: `span` is `raft.replicate`, which ends
    * when the entries are durable.
@@ -54,11 +54,11 @@ interface TracedEntry {
   readonly proposal?: Span | undefined
   readonly sinceMs: number
   /** Undefined before the entry is appended, and if its proposal links to another trace. */
-  batch?: Batch | undefined
+  batch?: BatchSpan | undefined
 }
 
 /** Entries in flight to a peer. */
-interface Sent {
+interface SentAppend {
   readonly to: bigint
   readonly lastIndex: number
   readonly span: Span
@@ -68,7 +68,7 @@ interface Sent {
 interface Applying {
   readonly lastIndex: number
   readonly startMs: number
-  readonly spans: ReadonlyMap<Batch, Span>
+  readonly spans: ReadonlyMap<BatchSpan, Span>
   /** Keyed by the index of each traced entry. */
   readonly parents: ReadonlyMap<number, Span>
   txns: number
@@ -104,7 +104,7 @@ export class EntrySpans {
   readonly #forwarded = new Map<Buffer, Span>()
   /** Sorted by ascending index. */
   #tracedEntries: TracedEntry[] = []
-  #sent: Sent[] = []
+  #sent: SentAppend[] = []
   #applying: Applying | undefined
   /** Applied but not yet written to the engine. */
   #unflushed: { readonly lastIndex: number; readonly apply: Span }[] = []
@@ -114,7 +114,7 @@ export class EntrySpans {
   }
 
   /** The number of entries currently traced. */
-  get followed(): number {
+  get tracedCount(): number {
     return this.#tracedEntries.length
   }
 
@@ -156,12 +156,12 @@ export class EntrySpans {
     span.set('keelson.queue.wait_ms', this.#options.nowMs() - sinceMs)
     span.set('keelson.forwarded', !isLeader)
     span.set('keelson.raft.term', term)
-    if (isLeader) this.follow({ index, term, cause: span, proposal: span })
+    if (isLeader) this.traceEntry({ index, term, cause: span, proposal: span })
     else this.#forwarded.set(data, span)
   }
 
   /** Starts tracing an entry. */
-  follow({ index, term, cause, proposal, batch }: Omit<TracedEntry, 'sinceMs'>): void {
+  traceEntry({ index, term, cause, proposal, batch }: Omit<TracedEntry, 'sinceMs'>): void {
     const traced = this.#tracedEntries
     // A later term may have overwritten these indexes.
     while ((traced.at(-1)?.index ?? 0) >= index) forget(traced.pop())
@@ -203,12 +203,12 @@ export class EntrySpans {
     const { tracer } = this.#options
     const first = lastIndex - entries.length + 1
     for (const { index, traceparent } of traces)
-      this.follow({ index: first + index, term, cause: tracer.remote(traceparent) })
+      this.traceEntry({ index: first + index, term, cause: tracer.remote(traceparent) })
   }
 
   #onReceived({ from, index: before, entries }: Message, traces: readonly EntryTrace[]): void {
     const attributes = { 'keelson.peer.id': hexId(from), ...entryAttributes(entries) }
-    const batches = new Map<string, Batch>()
+    const batches = new Map<string, BatchSpan>()
     for (const { index, traceparent } of traces) {
       const entry = entries[index - before - 1]
       if (entry === undefined) continue
@@ -218,7 +218,7 @@ export class EntrySpans {
         batch = { from: 'received', span: cause.child('raft.replicate', { kind: 'consumer', attributes }), sends: 0 }
         batches.set(traceparent, batch)
       }
-      this.follow({ index, term: entry.term, cause, batch })
+      this.traceEntry({ index, term: entry.term, cause, batch })
     }
   }
 
@@ -290,7 +290,7 @@ export class EntrySpans {
 
   /** Starts batch spans on the leader. A follower starts them when it receives the entries. */
   #beginBatches(within: readonly TracedEntry[], entries: readonly Entry[]): void {
-    const batches: Batch[] = []
+    const batches: BatchSpan[] = []
     const attributes = { ...entryAttributes(entries), 'keelson.bytes': sumEntryBytes(entries) }
     for (const each of within) {
       if (each.batch !== undefined) continue
@@ -454,8 +454,8 @@ function endWith(span: Span | undefined, outcome: string): void {
 }
 
 /** Returns the distinct batches, in order. */
-function distinctBatches(traced: readonly TracedEntry[]): readonly Batch[] {
-  const batches: Batch[] = []
+function distinctBatches(traced: readonly TracedEntry[]): readonly BatchSpan[] {
+  const batches: BatchSpan[] = []
   for (const { batch } of traced) if (batch !== undefined && !batches.includes(batch)) batches.push(batch)
   return batches
 }

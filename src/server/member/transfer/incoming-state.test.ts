@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { realFiles } from '../../../platform/io/real-files.ts'
-import { appliedKey, Counts, encodeApplied, readApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { promoteIncomingState, recoverStateSwap, stateDirectories, swapInNextState } from './incoming-state.ts'
@@ -15,7 +15,7 @@ const open = (folder: string): Promise<Engine> => openEngine({ kind: 'memory', d
 /** Writes a closed state at `index` in `folder`. */
 async function stateAt(folder: string, index: number): Promise<void> {
   const engine = await open(folder)
-  const applied = { index, term: 1, confState: Buffer.from('{}'), rows: new Counts().frozen() }
+  const applied = { index, term: 1, confState: Buffer.from('{}'), rows: new RowCounter().toRowCounts() }
   await engine.write([{ key: appliedKey, value: encodeApplied(applied) }])
   await engine.sync()
   await engine.close()

@@ -4,7 +4,7 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
-import { appliedKey, Counts, encodeApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
@@ -20,9 +20,9 @@ async function engineAtNine(): Promise<Engine> {
     files: new SimulatedDisk(1).start(),
   })
   const rows = Array.from({ length: 5_000 }, (_, i) => ({ key: revisionKey(i + 2, 0), value: Buffer.from('v') }))
-  const counts = new Counts()
+  const counts = new RowCounter()
   counts.add('revisions', rows.length)
-  const applied = { index: 9, term: 1, confState: encodeConfState(emptyConfState), rows: counts.frozen() }
+  const applied = { index: 9, term: 1, confState: encodeConfState(emptyConfState), rows: counts.toRowCounts() }
   await engine.write([...rows, { key: appliedKey, value: encodeApplied(applied) }])
   return engine
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { peerLimitsDefault } from '../../../consensus/peer/peer-limits.ts'
-import { appliedKey, Counts, encodeApplied, readApplied } from '../../../storage/engine/applied.ts'
+import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { revisionKey, spaceKey, spaceOf } from '../../../storage/engine/keyspace.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
@@ -15,9 +15,9 @@ const openEmpty = (): Promise<Engine> =>
 
 async function engineWith(rows: readonly Row[]): Promise<Engine> {
   const engine = await openEmpty()
-  const counts = new Counts()
+  const counts = new RowCounter()
   for (const { key } of rows) counts.add(spaceOf(key) ?? 'engine', 1)
-  const applied = { index: 12, term: 3, confState: Buffer.from('{}'), rows: counts.frozen() }
+  const applied = { index: 12, term: 3, confState: Buffer.from('{}'), rows: counts.toRowCounts() }
   await engine.write([...rows, { key: appliedKey, value: encodeApplied(applied) }])
   return engine
 }

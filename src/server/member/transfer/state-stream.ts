@@ -12,11 +12,17 @@
  * chunk boundaries and verifies a digest over all chunks.
  */
 import { peerLimitsDefault } from '../../../consensus/peer/peer-limits.ts'
-import { type Applied, Counts, decodeApplied, encodeApplied, openStateView } from '../../../storage/engine/applied.ts'
+import {
+  type Applied,
+  decodeApplied,
+  encodeApplied,
+  openStateView,
+  RowCounter,
+} from '../../../storage/engine/applied.ts'
 import type { Engine, EngineView, PackedRow, Row } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/engine/row-envelope.ts'
-import { withProposals } from '../state/conf-state-record.ts'
+import { embedProposals } from '../state/conf-state-record.ts'
 
 const lengthBytes = 4
 const { pieceBytesMax } = peerLimitsDefault
@@ -42,7 +48,7 @@ export async function openStateStream(engine: Engine): Promise<StateStream> {
 
 async function* pieces(view: EngineView, applied: Applied): AsyncGenerator<Buffer> {
   try {
-    yield encodeApplied({ ...applied, confState: withProposals(applied.confState, applied.proposals) })
+    yield encodeApplied({ ...applied, confState: embedProposals(applied.confState, applied.proposals) })
     for (const space of replicatedSpaces) {
       for await (const rows of view.scan(spaceRange(space))) yield* encodeChunks(rows)
     }
@@ -117,7 +123,7 @@ export async function readStateStream(pieces: AsyncIterable<Buffer>): Promise<St
 }
 
 async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): AsyncGenerator<readonly PackedRow[]> {
-  const counts = new Counts()
+  const counts = new RowCounter()
   for await (const chunk of reassembleRows(pieces)) {
     const rows: PackedRow[] = []
     for (let at = 0; at < chunk.length; ) {

@@ -1,5 +1,5 @@
 /** Packs keys and values into a reusable buffer, which avoids allocating an object per key. */
-import { cell } from '../key-slots.ts'
+import { readColumn } from '../key-slots.ts'
 import { RowReader } from '../row.ts'
 
 const fullBytes = 256 * 1024
@@ -7,7 +7,7 @@ const fullKeys = 2048
 /** Up to this length, a loop copies a key faster than a native call. */
 const shortKeyBytes = 64
 
-export class Batch {
+export class KeyValueBatch {
   count = 0
   /** The number of keys that are not deleted. */
   live = 0
@@ -65,11 +65,11 @@ export class Batch {
 
   /** The returned value is a view of the batch's buffer. */
   item(at: number): { key: string; value: Buffer; modRevision: number; deleted: boolean } {
-    const valueAt = cell(this.#ends, 2 * at)
+    const valueAt = readColumn(this.#ends, 2 * at)
     return {
-      key: this.#bytes.toString('latin1', at === 0 ? 0 : cell(this.#ends, 2 * at - 1), valueAt),
-      value: this.#bytes.subarray(valueAt, cell(this.#ends, 2 * at + 1)),
-      modRevision: cell(this.#revisions, at),
+      key: this.#bytes.toString('latin1', at === 0 ? 0 : readColumn(this.#ends, 2 * at - 1), valueAt),
+      value: this.#bytes.subarray(valueAt, readColumn(this.#ends, 2 * at + 1)),
+      modRevision: readColumn(this.#revisions, at),
       deleted: this.#deleted[at] === 1,
     }
   }

@@ -35,7 +35,7 @@ export async function listChanges(
   for await (const slots of reader.slices(prefixSpan(prefix))) {
     for (const slot of slots) {
       for (let record = reader.recordAt(slot, newest); record !== none; ) {
-        const revision = index.mainOf(slot, record)
+        const revision = index.mainRevisionOf(slot, record)
         if (revision <= floor) break
         const change = found.get(revision) ?? { revision, keys: [], count: 0 }
         found.set(revision, change)

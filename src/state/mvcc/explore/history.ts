@@ -11,18 +11,18 @@ export interface HistoryQuery {
 }
 
 export async function readKeyHistory(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   { key, before, limit }: HistoryQuery,
 ): Promise<{ revisions: KeyValue[]; more: boolean }> {
   const revisions: KeyValue[] = []
   let bytes = 0
-  for (let at = before > 0 ? Math.min(before - 1, survey.revision) : survey.revision; ; ) {
-    const slot = survey.index.find(key)
-    const record = slot < 0 ? none : survey.recordAt(slot, at)
+  for (let at = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision; ; ) {
+    const slot = reader.index.find(key)
+    const record = slot < 0 ? none : reader.recordAt(slot, at)
     if (record === none) return { revisions, more: false }
     if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
-    const modRevision = survey.index.mainOf(slot, record)
-    const kv = await survey.get(key, at)
+    const modRevision = reader.index.mainRevisionOf(slot, record)
+    const kv = await reader.get(key, at)
     revisions.push(kv ?? { key, modRevision, createRevision: 0, version: 0, value: emptyValue, lease: 0n })
     bytes += kv?.value.length ?? 0
     at = modRevision - 1

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
-import type { Span } from '../key-tree.ts'
-import { Batch } from './batch.ts'
+import type { KeySpan } from '../key-tree.ts'
+import { KeyValueBatch } from './batch.ts'
 import { listChanges } from './changes.ts'
 import { readKeyHistory } from './history.ts'
 import { KeyspaceReader, prefixSpan } from './keyspace-reader.ts'
@@ -21,7 +21,7 @@ const world = fc.record({
   }),
   valueCacheBytes: fc.constantFrom(0, 2000, 1_000_000),
   prefix: fc.constantFrom('', '', 'a', 'a/', '/', '\xff'),
-  readable: fc.constantFrom<Span[]>(everything, [
+  readable: fc.constantFrom<KeySpan[]>(everything, [
     { from: '/a', to: 'a/0' },
     { from: 'a/b', to: 'a/b\0' },
     { from: 'b/', to: undefined },
@@ -45,7 +45,7 @@ async function build({ steps, valueCacheBytes, prefix, readable }: World) {
   return { store, shown, survey: new KeyspaceReader(store.state, readable, () => undefined) }
 }
 
-function pairsOf(batch: Batch): string[] {
+function pairsOf(batch: KeyValueBatch): string[] {
   return Array.from({ length: batch.count }, (_, at) => batch.item(at)).map(({ key, value }) => `${key}=${value}`)
 }
 
@@ -98,7 +98,7 @@ test('a large scan returns only readable keys, and a batch stays valid while the
     await made.flush()
     const survey = new KeyspaceReader(made.store.state, [{ from: '1', to: '6' }], () => undefined)
     const found: string[] = []
-    let before = new Batch()
+    let before = new KeyValueBatch()
     for await (const batch of scan(survey, { prefix: '', values: true, deleted: false })) {
       found.push(...pairsOf(before))
       before = batch

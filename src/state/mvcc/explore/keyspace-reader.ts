@@ -11,7 +11,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, none } from '../key-index.ts'
 import { pageSlots } from '../key-slots.ts'
-import type { Span } from '../key-tree.ts'
+import type { KeySpan } from '../key-tree.ts'
 import type { KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
 import type { StoreState } from '../state.ts'
@@ -21,7 +21,7 @@ export const sliceKeys = 256
 /** A list is truncated at this size regardless of its limit, because a single key or value can be a megabyte. */
 export const listBytesMax = 1024 * 1024
 
-export function prefixSpan(prefix: string): Span {
+export function prefixSpan(prefix: string): KeySpan {
   return keyRange(prefix === '' ? openEnd : prefix, prefixEnd(prefix))
 }
 
@@ -34,23 +34,28 @@ export class KeyspaceReader {
   readonly state: StoreState
   readonly index: KeyIndex
   readonly revision: number
-  readonly #readable: readonly Span[]
+  readonly #readable: readonly KeySpan[]
   readonly #throwIfCancelled: () => void
   readonly #yieldBetweenSlices: () => Promise<void>
   #oldest: number
 
   /**
    * @param readable sorted, non-overlapping spans
-   * @param checkWanted called after each pause; throws to cancel the read
-   * @param giveWay awaited between slices
+   * @param throwIfCancelled called after each pause; throws to cancel the read
+   * @param yieldBetweenSlices awaited between slices
    */
-  constructor(state: StoreState, readable: readonly Span[], checkWanted: () => void, giveWay = state.yieldToLoop) {
+  constructor(
+    state: StoreState,
+    readable: readonly KeySpan[],
+    throwIfCancelled: () => void,
+    yieldBetweenSlices = state.yieldToLoop,
+  ) {
     this.state = state
     this.index = state.index
     this.revision = this.#oldest = state.revision
     this.#readable = readable
-    this.#throwIfCancelled = checkWanted
-    this.#yieldBetweenSlices = giveWay
+    this.#throwIfCancelled = throwIfCancelled
+    this.#yieldBetweenSlices = yieldBetweenSlices
   }
 
   /**
@@ -60,28 +65,28 @@ export class KeyspaceReader {
   includeRevision(revision: number): void {
     if (revision > this.revision) throw new RequestError('FutureRevision')
     this.#oldest = Math.min(this.#oldest, revision)
-    this.check()
+    this.throwIfCancelledOrCompacted()
   }
 
   /** Must be called after every await, before the index is read again. */
-  check(): void {
+  throwIfCancelledOrCompacted(): void {
     this.#throwIfCancelled()
     if (this.#oldest < this.state.compactRevision) throw new RequestError('Compacted')
   }
 
   async pause(): Promise<void> {
     await this.#yieldBetweenSlices()
-    this.check()
+    this.throwIfCancelledOrCompacted()
   }
 
   /** Pauses for exactly one event loop iteration, regardless of other load. */
-  async nextTurn(): Promise<void> {
+  async yieldOneIteration(): Promise<void> {
     await this.state.yieldToLoop()
-    this.check()
+    this.throwIfCancelledOrCompacted()
   }
 
   /** The parts of a span that the caller may read. */
-  within(span: Span): Span[] {
+  readablePartsOf(span: KeySpan): KeySpan[] {
     return this.#readable
       .map(({ from, to }) => ({
         from: from > span.from ? from : span.from,
@@ -91,16 +96,16 @@ export class KeyspaceReader {
   }
 
   /** Counts the readable keys in a span that currently exist. */
-  count(span: Span): number {
-    return this.within(span).reduce((sum, part) => sum + this.index.countLive(part), 0)
+  count(span: KeySpan): number {
+    return this.readablePartsOf(span).reduce((sum, part) => sum + this.index.countLive(part), 0)
   }
 
   /**
    * Yields the slots of the readable keys in key order, including deleted keys. A slot may lose its key during an
    * await, in which case `recordAt` finds nothing.
    */
-  async *slices(span: Span): AsyncGenerator<readonly number[]> {
-    for (const part of this.within(span)) {
+  async *slices(span: KeySpan): AsyncGenerator<readonly number[]> {
+    for (const part of this.readablePartsOf(span)) {
       for (let from: string | undefined = part.from; from !== undefined; ) {
         await this.pause()
         const slots: number[] = []
@@ -114,15 +119,15 @@ export class KeyspaceReader {
    * Like `slices`, in any order. If a span covers much of a large store, slot order is faster because it reads memory
    * sequentially.
    */
-  async *slicesInAnyOrder(span: Span): AsyncGenerator<readonly number[]> {
-    const { used } = this.index.slots
-    for (const part of this.within(span)) {
+  async *slicesInAnyOrder(span: KeySpan): AsyncGenerator<readonly number[]> {
+    const { highWaterMark: used } = this.index.slots
+    for (const part of this.readablePartsOf(span)) {
       const isLarge = this.index.countLive(part) > Math.max(pageSlots, used / 4)
       yield* isLarge ? this.#bySlot(part, used) : this.slices(part)
     }
   }
 
-  async *#bySlot({ from, to }: Span, used: number): AsyncGenerator<readonly number[]> {
+  async *#bySlot({ from, to }: KeySpan, used: number): AsyncGenerator<readonly number[]> {
     for (let slot = 0; slot < used; ) {
       await this.pause()
       const slots: number[] = []
@@ -140,7 +145,7 @@ export class KeyspaceReader {
     const { compactRevision } = this.state
     const record = at < compactRevision ? none : index.recordAt(slot, at)
     if (record === none || index.versionOf(slot, record) > 0) return record
-    return index.mainOf(slot, record) < Math.max(1, compactRevision) ? none : record
+    return index.mainRevisionOf(slot, record) < Math.max(1, compactRevision) ? none : record
   }
 
   /**
@@ -152,9 +157,9 @@ export class KeyspaceReader {
     const slot = index.find(key)
     const record = slot < 0 ? none : index.visibleRecordAt(slot, at)
     if (record === none) return undefined
-    const [main, sub] = [index.mainOf(slot, record), index.subOf(slot, record)]
+    const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
     const row = main > log.flushedRevision ? log.unflushed.get(main, sub) : await engine.get(revisionKey(main, sub))
-    this.check()
+    this.throwIfCancelledOrCompacted()
     if (row !== undefined) return decodeRow(row)
     if (at < this.state.compactRevision) throw new RequestError('Compacted')
     throw new Error(`revision ${main}/${sub} is in the key index but missing from the storage engine`)

@@ -15,71 +15,71 @@ export interface LockQueue {
 
 /** If `more` is true, the last lock is omitted, because its holder may be among the unread claims. */
 export async function findLocks(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   prefix: string,
 ): Promise<{ locks: LockQueue[]; more: boolean }> {
   const byName = new Map<string, KeyValue[]>()
   let bytes = 0
-  for await (const claim of claimsUnder(survey, prefix)) {
+  for await (const claim of claimsUnder(reader, prefix)) {
     bytes += claim.key.length + claim.value.length
     if (bytes > listBytesMax) {
       const complete = [...byName].filter(([name]) => !claim.key.startsWith(`${name}/`))
-      return { locks: await buildLockQueues(survey, complete), more: true }
+      return { locks: await buildLockQueues(reader, complete), more: true }
     }
     const name = claim.key.slice(0, claim.key.lastIndexOf('/'))
     const claims = byName.get(name) ?? []
     claims.push(claim)
     byName.set(name, claims)
   }
-  return { locks: await buildLockQueues(survey, byName), more: false }
+  return { locks: await buildLockQueues(reader, byName), more: false }
 }
 
-async function buildLockQueues(survey: KeyspaceReader, byName: Iterable<[string, KeyValue[]]>): Promise<LockQueue[]> {
+async function buildLockQueues(reader: KeyspaceReader, byName: Iterable<[string, KeyValue[]]>): Promise<LockQueue[]> {
   const locks: LockQueue[] = []
   for (const [name, claims] of byName) {
     const created = claims.sort((a, b) => a.createRevision - b.createRevision)[0]?.createRevision ?? 0
-    const hasOtherKeys = survey.index.countAll(prefixSpan(`${name}/`)) > 1
+    const hasOtherKeys = reader.index.countAll(prefixSpan(`${name}/`)) > 1
     locks.push({
       name,
       claims,
-      acquiredRevision: hasOtherKeys ? await findAcquisition(survey, name, created) : created,
+      acquiredRevision: hasOtherKeys ? await findAcquisition(reader, name, created) : created,
     })
   }
   return locks
 }
 
 /** A claim that had to wait acquired the lock when the last of the older claims was deleted. */
-async function findAcquisition(survey: KeyspaceReader, name: string, created: number): Promise<number> {
-  const { index } = survey
+async function findAcquisition(reader: KeyspaceReader, name: string, created: number): Promise<number> {
+  const { index } = reader
   let acquired = created
-  for await (const slots of survey.slices(prefixSpan(`${name}/`))) {
+  for await (const slots of reader.slices(prefixSpan(`${name}/`))) {
     for (const slot of slots) {
       if (!/^[0-9a-f]+$/.test(index.slots.keyOf(slot).slice(name.length + 1))) continue
       // A session reuses its key, so later claims may follow the deletion.
       let deleted = 0
-      for (let record = survey.recordAt(slot, survey.revision); record !== none; ) {
-        const revision = index.mainOf(slot, record)
+      for (let record = reader.recordAt(slot, reader.revision); record !== none; ) {
+        const revision = index.mainRevisionOf(slot, record)
         if (index.versionOf(slot, record) === 0) deleted = revision
-        else if (index.createOf(slot, record) < created) {
+        else if (index.createRevisionOf(slot, record) < created) {
           acquired = Math.max(acquired, deleted)
           break
         }
-        record = revision > created ? survey.recordAt(slot, revision - 1) : none
+        record = revision > created ? reader.recordAt(slot, revision - 1) : none
       }
     }
   }
   return acquired
 }
 
-async function* claimsUnder(survey: KeyspaceReader, prefix: string): AsyncGenerator<KeyValue> {
-  const table = survey.index.slots
+async function* claimsUnder(reader: KeyspaceReader, prefix: string): AsyncGenerator<KeyValue> {
+  const table = reader.index.slots
   const isClaim = (slot: number): boolean => {
     const lease = table.leaseOf(slot)
     return lease !== 0n && table.keyOf(slot).endsWith(`/${lease.toString(16)}`)
   }
-  for await (const slots of survey.slices(prefixSpan(prefix))) {
+  for await (const slots of reader.slices(prefixSpan(prefix))) {
     for (const key of slots.filter(isClaim).map((slot) => table.keyOf(slot))) {
-      const kv = await survey.get(key)
+      const kv = await reader.get(key)
       if (kv !== undefined) yield { ...kv, value: excerpt(kv.value) }
     }
   }

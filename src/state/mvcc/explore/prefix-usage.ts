@@ -23,18 +23,18 @@ export interface PrefixUsageResult {
   readonly more: boolean
 }
 
-export async function measurePrefixUsage(survey: KeyspaceReader, query: PrefixUsageQuery): Promise<PrefixUsageResult> {
-  const { index, revision } = survey
+export async function measurePrefixUsage(reader: KeyspaceReader, query: PrefixUsageQuery): Promise<PrefixUsageResult> {
+  const { index, revision } = reader
   const groups = new PrefixGroups(query)
   let steps = 0
-  for await (const slots of survey.slices(prefixSpan(query.prefix))) {
+  for await (const slots of reader.slices(prefixSpan(query.prefix))) {
     for (const slot of slots) {
-      if (survey.recordAt(slot, revision) === none) continue
-      const weight = groups.of(index.slots.keyOf(slot))
+      if (reader.recordAt(slot, revision) === none) continue
+      const usage = groups.of(index.slots.keyOf(slot))
       for (let at = revision; at > 0; ) {
-        at = addRevision(survey, slot, at, weight, query.sinceRevision)
+        at = addRevision(reader, slot, at, usage, query.sinceRevision)
         // A single key can have a million revisions.
-        if (++steps % (4 * sliceKeys) === 0) await survey.pause()
+        if (++steps % (4 * sliceKeys) === 0) await reader.pause()
       }
     }
   }
@@ -46,21 +46,21 @@ export async function measurePrefixUsage(survey: KeyspaceReader, query: PrefixUs
  * there is no record.
  */
 function addRevision(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   slot: number,
   at: number,
-  weight: PrefixUsage,
+  usage: PrefixUsage,
   sinceRevision: number,
 ): number {
-  const { index } = survey
-  const record = survey.recordAt(slot, at)
+  const { index } = reader
+  const record = reader.recordAt(slot, at)
   if (record === none) return 0
-  const main = index.mainOf(slot, record)
-  if (at === survey.revision && index.versionOf(slot, record) > 0) {
-    weight.keys++
-    weight.bytes += index.rowBytesOf(slot, record)
-  } else weight.historyBytes += index.rowBytesOf(slot, record)
-  if (main > sinceRevision) weight.writes++
+  const main = index.mainRevisionOf(slot, record)
+  if (at === reader.revision && index.versionOf(slot, record) > 0) {
+    usage.keys++
+    usage.bytes += index.rowBytesOf(slot, record)
+  } else usage.historyBytes += index.rowBytesOf(slot, record)
+  if (main > sinceRevision) usage.writes++
   return main - 1
 }
 
@@ -77,7 +77,7 @@ class PrefixGroups {
   readonly #total: PrefixUsage
   /** The incomplete groups. Each prefix extends the previous one. */
   readonly #open: PrefixUsage[] = []
-  #heaviest: PrefixUsage[] = []
+  #largest: PrefixUsage[] = []
   #count = 0
 
   constructor(query: PrefixUsageQuery) {
@@ -93,16 +93,16 @@ class PrefixGroups {
       this.#close(last)
       this.#open.pop()
     }
-    const weight = emptyUsage(prefix)
-    this.#open.push(weight)
-    return weight
+    const usage = emptyUsage(prefix)
+    this.#open.push(usage)
+    return usage
   }
 
   finish(): PrefixUsageResult {
-    for (const weight of this.#open) this.#close(weight)
+    for (const usage of this.#open) this.#close(usage)
     this.#trim()
     let bytes = 0
-    const weights = this.#heaviest.filter(({ prefix }) => {
+    const weights = this.#largest.filter(({ prefix }) => {
       bytes += prefix.length
       return bytes - prefix.length <= listBytesMax
     })
@@ -121,16 +121,14 @@ class PrefixGroups {
     return key.slice(0, end)
   }
 
-  #close(weight: PrefixUsage): void {
-    for (const measure of measures) this.#total[measure] += weight[measure]
+  #close(usage: PrefixUsage): void {
+    for (const measure of measures) this.#total[measure] += usage[measure]
     this.#count++
-    if (this.#heaviest.push(weight) >= 2 * this.#query.limit) this.#trim()
+    if (this.#largest.push(usage) >= 2 * this.#query.limit) this.#trim()
   }
 
   #trim(): void {
     const { order, limit } = this.#query
-    this.#heaviest = this.#heaviest
-      .sort((a, b) => b[order] - a[order] || (a.prefix < b.prefix ? -1 : 1))
-      .slice(0, limit)
+    this.#largest = this.#largest.sort((a, b) => b[order] - a[order] || (a.prefix < b.prefix ? -1 : 1)).slice(0, limit)
   }
 }

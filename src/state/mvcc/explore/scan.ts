@@ -8,7 +8,7 @@ import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspac
 import { newest, none } from '../key-index.ts'
 import { emptyValue, type KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
-import { Batch } from './batch.ts'
+import { KeyValueBatch } from './batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
 import { RevisionSet } from './revision-set.ts'
 
@@ -27,47 +27,47 @@ const chunkBytes = 16 * 1024
 const chunksPerYield = 4
 
 /** Batches are double-buffered: batch N stays valid until the caller requests batch N + 2. */
-export function scan(survey: KeyspaceReader, query: ScanQuery): AsyncGenerator<Batch> {
-  return new Scan(survey, query).batches()
+export function scan(reader: KeyspaceReader, query: ScanQuery): AsyncGenerator<KeyValueBatch> {
+  return new Scan(reader, query).batches()
 }
 
 class Scan {
-  readonly #survey: KeyspaceReader
+  readonly #reader: KeyspaceReader
   readonly #query: ScanQuery
   /** Indexed by key slot: 1 if the key's value is not in memory. */
   readonly #onDisk: Uint8Array
   readonly #rowsOnDisk = new RevisionSet()
   #onDiskBytes = 0
-  #batch = new Batch()
-  #spare = new Batch()
+  #batch = new KeyValueBatch()
+  #spare = new KeyValueBatch()
 
-  constructor(survey: KeyspaceReader, query: ScanQuery) {
-    this.#survey = survey
+  constructor(reader: KeyspaceReader, query: ScanQuery) {
+    this.#reader = reader
     this.#query = query
-    this.#onDisk = new Uint8Array(survey.index.slots.used)
+    this.#onDisk = new Uint8Array(reader.index.slots.highWaterMark)
   }
 
-  async *batches(): AsyncGenerator<Batch> {
-    const survey = this.#survey
-    yield* this.#fill(survey.slicesInAnyOrder(prefixSpan(this.#query.prefix)), (slot) => this.#addSlot(slot))
-    if (this.#onDiskBytes * scannedRowsPerLookup > survey.index.rowBytes) {
-      yield* this.#fill(allRows(survey), (row) => this.#addRow(row))
+  async *batches(): AsyncGenerator<KeyValueBatch> {
+    const reader = this.#reader
+    yield* this.#fill(reader.slicesInAnyOrder(prefixSpan(this.#query.prefix)), (slot) => this.#addSlot(slot))
+    if (this.#onDiskBytes * scannedRowsPerLookup > reader.index.rowBytes) {
+      yield* this.#fill(allRows(reader), (row) => this.#addRow(row))
     } else {
-      yield* this.#fill(readByPointLookup(survey, this.#onDisk), (kv) =>
+      yield* this.#fill(readByPointLookup(reader, this.#onDisk), (kv) =>
         this.#batch.add(kv.key, kv.value, kv.modRevision, false),
       )
     }
     if (this.#batch.count > 0) yield this.#batch
   }
 
-  async *#fill<T>(slices: AsyncIterable<readonly T[]>, add: (item: T) => void): AsyncGenerator<Batch> {
+  async *#fill<T>(slices: AsyncIterable<readonly T[]>, add: (item: T) => void): AsyncGenerator<KeyValueBatch> {
     for await (const slice of slices) {
       for (let i = 0; i < slice.length; i++) {
         add(slice[i] as T)
         if (!this.#batch.isFull) continue
         const full = this.#batch
         yield full
-        await this.#survey.nextTurn()
+        await this.#reader.yieldOneIteration()
         this.#batch = this.#spare
         this.#batch.clear()
         this.#spare = full
@@ -76,18 +76,18 @@ class Scan {
   }
 
   #addSlot(slot: number): void {
-    const survey = this.#survey
-    const { index } = survey
-    const record = survey.recordAt(slot, survey.revision)
+    const reader = this.#reader
+    const { index } = reader
+    const record = reader.recordAt(slot, reader.revision)
     if (record === none) return
     const deleted = index.versionOf(slot, record) === 0
     if (deleted && !this.#query.deleted) return
-    const value = !deleted && this.#query.values ? valueInMemory(survey, slot, record) : emptyValue
+    const value = !deleted && this.#query.values ? valueInMemory(reader, slot, record) : emptyValue
     if (value === undefined) {
       this.#onDisk[slot] = 1
-      this.#rowsOnDisk.add(index.mainOf(slot, record), index.subOf(slot, record))
+      this.#rowsOnDisk.add(index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record))
       this.#onDiskBytes += index.rowBytesOf(slot, record)
-    } else this.#batch.add(index.slots.keyOf(slot), value, index.mainOf(slot, record), deleted)
+    } else this.#batch.add(index.slots.keyOf(slot), value, index.mainRevisionOf(slot, record), deleted)
   }
 
   #addRow({ key, value }: Row): void {
@@ -98,34 +98,34 @@ class Scan {
 
 function valueInMemory({ index, state }: KeyspaceReader, slot: number, record: number): Buffer | undefined {
   const cached = record === newest ? state.cache.peek(slot) : undefined
-  const main = index.mainOf(slot, record)
+  const main = index.mainRevisionOf(slot, record)
   if (cached !== undefined || main <= state.log.flushedRevision) return cached
-  const row = state.log.unflushed.get(main, index.subOf(slot, record))
+  const row = state.log.unflushed.get(main, index.subRevisionOf(slot, record))
   return row && decodeRow(row).value
 }
 
-async function* allRows(survey: KeyspaceReader): AsyncGenerator<readonly Row[]> {
-  const range = revisionRange(0, survey.revision + 1)
-  await survey.pause()
+async function* allRows(reader: KeyspaceReader): AsyncGenerator<readonly Row[]> {
+  const range = revisionRange(0, reader.revision + 1)
+  await reader.pause()
   let chunks = 0
-  for await (const rows of survey.state.engine.scan({ ...range, chunkEntries: sliceKeys, chunkBytes })) {
-    if (++chunks % chunksPerYield === 0) await survey.nextTurn()
-    else survey.check()
+  for await (const rows of reader.state.engine.scan({ ...range, chunkEntries: sliceKeys, chunkBytes })) {
+    if (++chunks % chunksPerYield === 0) await reader.yieldOneIteration()
+    else reader.throwIfCancelledOrCompacted()
     yield rows
   }
-  survey.check()
+  reader.throwIfCancelledOrCompacted()
 }
 
-async function* readByPointLookup(survey: KeyspaceReader, marks: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
-  const { index, revision } = survey
+async function* readByPointLookup(reader: KeyspaceReader, marks: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
+  const { index, revision } = reader
   for (let slot = marks.indexOf(1); slot >= 0; ) {
-    await survey.pause()
+    await reader.pause()
     const keys: string[] = []
     for (let bytes = 0; slot >= 0 && bytes < listBytesMax && keys.length < sliceKeys / scannedRowsPerLookup; ) {
       keys.push(index.slots.keyOf(slot))
       bytes += index.rowBytesOf(slot, index.recordAt(slot, revision))
       slot = marks.indexOf(1, slot + 1)
     }
-    yield (await Promise.all(keys.map((key) => survey.get(key)))).filter((kv) => kv !== undefined)
+    yield (await Promise.all(keys.map((key) => reader.get(key)))).filter((kv) => kv !== undefined)
   }
 }

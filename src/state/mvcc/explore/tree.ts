@@ -3,7 +3,7 @@
  * hardly affects the cost.
  */
 import { newest, none } from '../key-index.ts'
-import type { Span } from '../key-tree.ts'
+import type { KeySpan } from '../key-tree.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
 export interface TreeQuery {
@@ -32,44 +32,48 @@ const stepKeys = 32
 
 /** `next` is the `from` of the next page, or empty after the last page. */
 export async function listLevel(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   query: TreeQuery,
 ): Promise<{ entries: TreeEntry[]; next: string }> {
-  if (query.revision > 0) survey.includeRevision(query.revision)
+  if (query.revision > 0) reader.includeRevision(query.revision)
   const whole = prefixSpan(query.prefix)
   const entries: TreeEntry[] = []
   let bytes = 0
   let from: string | undefined = query.from > whole.from ? query.from : whole.from
   for (let steps = 1; from !== undefined; steps++) {
-    const [span] = survey.within({ from, to: whole.to })
+    const [span] = reader.readablePartsOf({ from, to: whole.to })
     if (span === undefined) break
-    const { entry, next } = step(survey, query, span)
+    const { entry, next } = step(reader, query, span)
     if (entry !== undefined) {
       if (entries.length >= query.limit || bytes > listBytesMax) return { entries, next: entry.key }
       entries.push(entry)
       bytes += entry.key.length
     }
     from = next
-    if (steps % stepsPerSlice === 0) await survey.pause()
+    if (steps % stepsPerSlice === 0) await reader.pause()
   }
   return { entries, next: '' }
 }
 
 /** Returns the first entry of a span, if one is near its start, and the key to continue from. */
-function step(survey: KeyspaceReader, query: TreeQuery, span: Span): { entry?: TreeEntry; next: string | undefined } {
+function step(
+  reader: KeyspaceReader,
+  query: TreeQuery,
+  span: KeySpan,
+): { entry?: TreeEntry; next: string | undefined } {
   const slots: number[] = []
-  const next = survey.index.collect(span, stepKeys, slots) ?? span.to
+  const next = reader.index.collect(span, stepKeys, slots) ?? span.to
   for (const slot of slots) {
-    const entry = entryOf(survey, query, slot)
+    const entry = entryOf(reader, query, slot)
     if (entry !== undefined) return { entry, next: entry.folder ? prefixSpan(entry.key).to : `${entry.key}\0` }
   }
   return { next }
 }
 
-function entryOf(survey: KeyspaceReader, query: TreeQuery, slot: number): TreeEntry | undefined {
-  const { index } = survey
-  const at = query.revision > 0 ? query.revision : survey.revision
-  const record = survey.recordAt(slot, at)
+function entryOf(reader: KeyspaceReader, query: TreeQuery, slot: number): TreeEntry | undefined {
+  const { index } = reader
+  const at = query.revision > 0 ? query.revision : reader.revision
+  const record = reader.recordAt(slot, at)
   if (record === none) return undefined
   const deleted = index.versionOf(slot, record) === 0
   if (deleted && !query.deleted) return undefined
@@ -77,9 +81,9 @@ function entryOf(survey: KeyspaceReader, query: TreeQuery, slot: number): TreeEn
   const slash = key.indexOf('/', query.prefix.length)
   if (slash >= 0) {
     const folder = key.slice(0, slash + 1)
-    return { key: folder, folder: true, keys: at === survey.revision ? survey.count(prefixSpan(folder)) : 0 }
+    return { key: folder, folder: true, keys: at === reader.revision ? reader.count(prefixSpan(folder)) : 0 }
   }
   const lease = record === newest ? index.slots.leaseOf(slot) : 0n
   const bytes = deleted ? 0 : index.rowBytesOf(slot, record)
-  return { key, folder: false, bytes, modRevision: index.mainOf(slot, record), deleted, lease }
+  return { key, folder: false, bytes, modRevision: index.mainRevisionOf(slot, record), deleted, lease }
 }

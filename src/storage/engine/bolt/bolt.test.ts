@@ -27,7 +27,7 @@ function bytesOf(buckets: Buckets): Buffer {
   const shape = fill(new BoltWriter(), buckets)
   const writer = new BoltWriter(shape)
   fill(writer, buckets)
-  const bytes = Buffer.concat(writer.take())
+  const bytes = Buffer.concat(writer.takePages())
   assert.equal(bytes.length, boltFileBytes(shape))
   return bytes
 }
@@ -95,7 +95,7 @@ function sizedBytesOf(key: readonly Row[], bytesOff = 0): Buffer {
   writer.beginBucket('key', size)
   for (const row of key) writer.add(row.key, row.value)
   writer.finish()
-  const file = Buffer.concat(writer.take())
+  const file = Buffer.concat(writer.takePages())
   assert.equal(file.length, boltFileBytes(shape))
   return file
 }

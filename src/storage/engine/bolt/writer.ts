@@ -106,7 +106,7 @@ export class BoltWriter {
   }
 
   /** Returns the pages completed since the last call, in file order. */
-  take(): Buffer[] {
+  takePages(): Buffer[] {
     const written = this.#written
     this.#written = []
     return written

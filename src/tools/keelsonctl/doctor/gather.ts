@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { Client, TlsOptions } from '../../../client/index.ts'
 import type { ClusterView } from '../../doctor/cluster-view.ts'
-import type { CertificateEvidence, Hash } from '../../doctor/evidence.ts'
+import type { CertificateEvidence, MemberHash } from '../../doctor/evidence.ts'
 import { fetchCertificate } from '../shared/member-http.ts'
 
 /** Fetches the certificates of all TLS client URLs, and adds this client's own certificate. */
@@ -45,7 +45,11 @@ async function inspectCertificate(
 }
 
 /** Fetches each reachable member's hash at a revision that all of them have. */
-export async function gatherHashes(client: Client, view: ClusterView, timeoutMs: number): Promise<readonly Hash[]> {
+export async function gatherHashes(
+  client: Client,
+  view: ClusterView,
+  timeoutMs: number,
+): Promise<readonly MemberHash[]> {
   const reachable = view.members.filter(({ status }) => status !== undefined)
   const revision = Math.min(...reachable.map(({ status }) => status?.header?.revision ?? 0))
   return Promise.all(

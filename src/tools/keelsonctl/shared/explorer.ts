@@ -8,7 +8,7 @@ import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import { escapedHex, escapeForTerminal, quote } from '../../command-line/go-text.ts'
 import type { Session } from './session.ts'
 
-export async function explore<M extends MethodDefinition>(
+export async function callExplorer<M extends MethodDefinition>(
   session: Session,
   method: M,
   request: RequestInitOf<M>,

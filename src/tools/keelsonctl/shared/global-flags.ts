@@ -3,7 +3,7 @@
  * `ETCDCTL_ENDPOINTS`.
  */
 import { readFileSync } from 'node:fs'
-import { type PemKind, pemProblem, separateBlocks } from '../../../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../../base/pem.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import {
@@ -13,7 +13,7 @@ import {
   type FlagValues,
   integer,
   list,
-  type Parsed,
+  type ParsedFlags,
   parseValue,
   text,
 } from '../../command-line/flags.ts'
@@ -57,10 +57,10 @@ const prefixes = ['KEELSONCTL_', 'ETCDCTL_']
  * @throws Failure if both a flag and its variable are set, because one of them would be ignored
  */
 export function withEnvironment(
-  parsed: Parsed,
+  parsed: ParsedFlags,
   inherited: FlagSpecs,
   environment: { readonly [name: string]: string | undefined },
-): Parsed {
+): ParsedFlags {
   const values: Record<string, unknown> = { ...parsed.values }
   const given = new Set(parsed.given)
   for (const [name, spec] of Object.entries(inherited)) {
@@ -122,7 +122,7 @@ function readPem(flag: string, path: string, kind: PemKind): Buffer | undefined 
   }
   const problem = pemProblem(file, kind)
   if (problem !== undefined) throw badArguments(`--${flag} ${path} ${problem}`)
-  return separateBlocks(file)
+  return normalizePem(file)
 }
 
 /** Rejects an empty path in a TLS flag, as etcdctl does. It usually comes from an unset variable in a script. */

@@ -19,7 +19,7 @@ export class Interrupt implements Disposable {
   }
 
   /** The first signal received. */
-  get by(): StopSignal | undefined {
+  get receivedSignal(): StopSignal | undefined {
     return this.#by
   }
 

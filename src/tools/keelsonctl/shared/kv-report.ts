@@ -13,9 +13,9 @@ import { escapedHex } from '../../command-line/go-text.ts'
 import { field, headerFields, kvFields } from './fields.ts'
 import { type Json, omitZeroValues } from './json.ts'
 import { headerJson, kvJson } from './messages.ts'
-import type { Piece, Report } from './session.ts'
+import type { OutputChunk, Report } from './session.ts'
 
-export interface KvForm {
+export interface KvFormatOptions {
   readonly hex: boolean
   readonly valueOnly?: boolean
 }
@@ -27,21 +27,21 @@ interface FieldsForm {
 }
 
 /** Formats a key-value as two lines, or only its value as one. */
-export function kvPieces(kv: KeyValue, { hex, valueOnly = false }: KvForm): Piece[] {
-  const shown = (bytes: Buffer): Piece => (hex ? escapedHex(bytes) : bytes)
+export function formatKeyValue(kv: KeyValue, { hex, valueOnly = false }: KvFormatOptions): OutputChunk[] {
+  const shown = (bytes: Buffer): OutputChunk => (hex ? escapedHex(bytes) : bytes)
   return [...(valueOnly ? [] : [shown(keyBytes(kv.key)), '\n']), shown(kv.value), '\n']
 }
 
-export function rangeReport(response: RangeResponse, form: KvForm): Report {
+export function rangeReport(response: RangeResponse, form: KvFormatOptions): Report {
   return {
-    simple: () => response.kvs.flatMap((kv) => kvPieces(kv, form)),
+    simple: () => response.kvs.flatMap((kv) => formatKeyValue(kv, form)),
     json: () => rangeJson(response),
     fields: (hex) => rangeFields(response, { hex, inner: false }),
     protobuf: () => RangeResponse.encode(response),
   }
 }
 
-export function putReport(response: PutResponse, form: KvForm): Report {
+export function putReport(response: PutResponse, form: KvFormatOptions): Report {
   return {
     simple: () => putPieces(response, form),
     json: () => putJson(response),
@@ -50,7 +50,7 @@ export function putReport(response: PutResponse, form: KvForm): Report {
   }
 }
 
-export function deleteReport(response: DeleteRangeResponse, form: KvForm): Report {
+export function deleteReport(response: DeleteRangeResponse, form: KvFormatOptions): Report {
   return {
     simple: () => deletePieces(response, form),
     json: () => deleteJson(response),
@@ -59,7 +59,7 @@ export function deleteReport(response: DeleteRangeResponse, form: KvForm): Repor
   }
 }
 
-export function txnReport(response: TxnResponse, form: KvForm): Report {
+export function txnReport(response: TxnResponse, form: KvFormatOptions): Report {
   return {
     simple: () => txnPieces(response, form),
     json: () => txnJson(response),
@@ -68,23 +68,23 @@ export function txnReport(response: TxnResponse, form: KvForm): Report {
   }
 }
 
-function putPieces({ prevKv }: PutResponse, form: KvForm): Piece[] {
-  return ['OK\n', ...(prevKv === undefined ? [] : kvPieces(prevKv, form))]
+function putPieces({ prevKv }: PutResponse, form: KvFormatOptions): OutputChunk[] {
+  return ['OK\n', ...(prevKv === undefined ? [] : formatKeyValue(prevKv, form))]
 }
 
-function deletePieces({ deleted, prevKvs }: DeleteRangeResponse, form: KvForm): Piece[] {
-  return [`${deleted}\n`, ...prevKvs.flatMap((kv) => kvPieces(kv, form))]
+function deletePieces({ deleted, prevKvs }: DeleteRangeResponse, form: KvFormatOptions): OutputChunk[] {
+  return [`${deleted}\n`, ...prevKvs.flatMap((kv) => formatKeyValue(kv, form))]
 }
 
-function txnPieces({ succeeded, responses }: TxnResponse, form: KvForm): Piece[] {
+function txnPieces({ succeeded, responses }: TxnResponse, form: KvFormatOptions): OutputChunk[] {
   return [succeeded ? 'SUCCESS\n' : 'FAILURE\n', ...responses.flatMap((op) => ['\n', ...opPieces(op, form)])]
 }
 
-function opPieces({ response }: ResponseOp, form: KvForm): Piece[] {
+function opPieces({ response }: ResponseOp, form: KvFormatOptions): OutputChunk[] {
   if (response === undefined) return []
   switch (response.case) {
     case 'responseRange':
-      return response.value.kvs.flatMap((kv) => kvPieces(kv, form))
+      return response.value.kvs.flatMap((kv) => formatKeyValue(kv, form))
     case 'responsePut':
       return putPieces(response.value, form)
     case 'responseDeleteRange':

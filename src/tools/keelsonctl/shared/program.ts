@@ -1,7 +1,7 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
-import { nearest } from '../../../server/config/nearest.ts'
+import { suggestName } from '../../../server/config/nearest.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import {
   bool,
@@ -169,7 +169,7 @@ function findEntry<T extends Named>(parentName: string, entries: readonly T[], n
   const names = entries.map((entry) => entry.name)
   const matches = entries.filter((entry) => entry.name.startsWith(name))
   if (matches.length === 1 && matches[0] !== undefined) return matches[0]
-  const near = nearest(name, names)
+  const near = suggestName(name, names)
   const suggestions = matches.length > 1 ? matches.map((entry) => entry.name) : near === undefined ? [] : [near]
   const hint =
     suggestions.length === 0 ? '' : `\n\nDid you mean this?\n${suggestions.map((each) => `\t${each}\n`).join('')}`

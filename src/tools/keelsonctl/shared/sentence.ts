@@ -4,13 +4,13 @@ import type { MethodDefinition, ResponseOf } from '../../../generated/runtime/se
 import { headerFields } from './fields.ts'
 import { type Json, omitZeroValues } from './json.ts'
 import { headerJson } from './messages.ts'
-import type { Piece, Report } from './session.ts'
+import type { OutputChunk, Report } from './session.ts'
 
 /** @param more JSON fields in addition to the header */
 export function sentenceReport<M extends MethodDefinition>(
   method: M,
   response: ResponseOf<M> & { readonly header: ResponseHeader | undefined },
-  sentence: readonly Piece[],
+  sentence: readonly OutputChunk[],
   more: { readonly [name: string]: Json } = {},
 ): Report {
   return {

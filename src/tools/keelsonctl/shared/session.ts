@@ -15,11 +15,11 @@ const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
 export type Format = (typeof formats)[number]
 
 /** Text or raw bytes to write to stdout. */
-export type Piece = string | Uint8Array
+export type OutputChunk = string | Uint8Array
 
 /** A result in each output format that it supports. */
 export interface Report {
-  readonly simple: () => readonly Piece[]
+  readonly simple: () => readonly OutputChunk[]
   readonly json: () => Json
   /** Lines of `"Name" : value`. If `hex` is true, ids are printed in hex. */
   readonly fields?: (hex: boolean) => string
@@ -154,7 +154,7 @@ export class Session implements AsyncDisposable {
   }
 
   /** Writes to stdout, respecting backpressure. */
-  async out(...pieces: readonly Piece[]): Promise<void> {
+  async out(...pieces: readonly OutputChunk[]): Promise<void> {
     if (pieces.length === 0) return
     const bytes = Buffer.concat(pieces.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece)))
     const { stdout } = this.#streams

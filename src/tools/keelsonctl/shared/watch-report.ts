@@ -4,7 +4,7 @@ import { WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { type Event, EventType } from '../../../generated/mvccpb/kv.ts'
 import { field, headerFields, kvFields } from './fields.ts'
 import { omitZeroValues } from './json.ts'
-import { kvPieces } from './kv-report.ts'
+import { formatKeyValue } from './kv-report.ts'
 import { headerJson, kvJson, wireKv } from './messages.ts'
 import type { Report } from './session.ts'
 
@@ -16,8 +16,8 @@ export function watchReport({ header, events }: WatchBatch, hex: boolean, cancel
       if (wire.length === 0) return [`progress notify: ${header.revision}\n`]
       return wire.flatMap(({ type, kv, prevKv }) => [
         `${typeName(type)}\n`,
-        ...(prevKv === undefined ? [] : kvPieces(prevKv, { hex })),
-        ...(kv === undefined ? [] : kvPieces(kv, { hex })),
+        ...(prevKv === undefined ? [] : formatKeyValue(prevKv, { hex })),
+        ...(kv === undefined ? [] : formatKeyValue(kv, { hex })),
       ])
     },
     json: () => ({

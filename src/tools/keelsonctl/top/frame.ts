@@ -9,7 +9,7 @@ import {
 } from '../../doctor/cluster-view.ts'
 import type { MetricsText } from '../../doctor/metrics-text.ts'
 
-export interface MemberFigures {
+export interface MemberStats {
   readonly name: string
   readonly endpoint: string
   readonly role: 'leader' | 'follower' | 'learner' | 'unreachable'
@@ -53,7 +53,7 @@ export interface Frame {
   readonly pendingProposals: number | undefined
   /** Undefined if the alarms could not be listed. */
   readonly alarms: readonly string[] | undefined
-  readonly members: readonly MemberFigures[]
+  readonly members: readonly MemberStats[]
 }
 
 /** @param before an earlier observation of the same cluster; without it there are no rates */
@@ -63,7 +63,7 @@ export function buildFrame(now: ClusterView, before: ClusterView | undefined): F
   const highest = Math.max(0, ...now.members.map(({ status }) => status?.raftIndex ?? 0))
   const members = now.members.map((view) => {
     const earlier = before?.members.find(({ member }) => member.id === view.member.id)
-    return computeMemberFigures(view, earlier, { leader, seconds, highest })
+    return computeMemberStats(view, earlier, { leader, seconds, highest })
   })
   const leaderView = now.members.find(({ member }) => member.id === leader)
   const revision = highestRevision(now)
@@ -96,7 +96,7 @@ interface FrameContext {
   readonly highest: number
 }
 
-function computeMemberFigures(view: MemberView, before: MemberView | undefined, context: FrameContext): MemberFigures {
+function computeMemberStats(view: MemberView, before: MemberView | undefined, context: FrameContext): MemberStats {
   const { member, status, metrics } = view
   const rate = rateBetween(before?.metrics, metrics, context.seconds)
   const [regionSample] = metrics?.samples('keelson_craft_speaker_count') ?? []
@@ -126,7 +126,7 @@ function computeMemberFigures(view: MemberView, before: MemberView | undefined, 
   }
 }
 
-function getRole({ member, status }: MemberView, leader: bigint): MemberFigures['role'] {
+function getRole({ member, status }: MemberView, leader: bigint): MemberStats['role'] {
   if (status === undefined) return 'unreachable'
   if (status.isLearner) return 'learner'
   return member.id === leader ? 'leader' : 'follower'

@@ -1,7 +1,7 @@
 /** Renders a frame of `top` as lines that fit the available width. */
 import { formatByteSize } from '../../../base/format-size.ts'
 import { escapeForTerminal } from '../../command-line/go-text.ts'
-import type { Frame, MemberFigures } from './frame.ts'
+import type { Frame, MemberStats } from './frame.ts'
 
 export interface RenderOptions {
   /** The available width. The least important table columns are dropped first if they do not fit. */
@@ -12,7 +12,7 @@ export interface RenderOptions {
 
 interface Column {
   readonly title: string
-  readonly cell: (member: MemberFigures) => string
+  readonly cell: (member: MemberStats) => string
   /** Columns with a higher value are dropped first when space runs out. 0 means never. */
   readonly dropOrder: number
   /** True if the column is left-aligned. */
@@ -98,7 +98,7 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
 }
 
 /** Returns the most important columns that fit. */
-function selectColumns(members: readonly MemberFigures[], maxWidth: number): readonly Column[] {
+function selectColumns(members: readonly MemberStats[], maxWidth: number): readonly Column[] {
   const hasRegions = members.some(({ region }) => region !== undefined)
   let shown = columns.filter(({ title }) => title !== 'REGION' || hasRegions)
   while (columnWidths(shown, members).reduce((total, width) => total + width + 2, -2) > maxWidth) {
@@ -110,7 +110,7 @@ function selectColumns(members: readonly MemberFigures[], maxWidth: number): rea
 }
 
 /** Numeric columns ignore unreachable members, whose error message spans those columns. */
-function columnWidths(shown: readonly Column[], members: readonly MemberFigures[]): number[] {
+function columnWidths(shown: readonly Column[], members: readonly MemberStats[]): number[] {
   return shown.map(({ title, cell, left = false }) => {
     const measured = left ? members : members.filter(({ role }) => role !== 'unreachable')
     return Math.max(title.length, ...measured.map((member) => cell(member).length))
@@ -125,12 +125,12 @@ function row(shown: readonly Column[], widths: readonly number[], text: (column:
   return cells.join('  ').trimEnd()
 }
 
-function unreachable(member: MemberFigures, shown: readonly Column[], widths: readonly number[]): string {
+function unreachable(member: MemberStats, shown: readonly Column[], widths: readonly number[]): string {
   const upToRole = shown.slice(0, shown.findIndex(({ title }) => title === 'ROLE') + 1)
   return `${row(upToRole, widths, ({ cell }) => cell(member))}  ${member.trouble}`
 }
 
-function quotaText({ dbBytesInUse, quotaBytes }: MemberFigures): string {
+function quotaText({ dbBytesInUse, quotaBytes }: MemberStats): string {
   return quotaBytes <= 0 ? '-' : `${Math.round((dbBytesInUse / quotaBytes) * 100)}%`
 }
 

@@ -31,7 +31,7 @@ export interface WatchedRange {
  * One response from the member: the events of whole revisions, in order. A batch without events is a progress
  * notification.
  */
-export interface Batch {
+export interface EventBatch {
   readonly header: Header
   readonly events: readonly EventInit[]
   /** The first revision not covered by this or an earlier batch. */
@@ -44,7 +44,7 @@ export interface Watcher {
   readonly token: string | undefined
   /** The first revision not yet delivered to this watcher. */
   readonly next: number
-  onBatch(batch: Batch): void
+  onBatch(batch: EventBatch): void
   /** The watcher receives nothing after this call. */
   onFailure(error: unknown): void
 }

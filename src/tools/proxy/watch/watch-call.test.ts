@@ -128,7 +128,7 @@ test('when the token of a shared watch expires, only its owner is notified', asy
     await client.next()
   }
   await member.until(() => member.watches.size === 1)
-  member.refused.add('one')
+  member.invalidTokens.add('one')
   member.breakWatches()
   await first.over
   assert.equal(first.failure?.message, 'etcdserver: invalid auth token')
@@ -146,7 +146,7 @@ test('a client with a rejected token cannot join a shared watch', async () => {
   const [first, second] = [proxy.open({ token: 'one' }), proxy.open({ token: 'two' })]
   first.create({ key: 'k' })
   await first.next()
-  member.refused.add('two')
+  member.invalidTokens.add('two')
   second.create({ key: 'k' })
   await second.over
   assert.equal(second.failure?.message, 'etcdserver: invalid auth token')

@@ -22,7 +22,7 @@ import { EventType } from '../../../generated/mvccpb/kv.ts'
 import type { BidiStream, Handlers } from '../../../protocols/api/service.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
 import type { Namespace } from '../namespace.ts'
-import type { Batch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'
+import type { EventBatch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'
 import type { WatchedRanges } from './watched-ranges.ts'
 
 export interface WatchPorts {
@@ -264,7 +264,7 @@ class ClientWatcher implements Watcher {
     return this.#next
   }
 
-  onBatch({ header, events, next }: Batch): void {
+  onBatch({ header, events, next }: EventBatch): void {
     const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.#next
     const wanted = isAll
       ? events

@@ -12,12 +12,12 @@ import type { Files } from '../../../../src/platform/io/files.ts'
 import { CheckpointFile } from '../../../../src/storage/engine/checkpoint-file.ts'
 import type {
   Engine,
+  EngineSizes,
   EngineView,
   EngineWrite,
   KeyRange,
   Row,
   ScanOptions,
-  Sizes,
 } from '../../../../src/storage/engine/engine.ts'
 import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
@@ -146,7 +146,7 @@ class JournaledEngine implements Engine {
   }
 
   /** Reports the journal's size, because RocksDB's own figures depend on its background threads. */
-  sizes(): Sizes {
+  sizes(): EngineSizes {
     return { totalBytes: this.#journal.bytes, liveBytes: this.#journal.bytes }
   }
 

@@ -6,8 +6,8 @@ import { describeKubernetesValue, stripBom } from '../formats/views.ts'
 import { compareAndSet, type KeyValue, parseLeaseId } from '../server/etcd.ts'
 import { Comparison } from '../ui/comparison.tsx'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
-import { Check, Field, type Fields } from '../ui/form.tsx'
-import { Button, KeyText, keyAddress, Notice } from '../ui/parts.tsx'
+import { Checkbox, Field, type FormValues } from '../ui/form.tsx'
+import { Button, KeyText, keyUrl, Notice } from '../ui/parts.tsx'
 
 interface EditorProps {
   readonly kv?: KeyValue
@@ -65,7 +65,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
   const original = kv?.value ?? ''
   const { text, setText, escaped, reformatted, jsonError, value } = useDraft(original)
   const [conflict, setConflict] = useState<Conflict>()
-  const work = async (fields: Fields) => {
+  const work = async (fields: FormValues) => {
     if (jsonError !== undefined && fields('invalid') === '')
       throw new Error('Not saved, because the value was not valid JSON.')
     const key = kv?.key ?? parseEscaped(fields('key'))
@@ -73,7 +73,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
     const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : (seen ?? kv)?.lease
     const { succeeded, found } = await compareAndSet({ key, value, lease }, seen?.modRevision ?? 0)
     if (!succeeded) return void setConflict({ key, found })
-    location.assign(keyAddress(key))
+    location.assign(keyUrl(key))
     return 'Saved.'
   }
   const mayClose = () => value === original || confirm('Discard your changes?')
@@ -110,7 +110,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
       ) : (
         <>
           <Notice tone="warn">{jsonError}</Notice>
-          <Check name="invalid">Save it although it is not valid JSON</Check>
+          <Checkbox name="invalid">Save it although it is not valid JSON</Checkbox>
         </>
       )}
     </FormDialog>

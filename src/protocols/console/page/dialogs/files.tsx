@@ -4,21 +4,21 @@ import { collectPages, splitIntoBatches } from '../../../../tools/key-files/batc
 import { fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type FileFormat, findFormat } from '../../../../tools/key-files/documents.ts'
 import { type Pair, readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
-import { counted } from '../formats/units.ts'
+import { formatQuantity } from '../formats/units.ts'
 import { range, readPages, type Selection } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
-import { Check, Field, type Fields, Select } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Excerpt, KeyText } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { preview } from './preview.tsx'
-import { Selected } from './selection.tsx'
+import { SelectionText } from './selection.tsx'
 
 export function Import() {
   const input = useRef<HTMLInputElement>(null)
-  const work = async (fields: Fields) => {
+  const work = async (fields: FormValues) => {
     const file = input.current?.files?.[0]
     if (file === undefined) throw new Error('Choose a file first.')
     const prefix = parseEscaped(fields('prefix'))
@@ -30,7 +30,7 @@ export function Import() {
     const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
-    return preview({ title: `Import ${counted(pairs.length, 'key')}`, name: prefix || 'import', edits })
+    return preview({ title: `Import ${formatQuantity(pairs.length, 'key')}`, name: prefix || 'import', edits })
   }
   return (
     <FormDialog title="Import" action="Preview" work={work}>
@@ -43,20 +43,20 @@ export function Import() {
         <input ref={input} type="file" required />
       </label>
       <Field label="Prefix to put before each key" name="prefix" placeholder="none" />
-      <Check name="flatten">
+      <Checkbox name="flatten">
         Flatten nested mappings and lists with <code>/</code>
-      </Check>
+      </Checkbox>
     </FormDialog>
   )
 }
 
 export function Export({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const first = useLoad((signal) => range(selection, { revision, limit: 5 }, signal), [selection, revision])
-  const work = async (fields: Fields) => {
+  const work = async (fields: FormValues) => {
     const format = fields('format') as FileFormat
     const pairs = await collectPages(readPages(selection, revision))
     download(fileName(selection.key, format), writeKeyFile(pairs, format))
-    return `Exported ${counted(pairs.length, 'key')}.`
+    return `Exported ${formatQuantity(pairs.length, 'key')}.`
   }
   const columns = {
     Key: ({ key }: Pair) => <KeyText bytes={key} />,
@@ -65,14 +65,14 @@ export function Export({ selection, revision }: { selection: Selection; revision
   return (
     <FormDialog wide title="Export" action="Download" work={work}>
       <p>
-        Export <Selected selection={selection} /> at {revision ? `revision ${revision}` : 'the current revision'},
+        Export <SelectionText selection={selection} /> at {revision ? `revision ${revision}` : 'the current revision'},
         without leases.
       </p>
       <Loaded load={first}>
         {({ kvs, count, more }) => (
           <>
             <Table label="Keys to export" rows={kvs} empty="There are no keys here." columns={columns} />
-            {more && <p>And {counted(count - kvs.length, 'more key')}.</p>}
+            {more && <p>And {formatQuantity(count - kvs.length, 'more key')}.</p>}
           </>
         )}
       </Loaded>

@@ -4,7 +4,7 @@ import { memberName } from '../server/cluster.ts'
 import { etcd } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
-import { Field, type Fields } from '../ui/form.tsx'
+import { Field, type FormValues } from '../ui/form.tsx'
 import { Notice } from '../ui/parts.tsx'
 
 function decimal(hexId: string): Int64 {
@@ -67,7 +67,7 @@ export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
 }
 
 export function Compact({ revision }: { revision: number }) {
-  const work = async (fields: Fields) => {
+  const work = async (fields: FormValues) => {
     await etcd('kv/compaction', { revision: fields('revision') })
     return `Compacted up to revision ${fields('revision')}.`
   }

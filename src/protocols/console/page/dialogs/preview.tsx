@@ -4,7 +4,7 @@ import { useRef, useState } from 'preact/hooks'
 import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
-import { counted, formatCount } from '../formats/units.ts'
+import { formatCount, formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
@@ -25,7 +25,7 @@ interface Plan {
 const tones = { CREATE: 'good', UPDATE: 'warn', DELETE: 'bad', SKIP: 'plain' } as const
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
-export function nameToType(key: Bytes): string {
+export function confirmationText(key: Bytes): string {
   return escapeBytes(key.slice(-80)) || 'all keys'
 }
 
@@ -103,7 +103,7 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
       await call(routes.apply, { ...edits[applied.current], digest: previews[applied.current]?.digest }).catch(explain)
     }
     if (next !== undefined) location.assign(next)
-    return `Changed ${counted(writes.length, 'key')}.`
+    return `Changed ${formatQuantity(writes.length, 'key')}.`
   }
   if (writes.length === 0)
     return (
@@ -111,9 +111,15 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
         <div class="stack">{list}</div>
       </Dialog>
     )
-  const confirm = writes.some(({ action }) => action !== 'CREATE') ? nameToType(name) : undefined
+  const confirm = writes.some(({ action }) => action !== 'CREATE') ? confirmationText(name) : undefined
   return (
-    <FormDialog wide title={title} action={`Apply ${counted(writes.length, 'change')}`} confirm={confirm} work={work}>
+    <FormDialog
+      wide
+      title={title}
+      action={`Apply ${formatQuantity(writes.length, 'change')}`}
+      confirm={confirm}
+      work={work}
+    >
       {list}
       {edits.length === 1 ? (
         <p class="muted">

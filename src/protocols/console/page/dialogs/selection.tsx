@@ -1,18 +1,18 @@
 /** Dialogs that work on either a key or a prefix: restore, copy, rename and delete. */
 import { useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
-import { buildAddress } from '../formats/address.ts'
-import { counted } from '../formats/units.ts'
-import { deleteUnchanged, range, type Selection } from '../server/etcd.ts'
+import { buildPageUrl } from '../formats/address.ts'
+import { formatQuantity } from '../formats/units.ts'
+import { deleteIfUnchanged, range, type Selection } from '../server/etcd.ts'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
-import { Check, Field, type Fields } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { KeyText, keyAddress } from '../ui/parts.tsx'
+import { KeyText, keyUrl } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
-import { nameToType, preview } from './preview.tsx'
+import { confirmationText, preview } from './preview.tsx'
 
-export function Selected({ selection: { key, prefix } }: { selection: Selection }) {
+export function SelectionText({ selection: { key, prefix } }: { selection: Selection }) {
   if (key === '') return <>all keys</>
   return (
     <>
@@ -25,19 +25,20 @@ export function Selected({ selection: { key, prefix } }: { selection: Selection 
 export function Restore({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const { key, prefix } = selection
   const [chosen, setChosen] = useState(revision)
-  const work = (fields: Fields) => {
+  const work = (fields: FormValues) => {
     const revert = { key: btoa(key), prefix, revision: fields('revision'), drop_ended_leases: fields('ended') !== '' }
-    const next = buildAddress(prefix ? 'keys' : 'history', key)
+    const next = buildPageUrl(prefix ? 'keys' : 'history', key)
     return preview({ title: `Restore revision ${revert.revision}`, name: key, edits: [{ revert }], next })
   }
   return (
     <FormDialog title="Restore" action="Preview" work={work}>
       <p>
-        Put <Selected selection={selection} /> back to an earlier revision. This is a new write, so the history stays.
+        Put <SelectionText selection={selection} /> back to an earlier revision. This is a new write, so the history
+        stays.
       </p>
       {revision === undefined && <Timeline revision={chosen} onChange={setChosen} />}
       <Field label="Revision" name="revision" type="number" initial={chosen} required />
-      <Check name="ended">Also restore keys whose lease has ended, without a lease</Check>
+      <Checkbox name="ended">Also restore keys whose lease has ended, without a lease</Checkbox>
     </FormDialog>
   )
 }
@@ -58,17 +59,17 @@ export function RestorePoint({ prefix, revision }: { prefix: Bytes; revision: nu
 
 export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' | 'Rename' }) {
   const { key, prefix } = selection
-  const work = (fields: Fields) => {
+  const work = (fields: FormValues) => {
     const to = parseEscaped(fields('to'))
     const move = { from: btoa(key), to: btoa(to), prefix }
-    const next = prefix ? buildAddress('keys', to.slice(0, to.lastIndexOf('/') + 1)) : keyAddress(to)
+    const next = prefix ? buildPageUrl('keys', to.slice(0, to.lastIndexOf('/') + 1)) : keyUrl(to)
     if (verb === 'Copy') return preview({ title: verb, name: to, edits: [{ copy: move }], next })
     return preview({ title: verb, name: key, edits: [{ rename: move }], next })
   }
   return (
     <FormDialog title={verb} action="Preview" work={work}>
       <p>
-        {verb} <Selected selection={selection} />.
+        {verb} <SelectionText selection={selection} />.
       </p>
       <Field label={prefix ? 'New prefix' : 'New key'} name="to" initial={escapeBytes(key)} required />
     </FormDialog>
@@ -85,7 +86,7 @@ export function Delete({ selection }: { selection: Selection }) {
     )
   const { kvs, count, revision, more } = load.value
   const work = async () => {
-    if (await deleteUnchanged(selection, revision))
+    if (await deleteIfUnchanged(selection, revision))
       return `Deleted. The previous contents are still available at revision ${revision}.`
     throw new Error(
       'Nothing was deleted, because these keys changed in the meantime. Check the list, then delete again.',
@@ -93,9 +94,9 @@ export function Delete({ selection }: { selection: Selection }) {
   }
   return (
     <FormDialog
-      title={`Delete ${counted(count, 'key')}`}
+      title={`Delete ${formatQuantity(count, 'key')}`}
       action="Delete"
-      confirm={nameToType(selection.key)}
+      confirm={confirmationText(selection.key)}
       work={work}
     >
       <Table
@@ -104,7 +105,7 @@ export function Delete({ selection }: { selection: Selection }) {
         empty="There are no keys here."
         columns={{ Key: ({ key }) => <KeyText bytes={key} /> }}
       />
-      {more && <p>And {counted(count - kvs.length, 'more key')}.</p>}
+      {more && <p>And {formatQuantity(count - kvs.length, 'more key')}.</p>}
       <p class="muted">Deleted keys can be restored until the next compaction.</p>
     </FormDialog>
   )

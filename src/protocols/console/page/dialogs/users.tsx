@@ -5,9 +5,9 @@ import type { Base64 } from '../../messages.ts'
 import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'
 import { loadSession } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
-import { Check, Field, type Fields, Select } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
 import { KeyText } from '../ui/parts.tsx'
-import { Selected } from './selection.tsx'
+import { SelectionText } from './selection.tsx'
 
 const accesses = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const
 
@@ -24,7 +24,7 @@ export function PermissionText({ permission }: { permission: Permission }) {
     <span>
       <b>{accesses[permission.permType ?? 'READ']}</b>{' '}
       {end === '' || end === prefixEnd(key) ? (
-        <Selected selection={{ key, prefix: end !== '' }} />
+        <SelectionText selection={{ key, prefix: end !== '' }} />
       ) : (
         <>
           from <KeyText bytes={key} /> up to {end === openEnd ? 'the end' : <KeyText bytes={end} />}
@@ -35,8 +35,8 @@ export function PermissionText({ permission }: { permission: Permission }) {
 }
 
 /** Creates a dialog action that makes one call to the Auth service. */
-function change(path: string, request: (fields: Fields) => object, done: string) {
-  return (fields: Fields) => etcd(`auth/${path}`, request(fields)).then(() => done)
+function change(path: string, request: (fields: FormValues) => object, done: string) {
+  return (fields: FormValues) => etcd(`auth/${path}`, request(fields)).then(() => done)
 }
 
 function PasswordFields({ required }: { required: boolean }) {
@@ -48,13 +48,13 @@ function PasswordFields({ required }: { required: boolean }) {
   )
 }
 
-function passwordOf(fields: Fields): string {
+function passwordOf(fields: FormValues): string {
   if (fields('password') !== fields('again')) throw new Error('The two passwords differ. Type them again.')
   return fields('password')
 }
 
 export function AddUser() {
-  const request = (fields: Fields) => {
+  const request = (fields: FormValues) => {
     const password = passwordOf(fields)
     return { name: fields('name'), password, options: { no_password: password === '' } }
   }
@@ -136,7 +136,7 @@ export function DeleteRole({ role }: { role: string }) {
 }
 
 export function GrantPermission({ role }: { role: string }) {
-  const request = (fields: Fields) => {
+  const request = (fields: FormValues) => {
     const keys = toKeyRange({ key: parseEscaped(fields('key')), prefix: fields('prefix') !== '' })
     return { name: role, perm: { permType: fields('access'), ...keys } }
   }
@@ -148,9 +148,9 @@ export function GrantPermission({ role }: { role: string }) {
     >
       <Select label="Access" name="access" options={accesses} />
       <Field label="Key" name="key" placeholder="all keys" />
-      <Check name="prefix" initial>
+      <Checkbox name="prefix" initial>
         As a prefix
-      </Check>
+      </Checkbox>
     </FormDialog>
   )
 }

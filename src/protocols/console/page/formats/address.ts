@@ -1,7 +1,7 @@
 /** The URL fragment, such as `#/keys/app/db?rev=7`. It holds everything needed to share the current screen. */
 import { type Bytes, encodeText, hexOf } from '../../../../tools/key-files/bytes.ts'
 
-export interface Address {
+export interface PageLocation {
   readonly screen: string
   /** A key or a prefix. */
   readonly path: Bytes
@@ -9,13 +9,13 @@ export interface Address {
 }
 export type Query = Readonly<Record<string, string | number | undefined>>
 
-export function buildAddress(screen: string, path: Bytes = '', query: Query = {}): string {
+export function buildPageUrl(screen: string, path: Bytes = '', query: Query = {}): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
   const search = new URLSearchParams(given.map(([name, value]): [string, string] => [name, String(value)])).toString()
   return `#/${screen}/${path.replace(/[^\w/.~-]/g, (byte) => `%${hexOf(byte)}`)}${search && `?${search}`}`
 }
 
-export function parseAddress(hash: string): Address {
+export function parsePageUrl(hash: string): PageLocation {
   const [, screen = '', path = '', search = ''] = /^#\/([^/?]*)\/?([^?]*)(.*)$/s.exec(hash) ?? []
   return {
     screen: screen || 'cluster',

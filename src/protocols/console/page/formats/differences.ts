@@ -9,7 +9,7 @@ export interface Row {
   readonly left: Line | undefined
   readonly right: Line | undefined
 }
-export interface Piece {
+export interface DiffSegment {
   readonly text: string
   readonly changed: boolean
 }
@@ -51,7 +51,7 @@ export function sideBySide(before: string, after: string): Row[] {
 }
 
 /** Splits `text` into pieces and marks those that `other` lacks. */
-export function changedWords(text: string, other: string): Piece[] {
+export function changedWords(text: string, other: string): DiffSegment[] {
   const changes = diffWordsWithSpace(text, other, { maxEditLength: wordEditsMax })
   if (changes === undefined) return [{ text, changed: true }]
   return changes.filter(({ added }) => !added).map(({ value, removed }) => ({ text: value, changed: removed }))

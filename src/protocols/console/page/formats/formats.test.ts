@@ -6,7 +6,7 @@ import { parse } from 'yaml'
 import { encodeText, escapeBytes, fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
 import type { ClusterMember } from '../../messages.ts'
-import { buildAddress, parseAddress } from './address.ts'
+import { buildPageUrl, parsePageUrl } from './address.ts'
 import { decodeCbor } from './cbor.ts'
 import { diagnose } from './diagnosis.ts'
 import { changedWords, sideBySide } from './differences.ts'
@@ -14,7 +14,7 @@ import { describeError } from './errors.ts'
 import { compactJson, prettyJson } from './json.ts'
 import { describeRevision, listTimeShortcuts } from './moments.ts'
 import { fillGaps, splitAtGaps, valueAt } from './series.ts'
-import { formatMoment } from './units.ts'
+import { formatTimestamp } from './units.ts'
 import { describeKubernetesValue, listViews, renderView } from './views.ts'
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) })
@@ -58,7 +58,7 @@ test('any bytes round-trip through the screen and the address, and give a safe f
   fc.assert(
     fc.property(anyBytes, fc.boolean(), (bytes, multiline) => {
       assert.equal(parseEscaped(escapeBytes(bytes, { multiline })), bytes)
-      assert.equal(parseAddress(new URL(buildAddress('keys', bytes, { rev: 7 }), 'http://localhost').hash).path, bytes)
+      assert.equal(parsePageUrl(new URL(buildPageUrl('keys', bytes, { rev: 7 }), 'http://localhost').hash).path, bytes)
       assert.match(fileName(bytes, 'json'), /^keelson[\w-]*\.json$/)
     }),
     { numRuns: 1000 },
@@ -137,9 +137,9 @@ test('a step back in time picks a revision that existed then, and is not offered
     { name: '1 min ago', revision: 30 },
     { name: '10 min ago', revision: 20 },
   ])
-  assert.equal(describeRevision(timeline, 21), `Revision 21, ≈ ${formatMoment(91 * 60_000)}`)
+  assert.equal(describeRevision(timeline, 21), `Revision 21, ≈ ${formatTimestamp(91 * 60_000)}`)
   assert.equal(describeRevision(timeline, 42), 'Revision 42')
-  assert.equal(describeRevision(timeline, 3), `Revision 3, before ${formatMoment(0)}`)
+  assert.equal(describeRevision(timeline, 3), `Revision 3, before ${formatTimestamp(0)}`)
 })
 
 test('a chart has neither a line nor a value where samples are missing', () => {

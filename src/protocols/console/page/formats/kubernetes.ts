@@ -9,7 +9,7 @@ import { type Bytes, displayText, plainText } from '../../../../tools/key-files/
 import { kubernetesFields } from './generated/kubernetes-fields.ts'
 import { tryReadFields, type WireField, type WireValue } from './protobuf.ts'
 
-type Fields = Map<string | number, unknown>
+type DecodedFields = Map<string | number, unknown>
 type Parts = ReadonlyMap<number, WireValue>
 
 const magic = 'k8s\0'
@@ -55,7 +55,7 @@ function decodeValue(value: WireValue, type: string, depth: number): unknown {
   return wrappers[type]?.(new Map(fields)) ?? decodeMessage(fields, kubernetesFields[type] ?? '', depth + 1)
 }
 
-function decodeMap(entries: readonly WireValue[], type: string, depth: number): Fields {
+function decodeMap(entries: readonly WireValue[], type: string, depth: number): DecodedFields {
   return new Map(
     entries.map(partsOf).map((entry) => [textOf(entry.get(1)), decodeValue(entry.get(2) ?? '', type, depth)]),
   )
@@ -67,9 +67,9 @@ function groupByNumber(fields: readonly WireField[]): Map<number, WireValue[]> {
   return groups
 }
 
-function decodeMessage(fields: readonly WireField[], schema: string, depth: number): Fields {
+function decodeMessage(fields: readonly WireField[], schema: string, depth: number): DecodedFields {
   const rows = schema.split(' ')
-  const message: Fields = new Map()
+  const message: DecodedFields = new Map()
   for (const [number, values] of groupByNumber(fields)) {
     const [, name = number, type = '', label] = rows.find((row) => row.startsWith(`${number}:`))?.split(':') ?? []
     const all = label === 'map' ? [decodeMap(values, type, depth)] : values.map((one) => decodeValue(one, type, depth))
@@ -81,7 +81,7 @@ function decodeMessage(fields: readonly WireField[], schema: string, depth: numb
 }
 
 /** Returns the object's fields, or undefined if the value is not a protobuf Kubernetes object. */
-export function tryDecodeKubernetes(value: Bytes): Fields | undefined {
+export function tryDecodeKubernetes(value: Bytes): DecodedFields | undefined {
   if (!value.startsWith(magic)) return undefined
   const envelope = partsOf(value.slice(magic.length))
   const raw = envelope.get(2)

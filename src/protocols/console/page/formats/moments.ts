@@ -1,6 +1,6 @@
 /** Converts between revisions and times, using the member's samples. */
 import type { Timeline } from '../../messages.ts'
-import { formatMoment, formatSeconds } from './units.ts'
+import { formatSeconds, formatTimestamp } from './units.ts'
 
 const minutesBack = { '1 min ago': 1, '10 min ago': 10, '1 hour ago': 60, '1 day ago': 24 * 60 }
 
@@ -15,11 +15,11 @@ export function listTimeShortcuts({ marks, atMs, oldestRevision }: Timeline): { 
 export function describeRevision({ marks, atMs, revision: newest }: Timeline, revision: number): string {
   if (revision > newest) return `Revision ${revision}`
   const mark = marks.find((each) => each.revision >= revision)
-  return `Revision ${revision}, ${mark === marks[0] ? 'before' : '≈'} ${formatMoment(mark?.atMs ?? atMs)}`
+  return `Revision ${revision}, ${mark === marks[0] ? 'before' : '≈'} ${formatTimestamp(mark?.atMs ?? atMs)}`
 }
 
 /** @param timeMs the approximate time of a revision, or 0 if the revision predates the member's samples */
 export function describeTime(timeMs: number): string {
   if (timeMs === 0) return 'before this member started'
-  return `≈ ${formatMoment(timeMs)}, ${formatSeconds((Date.now() - timeMs) / 1000)} ago`
+  return `≈ ${formatTimestamp(timeMs)}, ${formatSeconds((Date.now() - timeMs) / 1000)} ago`
 }

@@ -12,7 +12,7 @@ export function formatRounded(value: number): string {
 }
 
 /** Formats a count with its noun: `1 key`, `2,000 keys`. */
-export function counted(count: number, noun: string): string {
+export function formatQuantity(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
@@ -39,7 +39,7 @@ export function formatClock(timeMs: number): string {
 }
 
 /** Formats the time, and includes the date unless it is today. */
-export function formatMoment(timeMs: number): string {
+export function formatTimestamp(timeMs: number): string {
   const date = new Date(timeMs)
   if (date.toDateString() === new Date().toDateString()) return formatClock(timeMs)
   return date.toLocaleString('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' })

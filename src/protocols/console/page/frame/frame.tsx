@@ -2,7 +2,7 @@
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
-import { parseAddress } from '../formats/address.ts'
+import { parsePageUrl } from '../formats/address.ts'
 import { loadHome } from '../server/home.ts'
 import { session } from '../server/requests.ts'
 import { useLoad } from '../ui/load.tsx'
@@ -10,11 +10,11 @@ import { Badge, Button, Empty, Failure } from '../ui/parts.tsx'
 import { Store, useStore } from '../ui/store.ts'
 import { onShortcut, showHelp } from './keyboard.tsx'
 import { Logout } from './login.tsx'
-import { homeStore, screens, startAddress } from './screens.ts'
+import { homeStore, screenStartUrl, screens } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
-const addressStore = new Store(parseAddress(location.hash))
-addEventListener('hashchange', () => addressStore.set(parseAddress(location.hash)))
+const addressStore = new Store(parsePageUrl(location.hash))
+addEventListener('hashchange', () => addressStore.set(parsePageUrl(location.hash)))
 addEventListener('keydown', onShortcut)
 
 function Sidebar({ current }: { current: string }) {
@@ -28,7 +28,7 @@ function Sidebar({ current }: { current: string }) {
         </p>
         <nav class="screens" aria-label="Screens">
           {screens.map(({ name, title, Icon }) => (
-            <a key={name} href={startAddress(name)} aria-current={name === current && 'page'}>
+            <a key={name} href={screenStartUrl(name)} aria-current={name === current && 'page'}>
               <Icon />
               {title}
             </a>
@@ -52,7 +52,7 @@ function useHome(): Error | undefined {
   const { value: home, error } = useLoad(loadHome, session().admin)
   useLayoutEffect(() => {
     homeStore.set(home)
-    if (home !== undefined && /^#?\/?$/.test(location.hash)) location.replace(startAddress('keys'))
+    if (home !== undefined && /^#?\/?$/.test(location.hash)) location.replace(screenStartUrl('keys'))
   }, [home])
   return error
 }

@@ -1,8 +1,8 @@
 /** Keyboard shortcuts and the help dialog that lists them. */
-import { buildAddress } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/address.ts'
 import { Dialog, openDialog } from '../ui/dialog.tsx'
 import { refresh } from '../ui/load.tsx'
-import { screens, startAddress } from './screens.ts'
+import { screenStartUrl, screens } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
 const shortcuts = [
@@ -13,14 +13,14 @@ const shortcuts = [
   ...screens.map(({ name, title, letter }) => ({
     keys: `g ${letter}`,
     does: `Go to ${title}`,
-    run: () => location.assign(startAddress(name)),
+    run: () => location.assign(screenStartUrl(name)),
   })),
 ]
 let previousKey = ''
 
 function focusSearch(): void {
   const field = document.querySelector<HTMLInputElement>('[name=q]')
-  if (field === null) location.assign(buildAddress('search'))
+  if (field === null) location.assign(buildPageUrl('search'))
   else field.focus()
 }
 

@@ -12,7 +12,7 @@ import {
   Weight,
   Wrench,
 } from 'lucide-preact'
-import { buildAddress } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/address.ts'
 import { ChangesScreen } from '../screens/changes.tsx'
 import { ClusterScreen } from '../screens/cluster.tsx'
 import { HistoryScreen } from '../screens/history.tsx'
@@ -25,7 +25,7 @@ import { UsersScreen } from '../screens/users.tsx'
 import { WatchScreen } from '../screens/watch.tsx'
 import { WeightScreen } from '../screens/weight.tsx'
 import type { Selection } from '../server/etcd.ts'
-import { folderAddress, keyAddress } from '../ui/parts.tsx'
+import { folderUrl, keyUrl } from '../ui/parts.tsx'
 import { Store } from '../ui/store.ts'
 
 export const screens = [
@@ -46,8 +46,8 @@ export const screens = [
 export const homeStore = new Store<Selection | undefined>(undefined)
 
 /** The URL that the menu opens for a screen. A restricted user starts at the keys that they may read. */
-export function startAddress(screen: string): string {
+export function screenStartUrl(screen: string): string {
   const home = homeStore.value
-  if (screen === 'keys' && home) return home.prefix ? folderAddress(home.key) : keyAddress(home.key)
-  return buildAddress(screen, home?.prefix && (screen === 'changes' || screen === 'watch') ? home.key : '')
+  if (screen === 'keys' && home) return home.prefix ? folderUrl(home.key) : keyUrl(home.key)
+  return buildPageUrl(screen, home?.prefix && (screen === 'changes' || screen === 'watch') ? home.key : '')
 }

@@ -3,14 +3,14 @@ import { RefreshCw, RotateCcw } from 'lucide-preact'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { RestorePoint } from '../dialogs/selection.tsx'
-import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
 import { describeTime } from '../formats/moments.ts'
-import { counted } from '../formats/units.ts'
+import { formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
-import { AddressForm, Field, Select } from '../ui/form.tsx'
+import { Field, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
 import { Button, Card, Heading, KeyText, WriteBadge } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -26,12 +26,12 @@ function ChangedKeys({ revision, keys, count }: ChangedRevision) {
       {keys.map(({ key, version }) => (
         <li key={key}>
           <WriteBadge version={int64ToNumber(version)} />{' '}
-          <a href={buildAddress('history', decodeBase64(key), { rev: revision })}>
+          <a href={buildPageUrl('history', decodeBase64(key), { rev: revision })}>
             <KeyText bytes={decodeBase64(key)} />
           </a>
         </li>
       ))}
-      {hidden > 0 && <li class="muted">and {counted(hidden, 'more key')}</li>}
+      {hidden > 0 && <li class="muted">and {formatQuantity(hidden, 'more key')}</li>}
     </ul>
   )
 }
@@ -46,9 +46,9 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
     ),
     Keys: (change: ChangedRevision) => <ChangedKeys {...change} />,
     Actions: ({ revision }: ChangedRevision) => (
-      <Action icon={RotateCcw} opens={<RestorePoint prefix={path} revision={int64ToNumber(revision) - 1} />}>
+      <DialogButton icon={RotateCcw} opens={<RestorePoint prefix={path} revision={int64ToNumber(revision) - 1} />}>
         Restore to before
-      </Action>
+      </DialogButton>
     ),
   }
   return (
@@ -56,7 +56,7 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
       <Table label="Changes" rows={revisions} columns={columns} empty="Nothing changed in this period." />
       {more && (
         <div class="more">
-          <a class="button" href={buildAddress('changes', path, { period, before: revisions.at(-1)?.revision })}>
+          <a class="button" href={buildPageUrl('changes', path, { period, before: revisions.at(-1)?.revision })}>
             Older changes
           </a>
         </div>
@@ -66,7 +66,7 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
   )
 }
 
-export function ChangesScreen({ path, query }: Address) {
+export function ChangesScreen({ path, query }: PageLocation) {
   const period = query.get('period') ?? 'hour'
   const seconds = periodSeconds.get(period)
   const request = { prefix: btoa(path), seconds, before: parseRevisionParam(query, 'before') }
@@ -78,14 +78,14 @@ export function ChangesScreen({ path, query }: Address) {
       <Heading title="Changes" about="What changed under a prefix, newest first. Times are approximate.">
         <Button icon={RefreshCw} label="Refresh" onClick={refresh} />
       </Heading>
-      <AddressForm
+      <NavigationForm
         action="Show"
-        to={(fields) => buildAddress('changes', parseEscaped(fields('path')), { period: fields('period') })}
+        to={(fields) => buildPageUrl('changes', parseEscaped(fields('path')), { period: fields('period') })}
       >
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Select label="Period" name="period" initial={period} options={periodNames} />
-      </AddressForm>
-      <Card title={<Breadcrumbs path={path} to={(prefix) => buildAddress('changes', prefix, { period })} />}>
+      </NavigationForm>
+      <Card title={<Breadcrumbs path={path} to={(prefix) => buildPageUrl('changes', prefix, { period })} />}>
         <Loaded load={load}>{(response) => <Revisions path={path} period={period} response={response} />}</Loaded>
       </Card>
     </>

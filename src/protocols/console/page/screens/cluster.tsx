@@ -1,7 +1,7 @@
 /** The cluster overview: findings, members and charts of the last hour. */
 import type { ComponentChildren } from 'preact'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
-import { type Address, buildAddress } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation } from '../formats/address.ts'
 import { findLag, normalLag } from '../formats/diagnosis.ts'
 import { formatClock, formatCount, formatMs, formatSeconds, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
@@ -66,7 +66,7 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
         Member: (member) => (
           <div title={member.clientUrls.join('\n')}>
             <span class={`dot ${seriesClass(members.indexOf(member))}`} />{' '}
-            <a href={buildAddress('cluster', member.id)}>
+            <a href={buildPageUrl('cluster', member.id)}>
               <b>{member.name || 'not started'}</b>
             </a>
             <small>{member.id}</small>
@@ -152,7 +152,7 @@ function Overview(cluster: ClusterUpdate) {
 }
 
 /** The URL may select one member by its ID or name. */
-export function ClusterScreen({ path }: Address) {
+export function ClusterScreen({ path }: PageLocation) {
   const { cluster, error } = useCluster()
   const member = path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === path)
   const about = member ? `ID ${member.id} · ${member.peerUrls.join(', ')}` : cluster && `ID ${cluster.clusterId}`

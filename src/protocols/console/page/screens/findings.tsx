@@ -3,7 +3,7 @@
  * collapsed.
  */
 import type { ClusterFinding } from '../../messages.ts'
-import { counted } from '../formats/units.ts'
+import { formatQuantity } from '../formats/units.ts'
 import { Notice, type Tone } from '../ui/parts.tsx'
 
 function sentenceOf({ member, finding }: ClusterFinding): string {
@@ -37,7 +37,8 @@ export function Findings({ findings }: { findings: readonly ClusterFinding[] }) 
       <Notice tone={passed.length + notes.length === findings.length ? 'good' : 'plain'}>
         <details>
           <summary>
-            {counted(passed.length, 'check')} passed{notes.length > 0 && `, ${counted(notes.length, 'note')}`}
+            {formatQuantity(passed.length, 'check')} passed
+            {notes.length > 0 && `, ${formatQuantity(notes.length, 'note')}`}
           </summary>
           {[...notes, ...passed].map((one, i) => (
             <p key={i}>

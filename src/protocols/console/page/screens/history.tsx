@@ -6,13 +6,13 @@ import { useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type HistoryResponse, type KeyRevision, routes } from '../../messages.ts'
 import { Restore } from '../dialogs/selection.tsx'
-import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
-import { formatMoment } from '../formats/units.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
+import { formatTimestamp } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { Comparison, type Side } from '../ui/comparison.tsx'
-import { AddressForm, Field } from '../ui/form.tsx'
+import { Field, NavigationForm } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Button, Card, Empty, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
 import { Value } from '../ui/value.tsx'
@@ -29,12 +29,12 @@ async function changeAt(
 
 function Entry({ path, change, shown }: { path: Bytes; change: KeyRevision; shown: string | undefined }) {
   const revision = change.mod_revision
-  const compare = () => location.assign(buildAddress('history', path, { rev: shown, base: revision }))
+  const compare = () => location.assign(buildPageUrl('history', path, { rev: shown, base: revision }))
   return (
     <li class="item">
-      <a href={buildAddress('history', path, { rev: revision })} aria-current={revision === shown}>
+      <a href={buildPageUrl('history', path, { rev: revision })} aria-current={revision === shown}>
         <b>{revision}</b> <WriteBadge version={int64ToNumber(change.version)} />
-        <small>{change.time_ms && `≈ ${formatMoment(int64ToNumber(change.time_ms))}`}</small>
+        <small>{change.time_ms && `≈ ${formatTimestamp(int64ToNumber(change.time_ms))}`}</small>
       </a>
       <Button kind="quiet" icon={GitCompareArrows} label={`Compare with revision ${revision}`} onClick={compare} />
     </li>
@@ -77,7 +77,7 @@ function sideOf(change: KeyRevision): Side {
   }
 }
 
-async function loadChanges({ path, query }: Address, signal: AbortSignal) {
+async function loadChanges({ path, query }: PageLocation, signal: AbortSignal) {
   const { revisions, compact_revision } = await call<HistoryResponse>(
     routes.history,
     { key: btoa(path), limit: 1 },
@@ -90,7 +90,7 @@ async function loadChanges({ path, query }: Address, signal: AbortSignal) {
   return { newest, shown, base, compacted: int64ToNumber(compact_revision) }
 }
 
-function KeyHistory(address: Address) {
+function KeyHistory(address: PageLocation) {
   const { path, query } = address
   const load = useLoad((signal) => loadChanges(address, signal), [path, String(query)])
   const restore = (change: KeyRevision | undefined) => {
@@ -98,9 +98,9 @@ function KeyHistory(address: Address) {
     // The oldest value that survived a compaction is readable only at the compaction revision.
     const revision = Math.max(int64ToNumber(change.mod_revision), load.value?.compacted ?? 0)
     return (
-      <Action icon={RotateCcw} opens={<Restore selection={{ key: path, prefix: false }} revision={revision} />}>
+      <DialogButton icon={RotateCcw} opens={<Restore selection={{ key: path, prefix: false }} revision={revision} />}>
         Restore revision {change.mod_revision}
-      </Action>
+      </DialogButton>
     )
   }
   return (
@@ -122,20 +122,20 @@ function KeyHistory(address: Address) {
   )
 }
 
-export function HistoryScreen(address: Address) {
+export function HistoryScreen(address: PageLocation) {
   return (
     <>
       <Heading
         title="History"
         about="Every revision of a key since the last compaction, even if the key was deleted."
       />
-      <AddressForm action="Show" to={(fields) => buildAddress('history', parseEscaped(fields('path')))}>
+      <NavigationForm action="Show" to={(fields) => buildPageUrl('history', parseEscaped(fields('path')))}>
         <Field label="Key" name="path" initial={escapeBytes(address.path)} required />
-      </AddressForm>
+      </NavigationForm>
       {address.path === '' ? (
         <Empty icon={History}>
-          Name a key, or find it in <a href={buildAddress('keys', '', { deleted: 'on' })}>the tree with deleted keys</a>
-          . A whole prefix is restored from <a href={buildAddress('changes')}>its changes</a>.
+          Name a key, or find it in <a href={buildPageUrl('keys', '', { deleted: 'on' })}>the tree with deleted keys</a>
+          . A whole prefix is restored from <a href={buildPageUrl('changes')}>its changes</a>.
         </Empty>
       ) : (
         <KeyHistory {...address} />

@@ -23,24 +23,24 @@ import { routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { Editor } from '../dialogs/editor.tsx'
 import { Export, Import } from '../dialogs/files.tsx'
 import { Delete, Move, Restore } from '../dialogs/selection.tsx'
-import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
 import { isPermissionDenied } from '../formats/errors.ts'
-import { counted, formatSize } from '../formats/units.ts'
+import { formatQuantity, formatSize } from '../formats/units.ts'
 import { int64ToNumber, type KeyValue, range, type Selection } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
 import { CopyButton } from '../ui/clipboard.tsx'
 import { openDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
-import { AddressForm, Check, Field, type Fields } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues, NavigationForm } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
 import { Badge, Button, Card, type ChildrenProps, Empty, Facts, Heading, KeyText, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
 import { Value } from '../ui/value.tsx'
 import { LeaseLink, LeaseWithTime } from './leases.tsx'
-import { addressFrom, entryAddress, entryName, type Place, Tree, useFolder } from './tree.tsx'
+import { entryName, entryUrl, Tree, type TreeLocation, urlAtSameRevision, useFolder } from './tree.tsx'
 
 function Actions({
   selection,
@@ -52,13 +52,13 @@ function Actions({
     <div class="row actions">
       {children}
       {(isPast || selection.prefix) && (
-        <Action
+        <DialogButton
           kind={isPast ? 'primary' : 'quiet'}
           icon={RotateCcw}
           opens={<Restore selection={selection} revision={revision} />}
         >
           Restore
-        </Action>
+        </DialogButton>
       )}
       <Button
         kind="quiet"
@@ -69,15 +69,15 @@ function Actions({
       </Button>
       {!isPast && selection.key !== '' && (
         <>
-          <Action kind="quiet" icon={Copy} opens={<Move selection={selection} verb="Copy" />}>
+          <DialogButton kind="quiet" icon={Copy} opens={<Move selection={selection} verb="Copy" />}>
             Copy
-          </Action>
-          <Action kind="quiet" icon={TextCursorInput} opens={<Move selection={selection} verb="Rename" />}>
+          </DialogButton>
+          <DialogButton kind="quiet" icon={TextCursorInput} opens={<Move selection={selection} verb="Rename" />}>
             Rename
-          </Action>
-          <Action kind="quiet" icon={Trash2} opens={<Delete selection={selection} />}>
+          </DialogButton>
+          <DialogButton kind="quiet" icon={Trash2} opens={<Delete selection={selection} />}>
             Delete
-          </Action>
+          </DialogButton>
         </>
       )}
     </div>
@@ -86,14 +86,14 @@ function Actions({
 
 function sizeOf({ deleted, folder, keys, bytes }: TreeEntry) {
   if (deleted) return <Badge tone="bad">deleted</Badge>
-  return folder ? keys && counted(int64ToNumber(keys), 'key') : formatSize(int64ToNumber(bytes))
+  return folder ? keys && formatQuantity(int64ToNumber(keys), 'key') : formatSize(int64ToNumber(bytes))
 }
 
-function FolderPanel({ place, from }: { place: Place; from: string | undefined }) {
+function FolderPanel({ place, from }: { place: TreeLocation; from: string | undefined }) {
   const { path, revision } = place
   const columns = {
     Name: (entry: TreeEntry) => (
-      <a href={entryAddress(place, entry)}>
+      <a href={entryUrl(place, entry)}>
         {entry.folder ? <Folder /> : <FileText />} <KeyText bytes={entryName(entry, path)} />
       </a>
     ),
@@ -104,13 +104,13 @@ function FolderPanel({ place, from }: { place: Place; from: string | undefined }
   return (
     <>
       <Actions selection={{ key: path, prefix: true }} revision={revision}>
-        <a class="button quiet" href={buildAddress('search', path)}>
+        <a class="button quiet" href={buildPageUrl('search', path)}>
           <Search /> Search
         </a>
-        <a class="button quiet" href={buildAddress('changes', path)}>
+        <a class="button quiet" href={buildPageUrl('changes', path)}>
           <FileClock /> Changes
         </a>
-        <a class="button quiet" href={buildAddress('watch', path)}>
+        <a class="button quiet" href={buildPageUrl('watch', path)}>
           <Radio /> Watch
         </a>
       </Actions>
@@ -120,7 +120,7 @@ function FolderPanel({ place, from }: { place: Place; from: string | undefined }
             <Table label="Folder" rows={entries} empty="There are no keys here." columns={columns} />
             {next && (
               <div class="more">
-                <a class="button" href={addressFrom(place, path, { from: next })}>
+                <a class="button" href={urlAtSameRevision(place, path, { from: next })}>
                   Next page
                 </a>
               </div>
@@ -144,11 +144,11 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
     <>
       <Actions selection={{ key: kv.key, prefix: false }} revision={revision}>
         {revision === undefined && (
-          <Action icon={Pencil} opens={<Editor kv={kv} />}>
+          <DialogButton icon={Pencil} opens={<Editor kv={kv} />}>
             Edit
-          </Action>
+          </DialogButton>
         )}
-        <a class="button quiet" href={buildAddress('history', kv.key)}>
+        <a class="button quiet" href={buildPageUrl('history', kv.key)}>
           <History /> History
         </a>
       </Actions>
@@ -170,7 +170,7 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
  * `a/` is denied the key `a`.
  */
 async function loadKey(
-  { path, revision, deleted }: Place,
+  { path, revision, deleted }: TreeLocation,
   signal: AbortSignal,
 ): Promise<{ kv?: KeyValue; isFolder?: boolean }> {
   const checkFolder = async () => {
@@ -186,16 +186,16 @@ async function loadKey(
   }
 }
 
-function KeyPanel(place: Place) {
+function KeyPanel(place: TreeLocation) {
   const { path, revision } = place
   const load = useLoad((signal) => loadKey(place, signal), place)
   useLayoutEffect(() => {
-    if (load.value?.isFolder) location.replace(addressFrom(place, `${path}/`))
+    if (load.value?.isFolder) location.replace(urlAtSameRevision(place, `${path}/`))
   }, [load.value])
   const missing = (
     <Empty icon={FileQuestionMark}>
-      There is no such key. Look at <a href={buildAddress('history', path)}>its history</a>, or at{' '}
-      <a href={addressFrom(place, path, { as: 'prefix' })}>the keys that begin with it</a>.
+      There is no such key. Look at <a href={buildPageUrl('history', path)}>its history</a>, or at{' '}
+      <a href={urlAtSameRevision(place, path, { as: 'prefix' })}>the keys that begin with it</a>.
     </Empty>
   )
   return (
@@ -205,39 +205,39 @@ function KeyPanel(place: Place) {
   )
 }
 
-function addressOfForm(fields: Fields): string {
-  return buildAddress('keys', parseEscaped(fields('path')), { rev: fields('rev'), deleted: fields('deleted') })
+function addressOfForm(fields: FormValues): string {
+  return buildPageUrl('keys', parseEscaped(fields('path')), { rev: fields('rev'), deleted: fields('deleted') })
 }
 
-export function KeysScreen({ path, query }: Address) {
+export function KeysScreen({ path, query }: PageLocation) {
   const place = { path, revision: parseRevisionParam(query, 'rev'), deleted: query.has('deleted') }
   const folder = path.slice(0, path.lastIndexOf('/') + 1)
   const isFolder = query.has('as') ? query.get('as') === 'prefix' : path === folder
-  const addressAt = (rev: number | undefined) => addressFrom(place, path, { rev, as: query.get('as') ?? '' })
+  const addressAt = (rev: number | undefined) => urlAtSameRevision(place, path, { rev, as: query.get('as') ?? '' })
   return (
     <>
       <Heading title="Keys" about="Browse keys at the current revision or an earlier one.">
         <Button icon={RefreshCw} label="Refresh" onClick={refresh} />
-        <Action icon={Upload} opens={<Import />}>
+        <DialogButton icon={Upload} opens={<Import />}>
           Import
-        </Action>
-        <Action kind="primary" icon={Plus} opens={<Editor prefix={folder} />}>
+        </DialogButton>
+        <DialogButton kind="primary" icon={Plus} opens={<Editor prefix={folder} />}>
           New key
-        </Action>
+        </DialogButton>
       </Heading>
-      <AddressForm action="Go" to={addressOfForm}>
+      <NavigationForm action="Go" to={addressOfForm}>
         <Field label="Key or prefix" name="path" initial={escapeBytes(path)} />
         <Field label="At revision" name="rev" type="number" initial={place.revision} placeholder="now" />
-        <Check name="deleted" initial={place.deleted}>
+        <Checkbox name="deleted" initial={place.deleted}>
           Show deleted keys
-        </Check>
-      </AddressForm>
+        </Checkbox>
+      </NavigationForm>
       <Timeline key={path} revision={place.revision} onChange={(revision) => location.replace(addressAt(revision))} />
       {place.revision && (
         <Notice tone="warn">
           <p>
             You are looking at revision {place.revision}.{' '}
-            <a href={buildAddress('watch', path, { rev: place.revision + 1 })}>What has changed since</a> ·{' '}
+            <a href={buildPageUrl('watch', path, { rev: place.revision + 1 })}>What has changed since</a> ·{' '}
             <a href={addressAt(undefined)}>Back to now</a>
           </p>
         </Notice>
@@ -245,7 +245,7 @@ export function KeysScreen({ path, query }: Address) {
       <div class="split">
         <Tree {...place} />
         <Card
-          title={<Breadcrumbs path={path} to={(prefix) => addressFrom(place, prefix)} />}
+          title={<Breadcrumbs path={path} to={(prefix) => urlAtSameRevision(place, prefix)} />}
           actions={path !== '' && <CopyButton name={isFolder ? 'prefix' : 'key'} bytes={path} />}
         >
           {isFolder ? <FolderPanel place={place} from={query.get('from') ?? undefined} /> : <KeyPanel {...place} />}

@@ -1,13 +1,13 @@
 /** Lists leases with their remaining TTL and attached keys. The URL may select a single lease. */
 import { Plus } from 'lucide-preact'
 import type { Int64 } from '../../messages.ts'
-import { type Address, buildAddress } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation } from '../formats/address.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
-import { counted, formatSeconds } from '../formats/units.ts'
+import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeaseId } from '../server/etcd.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { FormDialog } from '../ui/dialog.tsx'
-import { Field, type Fields } from '../ui/form.tsx'
+import { Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Bar, Card, Facts, Heading, KeyLink, KeyText } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -35,7 +35,7 @@ export const hiddenKeysText = 'Hidden, because your roles do not cover all of th
 
 export function LeaseLink({ id }: { id: Int64 }) {
   return (
-    <a href={buildAddress('leases', formatLeaseId(id))}>
+    <a href={buildPageUrl('leases', formatLeaseId(id))}>
       <code>{formatLeaseId(id)}</code>
     </a>
   )
@@ -51,9 +51,9 @@ export function LeaseWithTime({ id }: { id: Int64 }) {
 }
 
 function Grant() {
-  const work = async (fields: Fields) => {
+  const work = async (fields: FormValues) => {
     const { ID } = await etcd<Lease>('lease/grant', { TTL: fields('ttl') })
-    location.assign(buildAddress('leases', formatLeaseId(ID)))
+    location.assign(buildPageUrl('leases', formatLeaseId(ID)))
     return `Granted lease ${formatLeaseId(ID)}.`
   }
   return (
@@ -94,14 +94,14 @@ const columns = {
   Keys: ({ keys = [] }: Lease) => (
     <>
       {keys[0] ? <KeyLink bytes={decodeBase64(keys[0])} /> : 'none'}
-      {keys.length > 1 && <small>and {counted(keys.length - 1, 'more key')}</small>}
+      {keys.length > 1 && <small>and {formatQuantity(keys.length - 1, 'more key')}</small>}
     </>
   ),
   Actions: ({ ID, TTL }: Lease) =>
     int64ToNumber(TTL) >= 0 && (
-      <Action kind="danger" opens={<Revoke id={ID} />}>
+      <DialogButton kind="danger" opens={<Revoke id={ID} />}>
         Revoke
-      </Action>
+      </DialogButton>
     ),
 }
 
@@ -120,10 +120,10 @@ function AllLeases({ from }: { from: string }) {
     <Loaded load={useLoad((signal) => loadPage(from, signal), from, pollMs)}>
       {({ rows, count, next }) => (
         <Card
-          title={counted(count, 'lease')}
+          title={formatQuantity(count, 'lease')}
           actions={
             next && (
-              <a class="button" href={buildAddress('leases', '', { from: next })}>
+              <a class="button" href={buildPageUrl('leases', '', { from: next })}>
                 Next page
               </a>
             )
@@ -154,13 +154,13 @@ function OneLease({ name }: { name: string }) {
   )
 }
 
-export function LeasesScreen({ path, query }: Address) {
+export function LeasesScreen({ path, query }: PageLocation) {
   return (
     <>
       <Heading title="Leases" about="When a lease expires or is revoked, its keys are deleted.">
-        <Action kind="primary" icon={Plus} opens={<Grant />}>
+        <DialogButton kind="primary" icon={Plus} opens={<Grant />}>
           New lease
-        </Action>
+        </DialogButton>
       </Heading>
       {path === '' ? <AllLeases from={query.get('from') ?? ''} /> : <OneLease name={path} />}
     </>

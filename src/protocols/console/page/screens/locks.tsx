@@ -2,16 +2,16 @@
 import { LockOpen } from 'lucide-preact'
 import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
-import { type Address, buildAddress } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation } from '../formats/address.ts'
 import { describeTime } from '../formats/moments.ts'
-import { counted, formatSeconds } from '../formats/units.ts'
+import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
-import { AddressForm, Field } from '../ui/form.tsx'
+import { DialogButton } from '../ui/action.tsx'
+import { Field, NavigationForm } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Empty, Facts, Heading, KeyLink, KeyText, Notice } from '../ui/parts.tsx'
-import { Table, useFirst } from '../ui/table.tsx'
+import { Table, useShowMore } from '../ui/table.tsx'
 import { hiddenKeysText, LeaseLink, loadLease, Revoke, timeLeft } from './leases.tsx'
 
 const pollMs = 3000
@@ -33,7 +33,9 @@ function Holder({ lock, claim }: { lock: LockQueue; claim: LockClaim }) {
                 <KeyLink bytes={decodeBase64(key)} />
               </li>
             ))}
-            {others.length > otherKeysShown && <li>and {counted(others.length - otherKeysShown, 'more key')}</li>}
+            {others.length > otherKeysShown && (
+              <li>and {formatQuantity(others.length - otherKeysShown, 'more key')}</li>
+            )}
           </ul>
         )
         const facts = {
@@ -76,9 +78,9 @@ function Queue({ lock }: { lock: LockQueue }) {
           ),
           ...(isElection && { Candidate: ({ value }: LockClaim) => <KeyText bytes={decodeBase64(value)} /> }),
           Actions: ({ lease }) => (
-            <Action kind="danger" opens={<Revoke id={lease} />}>
+            <DialogButton kind="danger" opens={<Revoke id={lease} />}>
               Revoke lease
-            </Action>
+            </DialogButton>
           ),
         }}
       />
@@ -86,15 +88,15 @@ function Queue({ lock }: { lock: LockQueue }) {
   )
 }
 
-export function LocksScreen({ path }: Address) {
+export function LocksScreen({ path }: PageLocation) {
   const load = useLoad((signal) => call<LocksResponse>(routes.locks, { prefix: btoa(path) }, signal), path, pollMs)
-  const [shown, more] = useFirst(load.value?.locks ?? [], locksShown)
+  const [shown, more] = useShowMore(load.value?.locks ?? [], locksShown)
   return (
     <>
       <Heading title="Locks and elections" about="Lock holders, election leaders and their waiters, in order." />
-      <AddressForm action="Show" to={(fields) => buildAddress('locks', parseEscaped(fields('path')))}>
+      <NavigationForm action="Show" to={(fields) => buildPageUrl('locks', parseEscaped(fields('path')))}>
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
-      </AddressForm>
+      </NavigationForm>
       {load.value?.more && <Notice tone="warn">The list is truncated. Enter a prefix to see the rest.</Notice>}
       <Loaded load={load}>
         {({ locks }) =>

@@ -1,8 +1,8 @@
 /** One member: how far it is behind the leader and why, its connections, and its recent events. */
 import type { ClusterMember, ClusterUpdate, MemberEvent, Replication } from '../../messages.ts'
-import { buildAddress } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/address.ts'
 import { diagnose, findLag, findRecentPeak, normalLag } from '../formats/diagnosis.ts'
-import { formatCount, formatMoment, formatMs, formatSize } from '../formats/units.ts'
+import { formatCount, formatMs, formatSize, formatTimestamp } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
 import { Badge, Bar, Card, Facts, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -41,7 +41,7 @@ function Peers({ cluster, member }: MemberProps) {
         rows={cluster.members.filter((peer) => peer !== member)}
         empty="This is the only member."
         columns={{
-          Peer: (peer) => <a href={buildAddress('cluster', peer.id)}>{memberName(peer)}</a>,
+          Peer: (peer) => <a href={buildPageUrl('cluster', peer.id)}>{memberName(peer)}</a>,
           Role: ({ role }) => role,
           'To the peer': (peer) => describeLink(findLink(member, peer)),
           'From the peer': (peer) => describeLink(findLink(peer, member)),
@@ -65,7 +65,7 @@ function Events({ cluster, member }: MemberProps) {
         rows={rows}
         empty="No events are known."
         columns={{
-          Time: ({ atMs }) => `≈ ${formatMoment(atMs)}`,
+          Time: ({ atMs }) => `≈ ${formatTimestamp(atMs)}`,
           Kind: ({ kind }) => <Badge>{kind}</Badge>,
           'Seen by': ({ source }) => memberName(source),
           Event: ({ text }) => text,

@@ -5,7 +5,7 @@ import { Compact, Defragment, Disarm, MoveLeader, Promote, Remove } from '../dia
 import { formatCount, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
 import { session } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { Badge, Card, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Role } from './cluster.tsx'
@@ -14,21 +14,21 @@ function memberActions(member: ClusterMember) {
   return (
     <>
       {member.role === 'follower' && (
-        <Action admin opens={<MoveLeader {...member} />}>
+        <DialogButton admin opens={<MoveLeader {...member} />}>
           Make leader
-        </Action>
+        </DialogButton>
       )}
       {member.role === 'learner' && (
-        <Action admin opens={<Promote {...member} />}>
+        <DialogButton admin opens={<Promote {...member} />}>
           Promote
-        </Action>
+        </DialogButton>
       )}
-      <Action admin opens={<Defragment {...member} />}>
+      <DialogButton admin opens={<Defragment {...member} />}>
         Defragment
-      </Action>
-      <Action admin kind="danger" opens={<Remove {...member} />}>
+      </DialogButton>
+      <DialogButton admin kind="danger" opens={<Remove {...member} />}>
         Remove
-      </Action>
+      </DialogButton>
     </>
   )
 }
@@ -68,9 +68,9 @@ function Operations({ members, alarms, revision, compactRevision }: ClusterUpdat
             Alarm: ({ alarm }) => <Badge tone="bad">{alarm}</Badge>,
             Member: ({ memberId }) => members.find(({ id }) => id === memberId)?.name ?? memberId,
             Actions: (alarm) => (
-              <Action admin opens={<Disarm {...alarm} />}>
+              <DialogButton admin opens={<Disarm {...alarm} />}>
                 Disarm
-              </Action>
+              </DialogButton>
             ),
           }}
         />
@@ -78,9 +78,9 @@ function Operations({ members, alarms, revision, compactRevision }: ClusterUpdat
       <Card
         title="Compaction"
         actions={
-          <Action admin kind="danger" opens={<Compact revision={revision} />}>
+          <DialogButton admin kind="danger" opens={<Compact revision={revision} />}>
             Compact
-          </Action>
+          </DialogButton>
         }
       >
         <p class="prose">

@@ -3,18 +3,18 @@ import { Search } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { escapeBytes, escapeName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { routes, type SearchMatch, type SearchResponse } from '../../messages.ts'
-import { type Address, buildAddress } from '../formats/address.ts'
-import { counted, formatCount } from '../formats/units.ts'
+import { buildPageUrl, type PageLocation } from '../formats/address.ts'
+import { formatCount, formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { stream } from '../server/requests.ts'
-import { AddressForm, Check, Field, type Fields, Select } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues, NavigationForm, Select } from '../ui/form.tsx'
 import { useRefreshCount } from '../ui/load.tsx'
 import { Badge, Bar, Button, Card, Empty, Failure, Heading, KeyLink, KeyText, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const matchesMax = 1000
 
-function requestOf({ path, query }: Address) {
+function requestOf({ path, query }: PageLocation) {
   return {
     pattern: query.get('q'),
     prefix: btoa(path),
@@ -26,7 +26,7 @@ function requestOf({ path, query }: Address) {
   }
 }
 
-function useSearch(address: Address) {
+function useSearch(address: PageLocation) {
   const controller = useMemo(() => new AbortController(), [])
   const [found, setFound] = useState<Partial<SearchResponse>>({})
   const [phase, setPhase] = useState<'Searching' | 'Searched' | 'Canceled after' | Error>('Searching')
@@ -50,7 +50,7 @@ function oneLine(text = ''): string {
 const columns = {
   Key: ({ key, deleted }: SearchMatch) =>
     deleted ? (
-      <a href={buildAddress('history', decodeBase64(key))}>
+      <a href={buildPageUrl('history', decodeBase64(key))}>
         <KeyText bytes={decodeBase64(key)} /> <Badge tone="bad">deleted</Badge>
       </a>
     ) : (
@@ -69,20 +69,20 @@ const columns = {
   Revision: (match: SearchMatch) => match.mod_revision,
 }
 
-function Results(address: Address) {
+function Results(address: PageLocation) {
   const { matches = [], scanned, total, more, phase, cancel } = useSearch(address)
   const running = phase === 'Searching'
   const progress = typeof phase === 'string' && (
     <>
       <span class="muted" aria-live="polite" aria-busy={running}>
-        {phase} {counted(int64ToNumber(scanned), 'key')}
+        {phase} {formatQuantity(int64ToNumber(scanned), 'key')}
       </span>
       {running && <Bar part={int64ToNumber(scanned)} whole={int64ToNumber(total)} />}
       {running && <Button onClick={cancel}>Cancel</Button>}
     </>
   )
   return (
-    <Card title={counted(matches.length, 'result')} actions={progress}>
+    <Card title={formatQuantity(matches.length, 'result')} actions={progress}>
       {phase instanceof Error && <Failure error={phase} />}
       {more && (
         <Notice tone="warn">
@@ -99,19 +99,19 @@ function Results(address: Address) {
   )
 }
 
-function addressOfForm(fields: Fields): string {
+function addressOfForm(fields: FormValues): string {
   const query = Object.fromEntries(['q', 'in', 'regex', 'case', 'deleted'].map((name) => [name, fields(name)]))
-  return buildAddress('search', parseEscaped(fields('path')), query)
+  return buildPageUrl('search', parseEscaped(fields('path')), query)
 }
 
-export function SearchScreen(address: Address) {
+export function SearchScreen(address: PageLocation) {
   const { path, query } = address
   const search = JSON.stringify([path, String(query), useRefreshCount()])
   useLayoutEffect(() => document.querySelector<HTMLElement>('[name=q]')?.focus(), [])
   return (
     <>
       <Heading title="Search" about="Search all keys and values on the server." />
-      <AddressForm action="Search" to={addressOfForm}>
+      <NavigationForm action="Search" to={addressOfForm}>
         <Field label="Pattern" name="q" initial={query.get('q')} required />
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Select
@@ -121,17 +121,17 @@ export function SearchScreen(address: Address) {
           options={{ '': 'Keys and values', keys: 'Keys', values: 'Values' }}
         />
         <div class="row options">
-          <Check name="regex" initial={query.has('regex')}>
+          <Checkbox name="regex" initial={query.has('regex')}>
             Regular expression
-          </Check>
-          <Check name="case" initial={query.has('case')}>
+          </Checkbox>
+          <Checkbox name="case" initial={query.has('case')}>
             Match case
-          </Check>
-          <Check name="deleted" initial={query.has('deleted')}>
+          </Checkbox>
+          <Checkbox name="deleted" initial={query.has('deleted')}>
             Names of deleted keys too
-          </Check>
+          </Checkbox>
         </div>
-      </AddressForm>
+      </NavigationForm>
       {query.has('q') ? (
         <Results key={search} {...address} />
       ) : (

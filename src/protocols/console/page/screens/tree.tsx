@@ -3,7 +3,7 @@ import { ChevronDown, FileText, FileX } from 'lucide-preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import { type Base64, routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
-import { buildAddress, type Query } from '../formats/address.ts'
+import { buildPageUrl, type Query } from '../formats/address.ts'
 import { formatCount } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
@@ -11,7 +11,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Button, KeyText } from '../ui/parts.tsx'
 
 /** The path and revision that the user is viewing. */
-export interface Place {
+export interface TreeLocation {
   readonly path: Bytes
   readonly revision: number | undefined
   /** Whether deleted keys are listed too. */
@@ -19,13 +19,13 @@ export interface Place {
 }
 
 /** The URL of another path at the same revision. */
-export function addressFrom({ revision, deleted }: Place, path: Bytes, query: Query = {}): string {
-  return buildAddress('keys', path, { rev: revision, deleted: deleted ? 'on' : '', ...query })
+export function urlAtSameRevision({ revision, deleted }: TreeLocation, path: Bytes, query: Query = {}): string {
+  return buildPageUrl('keys', path, { rev: revision, deleted: deleted ? 'on' : '', ...query })
 }
 
-export function entryAddress(place: Place, entry: TreeEntry): string {
+export function entryUrl(place: TreeLocation, entry: TreeEntry): string {
   const key = decodeBase64(entry.key)
-  return addressFrom(place, key, { as: !entry.folder && key.endsWith('/') ? 'key' : '' })
+  return urlAtSameRevision(place, key, { as: !entry.folder && key.endsWith('/') ? 'key' : '' })
 }
 
 /** A key that equals its folder's prefix is shown with its full name. */
@@ -33,12 +33,12 @@ export function entryName(entry: TreeEntry, prefix: Bytes): Bytes {
   return decodeBase64(entry.key).slice(prefix.length) || prefix
 }
 
-export function useFolder({ revision, deleted }: Place, prefix: Bytes, from: Base64 | undefined) {
+export function useFolder({ revision, deleted }: TreeLocation, prefix: Bytes, from: Base64 | undefined) {
   const request = { prefix: btoa(prefix), from, revision, deleted, limit: 100 }
   return useLoad((signal) => call<TreeResponse>(routes.tree, request, signal), request)
 }
 
-function Node({ place, prefix, entry }: { place: Place; prefix: Bytes; entry: TreeEntry }) {
+function Node({ place, prefix, entry }: { place: TreeLocation; prefix: Bytes; entry: TreeEntry }) {
   const key = decodeBase64(entry.key)
   const name = entryName(entry, prefix)
   const [open, setOpen] = useState(key === '/')
@@ -61,7 +61,7 @@ function Node({ place, prefix, entry }: { place: Place; prefix: Bytes; entry: Tr
             <ChevronDown />
           </button>
         )}
-        <a href={entryAddress(place, entry)} aria-current={key === place.path} onKeyDown={onKeyDown}>
+        <a href={entryUrl(place, entry)} aria-current={key === place.path} onKeyDown={onKeyDown}>
           {!entry.folder && (entry.deleted ? <FileX /> : <FileText />)}
           <KeyText bytes={name} />
           <small>{entry.deleted ? 'deleted' : entry.keys && formatCount(int64ToNumber(entry.keys))}</small>
@@ -72,7 +72,7 @@ function Node({ place, prefix, entry }: { place: Place; prefix: Bytes; entry: Tr
   )
 }
 
-function Level({ place, prefix, from }: { place: Place; prefix: Bytes; from?: Base64 }) {
+function Level({ place, prefix, from }: { place: TreeLocation; prefix: Bytes; from?: Base64 }) {
   const [more, setMore] = useState(false)
   return (
     <Loaded load={useFolder(place, prefix, from)}>
@@ -103,11 +103,11 @@ function moveFocus(event: KeyboardEvent): void {
   links[links.findIndex((link) => link.parentElement?.contains(document.activeElement)) + step]?.focus()
 }
 
-export function Tree(place: Place) {
+export function Tree(place: TreeLocation) {
   return (
     <nav class="card side-list" aria-label="Tree of keys" onKeyDown={moveFocus}>
       <div class="item">
-        <a href={addressFrom(place, '')} aria-current={place.path === ''}>
+        <a href={urlAtSameRevision(place, '')} aria-current={place.path === ''}>
           All keys
         </a>
       </div>

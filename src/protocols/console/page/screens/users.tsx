@@ -17,7 +17,7 @@ import {
 } from '../dialogs/users.tsx'
 import { etcd } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
-import { Action } from '../ui/action.tsx'
+import { DialogButton } from '../ui/action.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -38,7 +38,7 @@ function RolesOf({ name }: { name: string }) {
   const chip = (role: string) => (
     <span key={role} class="chip">
       {escapeName(role)}
-      <Action
+      <DialogButton
         admin
         kind="quiet"
         icon={X}
@@ -55,7 +55,7 @@ function PermissionsOf({ role }: { role: string }) {
   const chip = (permission: Permission, i: number) => (
     <span key={i} class="chip">
       <PermissionText permission={permission} />
-      <Action
+      <DialogButton
         admin
         kind="quiet"
         icon={X}
@@ -76,15 +76,15 @@ function Users({ users = [], roles = [] }: Lists) {
     Roles: (name: string) => <RolesOf name={name} />,
     Actions: (name: string) => (
       <>
-        <Action admin opens={<GrantRole user={name} roles={grantable} />}>
+        <DialogButton admin opens={<GrantRole user={name} roles={grantable} />}>
           Grant role
-        </Action>
-        <Action admin opens={<ChangePassword name={name} />}>
+        </DialogButton>
+        <DialogButton admin opens={<ChangePassword name={name} />}>
           Change password
-        </Action>
-        <Action admin kind="danger" opens={<DeleteUser name={name} />}>
+        </DialogButton>
+        <DialogButton admin kind="danger" opens={<DeleteUser name={name} />}>
           Delete
-        </Action>
+        </DialogButton>
       </>
     ),
   }
@@ -92,9 +92,9 @@ function Users({ users = [], roles = [] }: Lists) {
     <Card
       title="Users"
       actions={
-        <Action admin icon={Plus} opens={<AddUser />}>
+        <DialogButton admin icon={Plus} opens={<AddUser />}>
           New user
-        </Action>
+        </DialogButton>
       }
     >
       <Table label="Users" rows={users} columns={columns} empty="There are no users." />
@@ -109,13 +109,13 @@ function Roles({ roles = [] }: Lists) {
     Actions: (role: string) => (
       <>
         {role !== 'root' && (
-          <Action admin opens={<GrantPermission role={role} />}>
+          <DialogButton admin opens={<GrantPermission role={role} />}>
             Grant permission
-          </Action>
+          </DialogButton>
         )}
-        <Action admin kind="danger" opens={<DeleteRole role={role} />}>
+        <DialogButton admin kind="danger" opens={<DeleteRole role={role} />}>
           Delete
-        </Action>
+        </DialogButton>
       </>
     ),
   }
@@ -123,9 +123,9 @@ function Roles({ roles = [] }: Lists) {
     <Card
       title="Roles"
       actions={
-        <Action admin icon={Plus} opens={<AddRole />}>
+        <DialogButton admin icon={Plus} opens={<AddRole />}>
           New role
-        </Action>
+        </DialogButton>
       }
     >
       <Table label="Roles" rows={roles} columns={columns} empty="There are no roles." />
@@ -141,9 +141,9 @@ export function UsersScreen() {
         title="Users and roles"
         about={authEnabled ? 'Authentication is on.' : 'Authentication is off, so permissions are not checked.'}
       >
-        <Action admin opens={<SwitchAuthentication verb={authEnabled ? 'disable' : 'enable'} />}>
+        <DialogButton admin opens={<SwitchAuthentication verb={authEnabled ? 'disable' : 'enable'} />}>
           {authEnabled ? 'Disable' : 'Enable'} authentication
-        </Action>
+        </DialogButton>
       </Heading>
       <Loaded load={useLoad(loadNames, admin)}>
         {(lists) => (

@@ -2,10 +2,10 @@
 import { Pause, Play } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
-import { type Address, buildAddress, parseRevisionParam } from '../formats/address.ts'
-import { counted, formatClock } from '../formats/units.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
+import { formatClock, formatQuantity } from '../formats/units.ts'
 import { PrefixWatch, type SeenEvent } from '../server/watch.ts'
-import { AddressForm, Field } from '../ui/form.tsx'
+import { Field, NavigationForm } from '../ui/form.tsx'
 import { useRefreshCount } from '../ui/load.tsx'
 import { Badge, Button, Card, Excerpt, Failure, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -16,14 +16,14 @@ const redrawMs = 250
 const columns = {
   Received: ({ seenMs }: SeenEvent) => formatClock(seenMs),
   Revision: ({ key, modRevision }: SeenEvent) => (
-    <a href={buildAddress('history', key, { rev: modRevision })}>{modRevision}</a>
+    <a href={buildPageUrl('history', key, { rev: modRevision })}>{modRevision}</a>
   ),
   Event: ({ version }: SeenEvent) => <WriteBadge version={version} />,
   Key: ({ key }: SeenEvent) => <KeyLink bytes={key} />,
   Value: ({ value, size }: SeenEvent) => <Excerpt value={value} size={size} />,
 }
 
-function Events({ path, query }: Address) {
+function Events({ path, query }: PageLocation) {
   const watch = useMemo(() => new PrefixWatch(path, parseRevisionParam(query, 'rev')), [])
   const [paused, setPaused] = useState(false)
   const [, redrawIfNew] = useState('')
@@ -51,7 +51,7 @@ function Events({ path, query }: Address) {
     </>
   )
   return (
-    <Card title={counted(watch.count, 'event')} actions={actions}>
+    <Card title={formatQuantity(watch.count, 'event')} actions={actions}>
       <Failure error={watch.error} />
       <Table label="Events" rows={watch.events} columns={columns} empty="Nothing has changed yet." />
       {watch.count > watch.events.length && <p class="more muted">Only the newest {watch.events.length} are shown.</p>}
@@ -59,18 +59,18 @@ function Events({ path, query }: Address) {
   )
 }
 
-export function WatchScreen(address: Address) {
+export function WatchScreen(address: PageLocation) {
   const { path, query } = address
   return (
     <>
       <Heading title="Watch" about="Live changes under a prefix." />
-      <AddressForm
+      <NavigationForm
         action="Watch"
-        to={(fields) => buildAddress('watch', parseEscaped(fields('path')), { rev: fields('rev') })}
+        to={(fields) => buildPageUrl('watch', parseEscaped(fields('path')), { rev: fields('rev') })}
       >
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Field label="From revision" name="rev" type="number" initial={query.get('rev')} placeholder="now" />
-      </AddressForm>
+      </NavigationForm>
       <Events key={JSON.stringify([path, String(query), useRefreshCount()])} {...address} />
     </>
   )

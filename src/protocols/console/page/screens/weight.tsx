@@ -2,14 +2,14 @@
 
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { routes, type WeighResponse, type Weight } from '../../messages.ts'
-import { type Address, buildAddress, type Query } from '../formats/address.ts'
-import { formatCount, formatMoment, formatSize } from '../formats/units.ts'
+import { buildPageUrl, type PageLocation, type Query } from '../formats/address.ts'
+import { formatCount, formatSize, formatTimestamp } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
-import { AddressForm, Field, Select } from '../ui/form.tsx'
+import { Field, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Bar, Card, Choice, Facts, Heading, KeyText } from '../ui/parts.tsx'
+import { Bar, Card, Facts, Heading, KeyText, ToggleGroup } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const fieldOf = { Bytes: 'bytes', Keys: 'keys', Writes: 'writes', History: 'history_bytes' } as const
@@ -32,7 +32,7 @@ function Share({ part, whole }: { part: number; whole: number }) {
 }
 
 function Totals({ total, since_ms, since_revision }: WeighResponse) {
-  const since = since_ms ? formatMoment(int64ToNumber(since_ms)) : `revision ${int64ToNumber(since_revision)}`
+  const since = since_ms ? formatTimestamp(int64ToNumber(since_ms)) : `revision ${int64ToNumber(since_revision)}`
   const facts = {
     'Current keys and values': figures.Bytes(total),
     Keys: figures.Keys(total),
@@ -42,14 +42,14 @@ function Totals({ total, since_ms, since_revision }: WeighResponse) {
   return <Facts kind="tiles" facts={facts} />
 }
 
-export function WeightScreen({ path, query }: Address) {
+export function WeightScreen({ path, query }: PageLocation) {
   const order = orders.find((one) => one === query.get('by')) ?? 'Bytes'
   const hours = query.get('hours') ?? '1'
   const depth = query.get('depth') ?? 1
   const request = { prefix: btoa(path), depth, order: order.toUpperCase(), seconds: Number(hours) * 3600, limit: 100 }
   const load = useLoad((signal) => call<WeighResponse>(routes.weigh, request, signal), request)
   const to = (prefix: Bytes, changed: Query = {}) =>
-    buildAddress('weight', prefix, { ...Object.fromEntries(query), ...changed })
+    buildPageUrl('weight', prefix, { ...Object.fromEntries(query), ...changed })
   const columns = {
     Prefix: ({ prefix }: Weight) =>
       decodeBase64(prefix) === path ? (
@@ -63,15 +63,15 @@ export function WeightScreen({ path, query }: Address) {
       <Share part={int64ToNumber(weight[fieldOf[order]])} whole={int64ToNumber(load.value?.total[fieldOf[order]])} />
     ),
     ...figures,
-    Actions: ({ prefix }: Weight) => <a href={buildAddress('keys', decodeBase64(prefix), { as: 'prefix' })}>Browse</a>,
+    Actions: ({ prefix }: Weight) => <a href={buildPageUrl('keys', decodeBase64(prefix), { as: 'prefix' })}>Browse</a>,
   }
   const choice = (
-    <Choice label="Order" options={orders} value={order} onChange={(by) => location.assign(to(path, { by }))} />
+    <ToggleGroup label="Order" options={orders} value={order} onChange={(by) => location.assign(to(path, { by }))} />
   )
   return (
     <>
       <Heading title="Weight" about="Bytes, keys and writes by prefix." />
-      <AddressForm
+      <NavigationForm
         action="Weigh"
         to={(fields) => to(parseEscaped(fields('path')), { depth: fields('depth'), hours: fields('hours') })}
       >
@@ -83,7 +83,7 @@ export function WeightScreen({ path, query }: Address) {
           initial={hours}
           options={{ 0: 'all history', 1: 'the last hour', 6: 'the last 6 hours', 24: 'the last day' }}
         />
-      </AddressForm>
+      </NavigationForm>
       {load.value && <Totals {...load.value} />}
       <Card title={<Breadcrumbs path={path} to={to} />} actions={choice}>
         <Loaded load={load}>

@@ -116,7 +116,7 @@ export async function compareAndSet(pair: Pair & { lease: Int64 | undefined }, m
 }
 
 /** Deletes the selection, unless one of its keys was written after `revision`. */
-export async function deleteUnchanged(selection: Selection, revision: number): Promise<boolean> {
+export async function deleteIfUnchanged(selection: Selection, revision: number): Promise<boolean> {
   const { succeeded = false } = await etcd<TxnResponse>('kv/txn', {
     compare: [{ ...toKeyRange(selection), target: 'MOD', result: 'LESS', mod_revision: revision + 1 }],
     success: [{ request_delete_range: toKeyRange(selection) }],

@@ -7,7 +7,7 @@ import { Button, type ButtonProps } from './parts.tsx'
  * A button that opens a dialog for making a change. It is hidden in a read-only console. If `admin` is set, it is also
  * hidden from users without the root role.
  */
-export function Action({
+export function DialogButton({
   opens,
   admin = false,
   ...button

@@ -3,10 +3,10 @@ import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { changedWords, differs, type Line, type Row, sideBySide } from '../formats/differences.ts'
-import { counted } from '../formats/units.ts'
+import { formatQuantity } from '../formats/units.ts'
 import { renderView } from '../formats/views.ts'
 import { Button } from './parts.tsx'
-import { Scroll, useFirst } from './table.tsx'
+import { Scroll, useShowMore } from './table.tsx'
 import { LongLine, lineLengthShown, useView } from './value.tsx'
 
 export interface Side {
@@ -37,7 +37,7 @@ function isNearChange(rows: readonly Row[], at: number): boolean {
 
 function summaryOf(rows: readonly Row[], sameBytes: boolean): string {
   const count = rows.filter(differs).length
-  if (count > 0) return `${counted(count, 'line')} changed`
+  if (count > 0) return `${formatQuantity(count, 'line')} changed`
   return sameBytes ? 'The values are the same' : 'The bytes differ, but not in this view'
 }
 
@@ -49,14 +49,14 @@ export function Comparison({ before, after }: { before: Side; after: Side }) {
   )
   const [whole, setWhole] = useState(false)
   const wanted = useMemo(() => [...rows.entries()].filter(([at]) => whole || isNearChange(rows, at)), [rows, whole])
-  const [shown, more] = useFirst(wanted, 300)
+  const [shown, more] = useShowMore(wanted, 300)
   return (
     <div class="viewer">
       <div class="row spread">
         {choice}
         {wanted.length < rows.length && (
           <Button kind="quiet" onClick={() => setWhole(true)}>
-            Show {counted(rows.length - wanted.length, 'unchanged line')}
+            Show {formatQuantity(rows.length - wanted.length, 'unchanged line')}
           </Button>
         )}
         <span class="muted">{summaryOf(rows, before.value === after.value)}</span>

@@ -2,7 +2,7 @@
 import { CircleCheck, X } from 'lucide-preact'
 import { Fragment, type VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { type Fields, useSubmit } from './form.tsx'
+import { type FormValues, useSubmit } from './form.tsx'
 import { refresh } from './load.tsx'
 import { Button, type ChildrenProps, Failure } from './parts.tsx'
 import { Store, useStore } from './store.ts'
@@ -79,7 +79,7 @@ interface FormDialogProps extends DialogProps {
   /** For destructive actions: the name that the user must type to confirm. */
   readonly confirm?: string | undefined
   /** Resolves to a success message, the next dialog, or undefined to stay open. */
-  readonly work: (fields: Fields) => Promise<string | VNode | undefined>
+  readonly work: (fields: FormValues) => Promise<string | VNode | undefined>
 }
 
 export function FormDialog({ action, confirm, work, children, mayClose = () => true, ...dialog }: FormDialogProps) {

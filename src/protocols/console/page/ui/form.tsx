@@ -4,7 +4,7 @@ import { refresh } from './load.tsx'
 import type { ChildrenProps } from './parts.tsx'
 
 /** Returns a field's value by name. An unchecked checkbox gives ''. */
-export type Fields = (name: string) => string
+export type FormValues = (name: string) => string
 
 interface FieldProps {
   readonly label: string
@@ -64,7 +64,7 @@ export function Select(props: {
   )
 }
 
-export function Check({ name, initial = false, children }: ChildrenProps & { name: string; initial?: boolean }) {
+export function Checkbox({ name, initial = false, children }: ChildrenProps & { name: string; initial?: boolean }) {
   const [checked, setChecked] = useInput(initial)
   return (
     <label class="check">
@@ -74,7 +74,7 @@ export function Check({ name, initial = false, children }: ChildrenProps & { nam
   )
 }
 
-export function useSubmit(work: (fields: Fields) => unknown) {
+export function useSubmit(work: (fields: FormValues) => unknown) {
   const [state, setState] = useState<{ busy: boolean; error?: Error }>({ busy: false })
   const onSubmit = (event: Event): void => {
     event.preventDefault()
@@ -90,11 +90,11 @@ export function useSubmit(work: (fields: Fields) => unknown) {
 }
 
 /** A row of fields whose values are stored in the URL. Checkboxes and selects submit immediately. */
-export function AddressForm({
+export function NavigationForm({
   action,
   to,
   children,
-}: ChildrenProps & { action: string; to: (fields: Fields) => string }) {
+}: ChildrenProps & { action: string; to: (fields: FormValues) => string }) {
   const { onSubmit } = useSubmit((fields) => (to(fields) === location.hash ? refresh() : location.assign(to(fields))))
   const onChange = (event: Event) => {
     const form = event.currentTarget as HTMLFormElement

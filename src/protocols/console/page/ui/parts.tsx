@@ -2,7 +2,7 @@
 import { CircleAlert, CircleCheck, Info, type LucideIcon, TriangleAlert } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
-import { buildAddress } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/address.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { formatSize } from '../formats/units.ts'
 
@@ -81,7 +81,7 @@ export function Failure({ error }: { error: Error | undefined }) {
         {describeError(error.message)}
         {isPermissionDenied(error) && (
           <p>
-            See <a href={buildAddress('users')}>what your roles allow</a>.
+            See <a href={buildPageUrl('users')}>what your roles allow</a>.
           </p>
         )}
       </Notice>
@@ -121,7 +121,7 @@ export function Facts({
 }
 
 /** A group of mutually exclusive buttons. */
-export function Choice<T extends string>(props: {
+export function ToggleGroup<T extends string>(props: {
   label: string
   options: readonly T[]
   value: T
@@ -158,19 +158,19 @@ export function KeyText({ bytes }: { bytes: Bytes }) {
 
 export function KeyLink({ bytes }: { bytes: Bytes }) {
   return (
-    <a href={keyAddress(bytes)}>
+    <a href={keyUrl(bytes)}>
       <KeyText bytes={bytes} />
     </a>
   )
 }
 
 /** A path ending in `/` means a folder, unless the URL has `as=key`. */
-export function keyAddress(key: Bytes): string {
-  return buildAddress('keys', key, { as: key.endsWith('/') ? 'key' : undefined })
+export function keyUrl(key: Bytes): string {
+  return buildPageUrl('keys', key, { as: key.endsWith('/') ? 'key' : undefined })
 }
 
-export function folderAddress(prefix: Bytes): string {
-  return buildAddress('keys', prefix, { as: prefix === '' || prefix.endsWith('/') ? undefined : 'prefix' })
+export function folderUrl(prefix: Bytes): string {
+  return buildPageUrl('keys', prefix, { as: prefix === '' || prefix.endsWith('/') ? undefined : 'prefix' })
 }
 
 /** Shows the start of a value of `size` bytes, with whitespace collapsed. */

@@ -14,7 +14,7 @@ export function Scroll({ label, children }: ChildrenProps & { label: string }) {
 }
 
 /** Returns the first items of a long list, and a button that shows more. */
-export function useFirst<T>(all: readonly T[], step: number): [readonly T[], ComponentChildren] {
+export function useShowMore<T>(all: readonly T[], step: number): [readonly T[], ComponentChildren] {
   const [count, setCount] = useState(step)
   const more = all.length > count && (
     <p class="more">
@@ -35,7 +35,7 @@ interface TableProps<T> {
 }
 
 export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>) {
-  const [shown, more] = useFirst(rows, 200)
+  const [shown, more] = useShowMore(rows, 200)
   const classOf = (name: string) => (figures?.includes(name) ? 'figure' : undefined)
   if (rows.length === 0) return <Empty>{empty}</Empty>
   return (

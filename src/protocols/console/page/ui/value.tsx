@@ -3,10 +3,10 @@ import { ChevronDown } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
-import { counted } from '../formats/units.ts'
+import { formatQuantity } from '../formats/units.ts'
 import { listViews, renderView, type View } from '../formats/views.ts'
-import { Button, type ChildrenProps, Choice, Empty } from './parts.tsx'
-import { Scroll, useFirst } from './table.tsx'
+import { Button, type ChildrenProps, Empty, ToggleGroup } from './parts.tsx'
+import { Scroll, useShowMore } from './table.tsx'
 
 /** Laying out a 1 MB line takes seconds, so the rest is shown only on request. */
 export const lineLengthShown = 2000
@@ -18,7 +18,7 @@ export function useView(...values: Bytes[]): [View, ComponentChildren] {
   const views = useMemo(() => listViews(...values), values)
   const [chosen, choose] = useState<View>()
   const view = views.find((one) => one === chosen) ?? views[0]
-  return [view, <Choice key="view" label="Show as" options={views} value={view} onChange={choose} />]
+  return [view, <ToggleGroup key="view" label="Show as" options={views} value={view} onChange={choose} />]
 }
 
 export function LongLine({ text }: { text: string }) {
@@ -27,7 +27,7 @@ export function LongLine({ text }: { text: string }) {
   return (
     <>
       {text.slice(0, lineLengthShown)}{' '}
-      <Button onClick={() => setWhole(true)}>Show all {counted(text.length, 'character')}</Button>
+      <Button onClick={() => setWhole(true)}>Show all {formatQuantity(text.length, 'character')}</Button>
     </>
   )
 }
@@ -77,7 +77,7 @@ function Lines({ value, view }: { value: Bytes; view: View }) {
   const [toggled, setToggled] = useState<readonly number[]>([])
   const toggle = (at: number) =>
     setToggled(toggled.includes(at) ? toggled.filter((one) => one !== at) : [...toggled, at])
-  const [shown, more] = useFirst(visibleLines(lines, structured, toggled), 500)
+  const [shown, more] = useShowMore(visibleLines(lines, structured, toggled), 500)
   return (
     <Scroll label="Value">
       <div class="lines" data-view={view}>
