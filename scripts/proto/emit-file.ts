@@ -169,12 +169,12 @@ function exportsOf(file: SourceFile): { values: string[]; types: string[] } {
   return { values: [...enums, ...messages], types: file.messages.map(({ name }) => `${name}Init`) }
 }
 
-/**
- * Emits the table of services that every member serves, by full name. The regions service is left out because it
- * depends on a flag.
- */
+/** The files whose services belong to modules above the API, and are added by the server's composition root. */
+const addedByServer: readonly string[] = ['keelson/region_admin', 'keelson/replica']
+
+/** Emits the table of the API's services, by full name. */
 export function emitServices(files: readonly SourceFile[]): string {
-  const withServices = files.filter(({ name, services }) => services.length > 0 && name !== 'keelson/region_admin')
+  const withServices = files.filter(({ name, services }) => services.length > 0 && !addedByServer.includes(name))
   const lines = withServices.map(
     ({ name, services }) => `import { ${services.map(({ key }) => key).join(', ')} } from './${name}.ts'\n`,
   )

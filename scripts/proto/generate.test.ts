@@ -7,6 +7,7 @@ import { fromBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import { fileDescriptors } from '../../src/generated/descriptors.ts'
 import { RegionsService } from '../../src/generated/keelson/region_admin.ts'
+import { ReplicaService } from '../../src/generated/keelson/replica.ts'
 import type { MethodDefinition, ServiceDefinition } from '../../src/generated/runtime/service.ts'
 import { services } from '../../src/generated/services.ts'
 import { generate, generatedFolder, lint } from './generate.ts'
@@ -33,7 +34,7 @@ const all: readonly ServiceDefinition[] = Object.values(services)
 const methods: readonly MethodDefinition[] = all.flatMap((service) => Object.values(service.methods))
 
 test('the service tables match the descriptors', () => {
-  const seen = [...all, RegionsService].map(({ name, methods: table }) => [
+  const seen = [...all, RegionsService, ReplicaService].map(({ name, methods: table }) => [
     name,
     Object.values(table).map((m) => [
       m.name,

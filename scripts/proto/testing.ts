@@ -27,6 +27,7 @@ import * as peer from '../../src/generated/keelson/peer.ts'
 import * as raft from '../../src/generated/keelson/raft.ts'
 import * as regionAdmin from '../../src/generated/keelson/region_admin.ts'
 import * as regions from '../../src/generated/keelson/regions.ts'
+import * as replica from '../../src/generated/keelson/replica.ts'
 import * as mvccpb from '../../src/generated/mvccpb/kv.ts'
 import type { Codec } from '../../src/generated/runtime/codec.ts'
 import * as election from '../../src/generated/v3electionpb/v3election.ts'
@@ -51,6 +52,7 @@ const modules = [
   raft,
   explorer,
   regionAdmin,
+  replica,
   regions,
   mvccpb,
   election,

@@ -251,6 +251,24 @@ import {
   writeNumber,
   writeUtf8,
 } from '../runtime/writer.ts'
+import {
+  createReplicaStateChange,
+  createSourceChanges,
+  fromJsonReplicaStateChange,
+  fromJsonSourceChanges,
+  ReplicaStateChange,
+  type ReplicaStateChangeInit,
+  readReplicaStateChange,
+  readSourceChanges,
+  SourceChanges,
+  type SourceChangesInit,
+  sizeReplicaStateChange,
+  sizeSourceChanges,
+  toJsonReplicaStateChange,
+  toJsonSourceChanges,
+  writeReplicaStateChange,
+  writeSourceChanges,
+} from './replica.ts'
 
 /**
  * A replicated request: the payload of a normal log entry. Fields that etcd's InternalRaftRequest also has use its field
@@ -305,6 +323,8 @@ export interface Command {
     | { readonly case: 'clusterVersionSet'; readonly value: ClusterVersionSetRequest }
     | { readonly case: 'clusterMemberAttrSet'; readonly value: ClusterMemberAttrSetRequest }
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequest }
+    | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChange }
+    | { readonly case: 'sourceChanges'; readonly value: SourceChanges }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequest }
     | undefined
 }
@@ -345,6 +365,8 @@ export interface CommandInit {
     | { readonly case: 'clusterVersionSet'; readonly value: ClusterVersionSetRequestInit }
     | { readonly case: 'clusterMemberAttrSet'; readonly value: ClusterMemberAttrSetRequestInit }
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequestInit }
+    | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChangeInit }
+    | { readonly case: 'sourceChanges'; readonly value: SourceChangesInit }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequestInit }
     | undefined
 }
@@ -513,6 +535,14 @@ export function sizeCommand(m: CommandInit): number {
       }
       case 'downgradeInfoSet': {
         bytes += 2 + keep(reserve(), sizeDowngradeInfoSetRequest(m.request.value))
+        break
+      }
+      case 'replicaStateChange': {
+        bytes += 3 + keep(reserve(), sizeReplicaStateChange(m.request.value))
+        break
+      }
+      case 'sourceChanges': {
+        bytes += 3 + keep(reserve(), sizeSourceChanges(m.request.value))
         break
       }
       case 'downgradeVersionTest': {
@@ -744,6 +774,22 @@ export function writeCommand(m: CommandInit, buffer: Buffer, start: number): num
         at = writeDowngradeInfoSetRequest(m.request.value, buffer, at)
         break
       }
+      case 'replicaStateChange': {
+        buffer[at++] = 194
+        buffer[at++] = 184
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeReplicaStateChange(m.request.value, buffer, at)
+        break
+      }
+      case 'sourceChanges': {
+        buffer[at++] = 202
+        buffer[at++] = 184
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeSourceChanges(m.request.value, buffer, at)
+        break
+      }
       case 'downgradeVersionTest': {
         buffer[at++] = 226
         buffer[at++] = 234
@@ -791,6 +837,8 @@ const fieldsOfCommand: FieldNames = {
   1300: 'cluster_version_set',
   1301: 'cluster_member_attr_set',
   1302: 'downgrade_info_set',
+  5000: 'replica_state_change',
+  5001: 'source_changes',
   9900: 'downgrade_version_test',
 }
 
@@ -1080,6 +1128,24 @@ export function readCommand(r: Reader): Command {
         r.leave(outer)
         break
       }
+      case 40002: {
+        const outer = r.enter()
+        request = {
+          case: 'replicaStateChange',
+          value: readReplicaStateChange(r, request?.case === 'replicaStateChange' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
+      case 40010: {
+        const outer = r.enter()
+        request = {
+          case: 'sourceChanges',
+          value: readSourceChanges(r, request?.case === 'sourceChanges' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
       case 79202: {
         const outer = r.enter()
         request = {
@@ -1170,6 +1236,10 @@ function createCommandCase(init: CommandInit['request']): Command['request'] {
       return { case: 'clusterMemberAttrSet', value: createClusterMemberAttrSetRequest(init.value) }
     case 'downgradeInfoSet':
       return { case: 'downgradeInfoSet', value: createDowngradeInfoSetRequest(init.value) }
+    case 'replicaStateChange':
+      return { case: 'replicaStateChange', value: createReplicaStateChange(init.value) }
+    case 'sourceChanges':
+      return { case: 'sourceChanges', value: createSourceChanges(init.value) }
     case 'downgradeVersionTest':
       return { case: 'downgradeVersionTest', value: createDowngradeVersionTestRequest(init.value) }
   }
@@ -1269,6 +1339,12 @@ export function toJsonCommand(m: CommandInit, lists: ListsToJson = allAtOnce): J
         break
       case 'downgradeInfoSet':
         json['downgrade_info_set'] = toJsonDowngradeInfoSetRequest(m.request.value, lists)
+        break
+      case 'replicaStateChange':
+        json['replica_state_change'] = toJsonReplicaStateChange(m.request.value, lists)
+        break
+      case 'sourceChanges':
+        json['source_changes'] = toJsonSourceChanges(m.request.value, lists)
         break
       case 'downgradeVersionTest':
         json['downgrade_version_test'] = toJsonDowngradeVersionTestRequest(m.request.value, lists)
@@ -1425,6 +1501,16 @@ export function fromJsonCommand(json: unknown, depth = 0): Command {
   if (json1302 !== undefined) {
     refuseSecond(request, 'keelson.raft.Command.downgrade_info_set')
     request = { case: 'downgradeInfoSet', value: fromJsonDowngradeInfoSetRequest(json1302, depth + 1) }
+  }
+  const json5000 = pick(from, 'replica_state_change', 'replicaStateChange')
+  if (json5000 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.replica_state_change')
+    request = { case: 'replicaStateChange', value: fromJsonReplicaStateChange(json5000, depth + 1) }
+  }
+  const json5001 = pick(from, 'source_changes', 'sourceChanges')
+  if (json5001 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.source_changes')
+    request = { case: 'sourceChanges', value: fromJsonSourceChanges(json5001, depth + 1) }
   }
   const json9900 = pick(from, 'downgrade_version_test', 'downgradeVersionTest')
   if (json9900 !== undefined) {
