@@ -574,7 +574,7 @@ const regions = {
   craftOutboxEntries: gauge('keelson_craft_outbox_entries', 'Writes waiting to be batched on the region leader.', ['region']),
   craftOutboxBytes: gauge('keelson_craft_outbox_bytes', 'Bytes of writes waiting to be batched on the region leader.', ['region']),
   craftBatchEntries: histogram('keelson_craft_batch_entries', 'Writes per batch proposed by the region.', doublingBuckets(1, 11), ['region']),
-  craftLocalCommit: histogram('keelson_craft_local_commit_seconds', 'Time to replicate a change to the global log to a majority of the region.', doublingBuckets(0.0005, 14), ['region']),
+  craftLocalCommit: histogram('keelson_craft_local_commit_seconds', 'Time from a write by the region leader (global entries, term or vote) until a majority of its region has stored it.', doublingBuckets(0.0005, 14), ['region']),
   craftReadConfirm: histogram('keelson_craft_read_confirm_seconds', 'Time for the region to confirm its leader for a read.', doublingBuckets(0.0005, 14), ['region']),
   craftSentBytes: counter('keelson_craft_sent_bytes_total', 'Bytes of Raft messages sent to other regions.', ['region']),
   craftRefused: counter('keelson_craft_refused_messages_total', 'Messages rejected because they were malformed or came from a member with a different topology.', ['region']),

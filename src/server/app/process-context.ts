@@ -17,7 +17,7 @@ import { memoryLimits } from './heap-limit.ts'
 import { applyObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
 import { openAccess } from './open-access.ts'
-import type { Regions } from './regions.ts'
+import type { CRaftRuntime } from './regions.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
 /** How long a removed member keeps running. */
@@ -26,7 +26,7 @@ const removedLingerMs = 1_000
 /** Process-wide dependencies, created once before the member. */
 export interface ProcessContext {
   /** Set only with `--enable-c-raft`. */
-  readonly regions: Regions | undefined
+  readonly regions: CRaftRuntime | undefined
   readonly config: Config
   readonly logger: Logger
   readonly metrics: Metrics
@@ -55,7 +55,7 @@ export async function openProcessContext(
   })
   const access = await openAccess(config, realEntropy, logger.child('access/access.ts'))
   started.push({ name: 'the password hashing threads', stop: () => access.passwords.close() })
-  const regions = config.cRaft && new (await import('./regions.ts')).Regions(config.cRaft, metrics)
+  const regions = config.cRaft && new (await import('./regions.ts')).CRaftRuntime(config.cRaft, metrics)
   return { config, logger, metrics, regions, tracer: tracing?.tracer, tls, access }
 }
 

@@ -14,7 +14,8 @@ import { RegionMember } from '../regions/region-member.ts'
 import { describeRegions, regionHandlers } from '../regions/service.ts'
 import { openRegionPlacement } from '../regions/start.ts'
 
-export class Regions {
+/** Opens the C-Raft core of each member that this process runs, and serves its admin API and metrics. */
+export class CRaftRuntime {
   readonly #config: CRaftConfig
   readonly #metrics: Metrics
   /** Replaced together with the member when a snapshot is installed. */
@@ -49,19 +50,19 @@ export class Regions {
   refreshMetrics(): void {
     const member = this.#member
     if (member?.tiers === undefined) return
-    const { local, speaker, term } = member.tiers
+    const { local, regionLeader, term } = member.tiers
     const { region } = this.#config
     const metrics = this.#metrics
     const { commit } = local.store.hardState
-    metrics.craftSpeaker.with(region).value = Number(speaker !== undefined)
+    metrics.craftSpeaker.with(region).value = Number(regionLeader !== undefined)
     metrics.craftTerm.with(region, 'local').value = local.node.term
     metrics.craftTerm.with(region, 'global').value = term
     metrics.craftCommit.with(region, 'local').value = local.node.basicStatus().commit
     metrics.craftCommit.with(region, 'global').value = commit
-    metrics.craftOutboxEntries.with(region).value = speaker?.outbox.count ?? 0
-    metrics.craftOutboxBytes.with(region).value = speaker?.outbox.bytes ?? 0
+    metrics.craftOutboxEntries.with(region).value = regionLeader?.batcher.count ?? 0
+    metrics.craftOutboxBytes.with(region).value = regionLeader?.batcher.bytes ?? 0
     metrics.craftSentBytes.with(region).value = member.link.globalBytes
-    metrics.craftRefused.with(region).value = member.link.refused
+    metrics.craftRefused.with(region).value = member.link.rejected
     for (const family of [metrics.craftRegionUp, metrics.craftRegionLag]) {
       for (const { values } of [...family.entries()]) family.remove(values[0] ?? '')
     }

@@ -37,7 +37,7 @@ export interface ViewSource {
 }
 
 /** The pseudo-sender of the entries fed to the base class. It is not a member, so acknowledgements are dropped. */
-const feeder: MemberId = 1n
+const pseudoLeader: MemberId = 1n
 
 /**
  * The global group treats a membership change as an ordinary command. The command's first byte is an index into this
@@ -76,7 +76,7 @@ export class GlobalView extends RawNode {
     const commit = index + entries.length
     this.#last = { index: commit, term }
     const append = { term: Math.max(term, super.term), index, logTerm, entries, commit }
-    super.step(newMessage({ type: 'MsgApp', to: this.#id, from: feeder, ...append }))
+    super.step(newMessage({ type: 'MsgApp', to: this.#id, from: pseudoLeader, ...append }))
   }
 
   onReadState(state: ReadState): void {
@@ -99,7 +99,7 @@ export class GlobalView extends RawNode {
 
   /** Only region leaders take part in the fast path. */
   override fastStatus(): ReturnType<RawNode['fastStatus']> {
-    return this.#source.tiers?.speaker?.node.fastStatus() ?? super.fastStatus()
+    return this.#source.tiers?.regionLeader?.node.fastStatus() ?? super.fastStatus()
   }
 
   override hasReady(): boolean {

@@ -37,7 +37,7 @@ test('packets from a member with another topology are dropped, and both topologi
 test('a truncated packet is counted and dropped', () => {
   const { link, sent } = linkOf('east=a')
   assert.equal(link.read(2n, sent.subarray(0, -1)), undefined)
-  assert.equal(link.refused, 1)
+  assert.equal(link.rejected, 1)
 })
 
 function appendOf(bytes: number) {
@@ -67,5 +67,5 @@ test('a compressed batch that is damaged or oversized is counted and dropped', (
     const bytes = WirePacket.encode({ body: { case: 'global', value: { message, compressed: true } } })
     assert.equal(link.read(2n, bytes), undefined)
   }
-  assert.equal(link.refused, 2)
+  assert.equal(link.rejected, 2)
 })

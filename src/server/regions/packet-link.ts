@@ -14,8 +14,9 @@ import { decompress, tryCompress } from './compression.ts'
 import type { Packet } from './tiers/ports.ts'
 
 export class PacketLink {
-  /** Metrics. */
-  refused = 0
+  /** Metric: packets dropped because they were malformed or came from another topology. */
+  rejected = 0
+  /** Metric: bytes of Raft messages sent to other regions. */
   globalBytes = 0
   readonly #peers: Pick<PeerLink, 'sendParcel'>
   readonly #logger: Pick<Logger, 'error'>
@@ -68,7 +69,7 @@ export class PacketLink {
       if (!(error instanceof DecodeError)) throw error
       this.report(from, 'cannot read a C-Raft message', { error })
     }
-    this.refused++
+    this.rejected++
     return undefined
   }
 

@@ -29,36 +29,38 @@ const pollMs = 10
 
 export class RegionMember implements RegionsPort {
   readonly node: GlobalView
+  /** Changes the members and regions of the cluster. */
   readonly members: RegionChanges
   readonly link: PacketLink
   readonly electionTimeoutMs: number
+  /** The local and global Raft groups. Undefined before `start`, after `close`, and until the first snapshot. */
   tiers: Tiers | undefined
   readonly #parts: RegionsParts
   readonly #config: CRaftConfig
-  readonly #placed: OpenedPlacement | undefined
+  readonly #opened: OpenedPlacement | undefined
   readonly #observer: RegionObserver
   #layout: { readonly rows: readonly MemberRow[]; readonly regions: readonly Region[] } | undefined
   #batchTimer: Timer | undefined
   #snapshotRequestedMs: number
 
-  constructor(parts: RegionsParts, config: CRaftConfig, placed: OpenedPlacement | undefined, observer: RegionObserver) {
+  constructor(parts: RegionsParts, config: CRaftConfig, opened: OpenedPlacement | undefined, observer: RegionObserver) {
     this.#parts = parts
     this.#config = config
-    this.#placed = placed
+    this.#opened = opened
     this.#observer = observer
     this.#snapshotRequestedMs = parts.options.clock.monotonicMs() - parts.options.config.electionTimeoutMs
     this.electionTimeoutMs = config.electionTimeoutMs
-    this.link = new PacketLink(parts.peers, parts.options.logger, placed?.placement.initialTopology ?? '', config)
+    this.link = new PacketLink(parts.peers, parts.options.logger, opened?.placement.initialTopology ?? '', config)
     this.node = new GlobalView(parts.core, this)
     this.members = new RegionChanges(parts, this)
   }
 
   start(): void {
-    const placed = this.#placed
-    if (placed !== undefined) this.tiers = new Tiers(this.#settings(placed), this.#ports(placed.wal), placed.log)
+    const opened = this.#opened
+    if (opened !== undefined) this.tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal), opened.log)
   }
 
-  readonly mayLag = (): boolean => (this.tiers?.speaker?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
+  readonly mayLag = (): boolean => (this.tiers?.regionLeader?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
 
   regions(): readonly Region[] {
     const rows = this.#parts.machine.membership.members()
@@ -71,7 +73,7 @@ export class RegionMember implements RegionsPort {
    * timeout.
    */
   recentAnnouncement({ id }: Region): LastAnnouncement | undefined {
-    const announcement = this.tiers?.heard.get(id)
+    const announcement = this.tiers?.announcements.get(id)
     const silentMs = this.#parts.options.clock.monotonicMs() - (announcement?.atMs ?? 0)
     return silentMs < this.electionTimeoutMs ? announcement : undefined
   }
@@ -79,7 +81,7 @@ export class RegionMember implements RegionsPort {
   receive(from: bigint, parcel: Buffer): void {
     const packet = this.link.read(from, parcel)
     if (packet === undefined) return
-    if (this.#placed === undefined) this.#requestSnapshot(from, packet)
+    if (this.#opened === undefined) this.#requestSnapshot(from, packet)
     this.tiers?.receive(from, packet)
     this.#wake()
   }
@@ -103,9 +105,9 @@ export class RegionMember implements RegionsPort {
 
   async stepDown(): Promise<void> {
     const { tiers } = this
-    if (tiers?.speaker === undefined || !transferToBestVoter(tiers.local.node)) return
+    if (tiers?.regionLeader === undefined || !transferToBestVoter(tiers.local.node)) return
     this.#wake()
-    const isDone = (): boolean => tiers.speaker === undefined && tiers.local.isCurrent
+    const isDone = (): boolean => tiers.regionLeader === undefined && tiers.local.isCurrent
     await this.waitFor(isDone, this.#parts.options.config.electionTimeoutMs)
   }
 
@@ -122,7 +124,7 @@ export class RegionMember implements RegionsPort {
   async close(): Promise<void> {
     this.tiers = undefined
     this.#batchTimer?.cancel()
-    await this.#placed?.wal.close()
+    await this.#opened?.wal.close()
   }
 
   #wake(): void {

@@ -37,8 +37,8 @@ export function describeRegions(member: RegionMember): Region[] {
   return member.regions().map((region) => ({
     name: region.name,
     role: region.id === member.tiers?.lead.leadingRegion ? 'leader' : region.role,
-    speaker: member.recentAnnouncement(region)?.speaker ?? 0n,
-    commit: member.tiers?.heard.get(region.id)?.commit ?? 0,
+    speaker: member.recentAnnouncement(region)?.regionLeader ?? 0n,
+    commit: member.tiers?.announcements.get(region.id)?.commit ?? 0,
     members: region.members.map(({ row }) => row),
   }))
 }

@@ -10,7 +10,7 @@ export function regionOf(id: bigint): bigint {
 
 /** Builds the command that gives members or regions a role, or removes them. */
 export function encodeRoleCommand(role: DesiredRole['role'] | 'gone', ids: readonly bigint[]): Buffer {
-  return Buffer.from(`seat ${role} ${ids.join(' ')}`)
+  return Buffer.from(`role ${role} ${ids.join(' ')}`)
 }
 
 export class GlobalLogModel {
@@ -22,8 +22,8 @@ export class GlobalLogModel {
   readonly #lists: { readonly from: number; readonly regions: readonly DesiredRegion[] }[] = []
   readonly #leaders = new Map<number, bigint>()
 
-  constructor(founders: readonly bigint[]) {
-    this.#seat(1, 'voter', [...founders, ...founders.map(regionOf)])
+  constructor(initialMembers: readonly bigint[]) {
+    this.#setRole(1, 'voter', [...initialMembers, ...initialMembers.map(regionOf)])
   }
 
   onCommitted(member: bigint, { index, type, data }: Entry): void {
@@ -34,7 +34,7 @@ export class GlobalLogModel {
     }
     this.commands.push(command)
     const [word, role, ...ids] = command.split(' ')
-    if (word === 'seat') this.#seat(index, role as DesiredRole['role'], ids.map(BigInt))
+    if (word === 'role') this.#setRole(index, role as DesiredRole['role'], ids.map(BigInt))
   }
 
   onLeader(member: bigint, term: number): void {
@@ -50,12 +50,12 @@ export class GlobalLogModel {
     return this.#lists.findLast(({ from }) => from <= index)?.regions ?? []
   }
 
-  #seat(from: number, role: DesiredRole['role'] | 'gone', ids: readonly bigint[]): void {
+  #setRole(from: number, role: DesiredRole['role'] | 'gone', ids: readonly bigint[]): void {
     const order = [undefined, 'learner', 'voter', 'leaving', 'gone']
     for (const id of ids) if (order.indexOf(role) > order.indexOf(this.#roles.get(id))) this.#roles.set(id, role)
-    const seats = [...this.#roles].flatMap(([id, role]) => (role === 'gone' ? [] : [{ id, role }]))
-    const regions = seats
-      .map((seat) => ({ ...seat, members: seats.filter(({ id }) => id !== seat.id && regionOf(id) === seat.id) }))
+    const assigned = [...this.#roles].flatMap(([id, role]) => (role === 'gone' ? [] : [{ id, role }]))
+    const regions = assigned
+      .map((each) => ({ ...each, members: assigned.filter(({ id }) => id !== each.id && regionOf(id) === each.id) }))
       .filter(({ members }) => members.length > 0)
     this.#lists.push({ from, regions })
   }

@@ -24,7 +24,7 @@ export class SimMember {
   #entries: Entry[] = []
   #lastIndex = 1
   #diskFreeMs = 0
-  #life = 0
+  #incarnation = 0
   /** The highest index applied on any member at the start of each read, keyed by context. */
   readonly #reads = new Map<string, number>()
 
@@ -46,7 +46,7 @@ export class SimMember {
   }
 
   crash(): void {
-    this.#life++
+    this.#incarnation++
     this.tiers = undefined
     this.#unsynced = []
     this.#lastIndex = this.applied
@@ -60,7 +60,7 @@ export class SimMember {
     step(tiers)
     if (this.#world.random.chance(0.2)) this.#after(1, () => undefined)
     else tiers.work()
-    if (tiers.speaker?.lead.leader === this.id) this.#world.truth.onLeader(this.id, tiers.term)
+    if (tiers.regionLeader?.lead.leader === this.id) this.#world.model.onLeader(this.id, tiers.term)
   }
 
   /** @returns the command */
@@ -73,7 +73,7 @@ export class SimMember {
   /** @returns a function that reports whether the read has completed */
   read(): () => boolean {
     const context = String(this.#world.nextNumber())
-    this.#reads.set(context, this.#world.truth.applied)
+    this.#reads.set(context, this.#world.model.applied)
     this.input((tiers) => tiers.readIndex(context))
     return () => !this.#reads.has(context)
   }
@@ -83,15 +83,15 @@ export class SimMember {
     if (this.tiers?.fetcher.isBehind !== true || index <= this.#lastIndex) return
     this.applied = index
     this.#entries = []
-    this.#world.counts.states++
+    this.#world.counts.snapshots++
     this.crash()
     this.start()
   }
 
   #after(ms: number, step: (tiers: Tiers) => void): void {
-    const life = this.#life
+    const incarnation = this.#incarnation
     this.#world.after(ms, () => {
-      if (this.#life === life) this.input(step)
+      if (this.#incarnation === incarnation) this.input(step)
     })
   }
 
@@ -109,7 +109,7 @@ export class SimMember {
         trim: (snapshot) => this.#onDisk(() => this.#trim(snapshot)),
       },
       send: (to, packet) => world.send(this.id, to, packet),
-      regions: () => world.truth.regionsAt(this.applied),
+      regions: () => world.model.regionsAt(this.applied),
       onLeft: (id) => this.#after(1, (tiers) => tiers.propose([encodeRoleCommand('gone', [id])])),
       onReadState: ({ index, context }) => {
         const known = this.#reads.get(context) ?? 0
@@ -122,7 +122,7 @@ export class SimMember {
       nowMs: () => world.nowMs,
       wakeIn: (ms) => this.#after(ms, () => undefined),
       random: (n) => world.random.below(n),
-      log: (tier) => (_level, sentence, fields) => world.trace?.(world.nowMs, this.id, tier, sentence, fields),
+      log: (tier) => (_level, message, fields) => world.trace?.(world.nowMs, this.id, tier, message, fields),
     }
   }
 
@@ -145,16 +145,16 @@ export class SimMember {
   }
 
   #append(entries: readonly Entry[]): void {
-    const { truth, settings } = this.#world
+    const { model, settings } = this.#world
     for (const entry of entries) {
       assert.equal(entry.index, ++this.#lastIndex, 'the global log has no gap')
-      truth.onCommitted(this.id, entry)
+      model.onCommitted(this.id, entry)
       this.#entries.push(entry)
     }
     const last = this.#lastIndex
     this.#after(this.#world.diskMs(), () => {
       this.applied = Math.max(this.applied, last)
-      truth.applied = Math.max(truth.applied, last)
+      model.applied = Math.max(model.applied, last)
       this.#entries = this.#entries.filter(({ index }) => index > last - 3 * settings.snapshotCount)
     })
   }

@@ -23,22 +23,23 @@ function settled(shape: Shape, seed = 1) {
   const world = new World(seed, shape)
   world.runUntil('a leader is elected', () => world.leaders.length > 0)
   world.run(200)
-  const leader = defined(world.leaders[0], 'somebody leads')
-  const [speaker = leader, otherSpeaker = leader] = world.speakers.filter((member) => member !== leader)
-  const proposer = world.members.find((member) => member !== speaker && together(member, speaker)) ?? speaker
-  return { world, leader, speaker, otherSpeaker, proposer }
+  const leader = defined(world.leaders[0], 'there is a leader')
+  const [regionLeader = leader, otherRegionLeader = leader] = world.regionLeaders.filter((member) => member !== leader)
+  const proposer =
+    world.members.find((member) => member !== regionLeader && together(member, regionLeader)) ?? regionLeader
+  return { world, leader, regionLeader, otherRegionLeader, proposer }
 }
 
 /** Returns the milliseconds until the member has applied its own write. */
 function timeWrite(world: World, member: SimMember): number {
   const [beganMs, command] = [world.nowMs, member.write()]
-  world.runUntil('the write is applied', () => world.truth.commands[member.applied] === command, 1)
+  world.runUntil('the write is applied', () => world.model.commands[member.applied] === command, 1)
   return world.nowMs - beganMs
 }
 
 test('under random faults and membership changes, all members apply one log, no read is stale and all recover', () => {
   const counts = Array.from({ length: 32 }, (_, seed) => runSeed(seed).counts)
-  for (const name of ['states', 'reads', 'fastVotes'] as const)
+  for (const name of ['snapshots', 'reads', 'fastVotes'] as const)
     assert.ok(
       counts.some((each) => each[name] > 0),
       name,
@@ -51,18 +52,18 @@ test('a region leader that waits for a slow local round keeps the entries that i
 
 test("the last member of a region recovers if it crashes just after announcing the other's removal", () => {
   for (let seed = 0; seed < 10; seed++) {
-    const { world, speaker, proposer: other } = settled({ regions: 3, members: 2, fast: false }, seed)
+    const { world, regionLeader, proposer: other } = settled({ regions: 3, members: 2, fast: false }, seed)
     world.diskMs = () => 3 * tickMs
     const gone = encodeRoleCommand('gone', [other.id])
     world.onSend = (from, _to, packet) => {
-      if (from !== speaker.id || packet.case !== 'global') return
+      if (from !== regionLeader.id || packet.case !== 'global') return
       if (!packet.value.message.entries.some(({ data }) => data.equals(gone))) return
       world.onSend = undefined
-      world.after(1, () => speaker.crash())
+      world.after(1, () => regionLeader.crash())
     }
-    speaker.input((tiers) => tiers.propose([encodeRoleCommand('leaving', [other.id])]))
-    world.runUntil('the other one is gone', () => world.truth.roleOf(other.id) === 'gone')
-    assert.equal(speaker.tiers, undefined, 'it has crashed')
+    regionLeader.input((tiers) => tiers.propose([encodeRoleCommand('leaving', [other.id])]))
+    world.runUntil('the other one is gone', () => world.model.roleOf(other.id) === 'gone')
+    assert.equal(regionLeader.tiers, undefined, 'it has crashed')
     world.heal()
     world.serve()
   }
@@ -74,7 +75,7 @@ for (const shape of shapes) {
     const steps = timeWrite(calm.world, calm.proposer)
     // Each hop and each disk write takes at least one millisecond.
     for (let ms = 0; ms <= steps; ms += process.env['EVERY_STEP'] === undefined ? 13 : 1) {
-      for (const role of ['proposer', 'speaker', 'otherSpeaker', 'leader'] as const) {
+      for (const role of ['proposer', 'regionLeader', 'otherRegionLeader', 'leader'] as const) {
         for (const crashes of [true, false]) {
           const { world, proposer, [role]: victim } = settled(shape)
           proposer.write()
@@ -111,27 +112,29 @@ test('a write leaves its region after one local hop, where a local fast path wou
 })
 
 test('the data of a write enters each other region once, and is not sent back to its own', () => {
-  const { world, proposer, leader, otherSpeaker } = settled(threeByThree)
+  const { world, proposer, leader, otherRegionLeader } = settled(threeByThree)
   const receivers: bigint[] = []
   world.onSend = (_from, to, packet) => {
     if (packet.case === 'global' && packet.value.message.entries.some(({ data }) => data.length > 0)) receivers.push(to)
   }
   timeWrite(world, proposer)
   world.run(200)
-  assert.deepEqual(receivers, [leader.id, otherSpeaker.id])
+  assert.deepEqual(receivers, [leader.id, otherRegionLeader.id])
 })
 
 function readAtLeaderAfterEarlyCommit(): void {
   const { world, leader, proposer } = settled({ ...threeByThree, members: 1 })
   timeWrite(world, proposer)
   assert.ok(leader.applied < proposer.applied)
-  world.runUntil('the read is answered', leader.read())
+  world.runUntil('the read completes', leader.read())
 }
 
 test('a read at the leader sees a write that another region committed early, which its commit index alone would miss', (t) => {
   readAtLeaderAfterEarlyCommit()
-  t.mock.method(DecisiveLeader.prototype, 'holdReadResponse', ({ index }: ReadState, answer: (index: number) => void) =>
-    answer(index),
+  t.mock.method(
+    DecisiveLeader.prototype,
+    'holdReadResponse',
+    ({ index }: ReadState, respond: (index: number) => void) => respond(index),
   )
   assert.throws(readAtLeaderAfterEarlyCommit, /stale read/)
 })
@@ -141,9 +144,9 @@ test('a read at the leader sees a write that another region committed early, whi
  * region.
  */
 function loseBothHolders(regions: number, lost: 'leader' | 'region'): void {
-  const { world, leader, speaker } = settled({ ...threeByThree, regions })
+  const { world, leader, regionLeader } = settled({ ...threeByThree, regions })
   const isLost = (id: bigint): boolean =>
-    together({ id }, speaker) || (lost === 'leader' ? id === leader.id : together({ id }, leader))
+    together({ id }, regionLeader) || (lost === 'leader' ? id === leader.id : together({ id }, leader))
   world.isolate(isLost)
   leader.write()
   world.serve(world.members.filter(({ id }) => !isLost(id)))
@@ -166,21 +169,21 @@ test('nothing is committed early if two regions are not a majority', (t) => {
 })
 
 /** The old leader can still reach a majority of regions, but one of them only through a replaced region leader. */
-function readAtDeposedLeader(replaced: 'leader' | 'speaker'): void {
+function readAtDeposedLeader(replaced: 'leader' | 'regionLeader'): void {
   const roles = settled(threeByThree)
-  const { world, leader, speaker } = roles
-  const whole = replaced === 'leader' ? speaker : leader
+  const { world, leader, regionLeader } = roles
+  const whole = replaced === 'leader' ? regionLeader : leader
   const isOld = (id: bigint): boolean => id === roles[replaced].id || together({ id }, whole)
   isolateFromOwnRegion(world, roles[replaced])
   world.isolate(isOld)
   world.serve(world.members.filter(({ id }) => !isOld(id)))
   assert.ok(world.leaders.includes(leader))
-  const isAnswered = leader.read()
+  const isComplete = leader.read()
   world.run(500)
-  assert.equal(isAnswered(), false)
+  assert.equal(isComplete(), false)
 }
 
-for (const replaced of ['leader', 'speaker'] as const) {
+for (const replaced of ['leader', 'regionLeader'] as const) {
   test(`a replaced ${replaced} confirms no read, but would confirm a stale one without the local round`, (t) => {
     readAtDeposedLeader(replaced)
     t.mock.method(Confirmations.prototype, 'after', (step: () => void) => step())
@@ -196,8 +199,8 @@ function loseLeaderAfterFastCommit(): void {
   const { world, leader, proposer } = settled({ ...threeByThree, fast: true })
   world.cuts.push((from, to) => from === leader.id && !together({ id: to }, leader))
   const command = proposer.write()
-  world.runUntil('it is committed', () => world.truth.commands.includes(command), 1)
-  for (const member of world.members) if (together(member, leader) || member.tiers?.speaker) member.crash()
+  world.runUntil('it is committed', () => world.model.commands.includes(command), 1)
+  for (const member of world.members) if (together(member, leader) || member.tiers?.regionLeader) member.crash()
   world.serve(world.members.filter(({ tiers }) => tiers !== undefined))
 }
 
@@ -209,23 +212,26 @@ test('a fast vote survives the region leader that cast it', (t) => {
 
 test('the simulation detects members that take snapshots without fetching the omitted entries', (t) => {
   t.mock.method(Fetcher.prototype, 'ensure', () => true)
-  assert.throws(() => Array.from({ length: 32 }, (_, seed) => runSeed(seed)), /holds what its region has trimmed/)
+  assert.throws(
+    () => Array.from({ length: 32 }, (_, seed) => runSeed(seed)),
+    /holds the entries that its region has truncated/,
+  )
 })
 
 test('losing a region leader causes no global election, losing the leader causes one, and neither waits for a global timeout', () => {
   for (const [role, elections] of [
-    ['speaker', 0],
+    ['regionLeader', 0],
     ['leader', 1],
   ] as const) {
-    const { world, otherSpeaker, [role]: victim } = settled(threeByThree)
-    const term = otherSpeaker.tiers?.term ?? 0
+    const { world, otherRegionLeader, [role]: victim } = settled(threeByThree)
+    const term = otherRegionLeader.tiers?.term ?? 0
     victim.crash()
     // The local election may need several rounds.
-    world.runUntil('it has a successor', () => world.speakers.some((member) => together(member, victim)))
+    world.runUntil('it has a successor', () => world.regionLeaders.some((member) => together(member, victim)))
     const beganMs = world.nowMs
     world.serve(world.members.filter((member) => member !== victim))
     assert.ok(world.nowMs - beganMs < world.settings.globalElectionTicks * tickMs)
     world.run(2000)
-    assert.equal(otherSpeaker.tiers?.term, term + elections)
+    assert.equal(otherRegionLeader.tiers?.term, term + elections)
   }
 })

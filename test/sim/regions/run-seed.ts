@@ -11,9 +11,9 @@ const inRegionOf = (member: SimMember) => (id: bigint) => regionOf(id) === regio
  * Partitions a region leader from its own region, which replaces it. It keeps talking to the other regions without
  * noticing.
  */
-export function isolateFromOwnRegion(world: World, speaker: SimMember): void {
-  speaker.frozen = true
-  world.cuts.push((from, to) => regionOf(from) === regionOf(to) && (from === speaker.id || to === speaker.id))
+export function isolateFromOwnRegion(world: World, regionLeader: SimMember): void {
+  regionLeader.frozen = true
+  world.cuts.push((from, to) => regionOf(from) === regionOf(to) && (from === regionLeader.id || to === regionLeader.id))
 }
 
 function crashFor(world: World, members: readonly SimMember[]): void {
@@ -62,12 +62,12 @@ function planChanges(world: World, shape: Shape): Buffer[] {
 export function runSeed(seed: number, trace?: World['trace']): World {
   const shape = shapes[seed % shapes.length] as Shape
   const world = new World(seed, shape)
-  const { random, truth } = world
+  const { random, model } = world
   world.trace = trace
-  world.trouble = random.pick([0, 0.005, 0.05])
+  world.faultProbability = random.pick([0, 0.005, 0.05])
   const changes = random.chance(0.4) ? planChanges(world, shape) : []
-  const goOnChanging = (): boolean => {
-    const next = changes.find((change) => !truth.commands.includes(change.toString()))
+  const proposeNextChange = (): boolean => {
+    const next = changes.find((change) => !model.commands.includes(change.toString()))
     if (next !== undefined) random.pick(world.members).input((tiers) => tiers.propose([next]))
     return next === undefined
   }
@@ -75,18 +75,20 @@ export function runSeed(seed: number, trace?: World['trace']): World {
   for (let step = 0; step < 500; step++) {
     if (random.chance(load)) random.pick(world.members).write()
     if (random.chance(0.3)) random.pick(world.members).read()
-    if (random.chance(0.03)) goOnChanging()
+    if (random.chance(0.03)) proposeNextChange()
     if (random.chance(0.015)) world.heal()
     if (random.chance(0.02)) {
-      const victims = random.pick([world.members, world.speakers, world.leaders].filter(({ length }) => length > 0))
+      const victims = random.pick(
+        [world.members, world.regionLeaders, world.leaders].filter(({ length }) => length > 0),
+      )
       random.pick(faults)(world, random.pick(victims))
     }
     world.run(random.below(20))
   }
-  world.trouble = 0
+  world.faultProbability = 0
   world.heal()
-  world.runUntil('all changes are committed', goOnChanging, 100)
-  const stays = ({ id }: SimMember): boolean => ![id, regionOf(id)].some((each) => truth.roleOf(each) === 'leaving')
+  world.runUntil('all changes are committed', proposeNextChange, 100)
+  const stays = ({ id }: SimMember): boolean => ![id, regionOf(id)].some((each) => model.roleOf(each) === 'leaving')
   world.runUntil('those that leave are gone', () => world.members.every(stays))
   world.serve()
   return world

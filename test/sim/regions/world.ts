@@ -30,12 +30,12 @@ export function memberIds(region: number, count: number): bigint[] {
 
 export class World {
   readonly random: Random
-  readonly truth: GlobalLogModel
+  readonly model: GlobalLogModel
   readonly settings: Omit<TierSettings, 'id' | 'region'>
-  readonly counts = { states: 0, reads: 0, fastVotes: 0 }
+  readonly counts = { snapshots: 0, reads: 0, fastVotes: 0 }
   nowMs = 0
   /** Probability of each fault: a lost, duplicated or delayed message, or a slow disk write. */
-  trouble = 0
+  faultProbability = 0
   /** Predicates for the links that drop all traffic. */
   cuts: ((from: bigint, to: bigint) => boolean)[] = []
   trace: ((...parts: unknown[]) => void) | undefined
@@ -58,11 +58,11 @@ export class World {
       inflightBatchesMax: this.random.pick([4, 256]),
       snapshotCount: this.random.pick([4, 20, 1000]),
     }
-    const founders = Array.from({ length: regions }, (_, i) => memberIds(i + 1, members))
-    this.truth = new GlobalLogModel(founders.flat())
-    const voters = this.truth.regionsAt(1).map(({ id }) => id)
+    const initialMembers = Array.from({ length: regions }, (_, i) => memberIds(i + 1, members))
+    this.model = new GlobalLogModel(initialMembers.flat())
+    const voters = this.model.regionsAt(1).map(({ id }) => id)
     const start = { index: 1, term: 1, confState: { ...emptyConfState, voters }, data: noData }
-    for (const ids of founders) for (const id of ids) this.add(id, firstLocalLog(ids, start))
+    for (const ids of initialMembers) for (const id of ids) this.add(id, firstLocalLog(ids, start))
   }
 
   add(id: bigint, log: LocalLog): void {
@@ -73,15 +73,15 @@ export class World {
 
   /** The members currently in the member list. */
   get members(): SimMember[] {
-    return [...this.#members.values()].filter(({ id }) => (this.truth.roleOf(id) ?? 'gone') !== 'gone')
+    return [...this.#members.values()].filter(({ id }) => (this.model.roleOf(id) ?? 'gone') !== 'gone')
   }
 
-  get speakers(): SimMember[] {
-    return this.members.filter(({ tiers }) => tiers?.speaker !== undefined)
+  get regionLeaders(): SimMember[] {
+    return this.members.filter(({ tiers }) => tiers?.regionLeader !== undefined)
   }
 
   get leaders(): SimMember[] {
-    return this.speakers.filter(({ id, tiers }) => tiers?.lead.leader === id)
+    return this.regionLeaders.filter(({ id, tiers }) => tiers?.lead.leader === id)
   }
 
   nextNumber(): number {
@@ -89,7 +89,7 @@ export class World {
   }
 
   diskMs(): number {
-    return this.random.chance(this.trouble) ? this.random.between(5, 100) : 1
+    return this.random.chance(this.faultProbability) ? this.random.between(5, 100) : 1
   }
 
   after(ms: number, step: () => void): void {
@@ -105,8 +105,8 @@ export class World {
     }
   }
 
-  runUntil(what: string, isSo: () => boolean, stepMs = 10): void {
-    for (const end = this.nowMs + 30_000; !isSo(); this.run(stepMs)) assert.ok(this.nowMs < end, `never: ${what}`)
+  runUntil(what: string, condition: () => boolean, stepMs = 10): void {
+    for (const end = this.nowMs + 30_000; !condition(); this.run(stepMs)) assert.ok(this.nowMs < end, `never: ${what}`)
   }
 
   send(from: bigint, to: bigint, packet: Packet): void {
@@ -116,11 +116,12 @@ export class World {
   }
 
   carry(from: bigint, to: bigint, arrive: (member: SimMember) => void): void {
-    const { random, trouble } = this
-    if (this.truth.roleOf(from) === 'gone' || this.cuts.some((cut) => cut(from, to)) || random.chance(trouble)) return
+    const { random, faultProbability } = this
+    if (this.model.roleOf(from) === 'gone' || this.cuts.some((cut) => cut(from, to)) || random.chance(faultProbability))
+      return
     const member = defined(this.#members.get(to), 'packets go to members')
-    for (let copies = random.chance(trouble) ? 2 : 1; copies > 0; copies--) {
-      const lateMs = random.chance(trouble) ? random.below(random.pick([20, 1000])) : 0
+    for (let copies = random.chance(faultProbability) ? 2 : 1; copies > 0; copies--) {
+      const lateMs = random.chance(faultProbability) ? random.below(random.pick([20, 1000])) : 0
       this.after((regionOf(from) === regionOf(to) ? 1 : betweenRegionsMs) + lateMs, () => arrive(member))
     }
   }
@@ -142,10 +143,10 @@ export class World {
   serve(members: readonly SimMember[] = this.members): void {
     const clients = members.map((member) => ({ member, writes: new Set<string>(), reads: [] as (() => boolean)[] }))
     const isServed = ({ member, writes, reads }: (typeof clients)[number]): boolean =>
-      this.truth.roleOf(member.id) === 'gone' ||
-      (reads.some((answered) => answered()) &&
-        this.truth.commands.some((command, index) => index <= member.applied && writes.has(command)))
-    const askAgain = (): boolean => {
+      this.model.roleOf(member.id) === 'gone' ||
+      (reads.some((isComplete) => isComplete()) &&
+        this.model.commands.some((command, index) => index <= member.applied && writes.has(command)))
+    const retry = (): boolean => {
       const waiting = clients.filter((client) => !isServed(client))
       for (const { member, writes, reads } of waiting) {
         writes.add(member.write())
@@ -153,6 +154,6 @@ export class World {
       }
       return waiting.length === 0
     }
-    this.runUntil('every member serves', askAgain, 100)
+    this.runUntil('every member serves', retry, 100)
   }
 }

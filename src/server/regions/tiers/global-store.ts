@@ -13,6 +13,7 @@ import { GlobalWrite } from '../../../generated/keelson/regions.ts'
 import { peerCodec } from '../../member/peers/peer-codec.ts'
 import type { RegionId } from './ports.ts'
 
+/** The leader of the global group: the leading region, and the member that leads that region. */
 export interface Lead {
   readonly leadingRegion: RegionId
   readonly leader: MemberId
@@ -73,7 +74,12 @@ export class GlobalStore extends MemoryStorage {
   /** Entries after `after`, up to and including `last`. */
   between(after: Index, last: Index): readonly Entry[] {
     const entries = this.entries({ from: after + 1, to: last + 1, bytesMax: Number.POSITIVE_INFINITY })
-    assert(typeof entries !== 'string', 'a member holds what its region has trimmed', after, this.firstIndex())
+    assert(
+      typeof entries !== 'string',
+      'a member holds the entries that its region has truncated',
+      after,
+      this.firstIndex(),
+    )
     return entries
   }
 

@@ -5,9 +5,9 @@ import { PayloadRefs } from './payload-refs.ts'
 import { bounds } from './ports.ts'
 
 /** Region 2 forwards `data` to the leading region 1. Returns the append that replicates it back. */
-function propose(speaker: PayloadRefs, leader: PayloadRefs, data: Buffer): Message {
+function propose(regionLeader: PayloadRefs, leader: PayloadRefs, data: Buffer): Message {
   const entries = [{ term: 1, index: 5, type: 'normal', data }] as const
-  leader.unpack(speaker.pack(newMessage({ type: 'MsgProp', from: 2n, to: 1n, entries })))
+  leader.unpack(regionLeader.pack(newMessage({ type: 'MsgProp', from: 2n, to: 1n, entries })))
   return newMessage({ type: 'MsgApp', from: 1n, to: 2n, entries })
 }
 
@@ -22,9 +22,9 @@ test("a region leader ignores its predecessor's references, and gets the data wi
 })
 
 test('a region leader keeps a bounded amount of payloads, and dropped ones are resent in full', () => {
-  const [leader, speaker] = [new PayloadRefs(1), new PayloadRefs(3)]
-  const append = propose(speaker, leader, Buffer.alloc(bounds.uncommittedBytes + 1))
-  propose(speaker, leader, Buffer.from('next'))
-  assert.ok(speaker.unpack(leader.pack(append)) === undefined)
-  assert.equal(speaker.unpack(leader.pack(append))?.entries[0]?.data.length, bounds.uncommittedBytes + 1)
+  const [leader, regionLeader] = [new PayloadRefs(1), new PayloadRefs(3)]
+  const append = propose(regionLeader, leader, Buffer.alloc(bounds.uncommittedBytes + 1))
+  propose(regionLeader, leader, Buffer.from('next'))
+  assert.ok(regionLeader.unpack(leader.pack(append)) === undefined)
+  assert.equal(regionLeader.unpack(leader.pack(append))?.entries[0]?.data.length, bounds.uncommittedBytes + 1)
 })

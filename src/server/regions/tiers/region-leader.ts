@@ -34,7 +34,7 @@ import { WriteQueue } from './write-queue.ts'
 export class RegionLeader {
   readonly node: RawNode
   readonly localTerm: number
-  readonly outbox: ProposalBatcher
+  readonly batcher: ProposalBatcher
   readonly confirmations: Confirmations
   readonly #settings: TierSettings
   readonly #ports: TierPorts
@@ -75,7 +75,7 @@ export class RegionLeader {
     this.localTerm = local.node.term
     this.#writes = new WriteQueue(local, ports)
     this.#payloadRefs = new PayloadRefs(this.localTerm)
-    this.outbox = new ProposalBatcher(settings, ports)
+    this.batcher = new ProposalBatcher(settings, ports)
     this.confirmations = new Confirmations(local.node, ports)
     this.node = new RawNode({
       id: settings.region,
@@ -157,7 +157,7 @@ export class RegionLeader {
     if (received.decisive) this.#earlyCommitFollower.onDecisive(message)
     if (message.type === 'MsgReadIndex') this.#read(message.context, () => this.node.step(message))
     else if (message.type === 'MsgReadIndexResp') this.#respondToRead(message)
-    else if (message.type === 'MsgProp') this.outbox.add(message.entries, { fast: false })
+    else if (message.type === 'MsgProp') this.batcher.add(message.entries, { fast: false })
     else this.#stepCore(sender, message)
   }
 
@@ -173,7 +173,7 @@ export class RegionLeader {
   /** Handles a proposal or read from a member of this region. */
   onRequest(member: MemberId, { type, entries, context, fast }: Message): void {
     const tagged = `${member}/${context}`
-    if (type === 'MsgProp') this.outbox.add(entries, { fast })
+    if (type === 'MsgProp') this.batcher.add(entries, { fast })
     else this.#read(tagged, () => this.node.readIndex(tagged))
   }
 
@@ -202,7 +202,7 @@ export class RegionLeader {
       this.#writes.work()
       this.#applyCommitted()
       if (!this.#writes.isEmpty && this.#ticksAtReady === this.#ticks) break
-      this.outbox.flush(this.node)
+      this.batcher.flush(this.node)
       if (!this.node.hasReady()) break
       this.#ticksAtReady = this.#ticks
       this.#takeReady()

@@ -15,16 +15,17 @@ import { RegionLeader } from './region-leader.ts'
 
 /** The latest announcement from a region's leader. */
 export interface LastAnnouncement extends Omit<Announcement, 'initialTopology'> {
-  readonly speaker: MemberId
+  readonly regionLeader: MemberId
   readonly atMs: number
 }
 
 export class Tiers {
   readonly local: LocalGroup
   readonly fetcher: Fetcher
-  /** Used only for routing and status output. Safety does not depend on it. */
-  readonly heard = new Map<RegionId, LastAnnouncement>()
-  speaker: RegionLeader | undefined
+  /** The latest announcement from each region. Used for routing and status output. Safety does not depend on it. */
+  readonly announcements = new Map<RegionId, LastAnnouncement>()
+  /** Set while this member leads its region. */
+  regionLeader: RegionLeader | undefined
   /** True while the state machine's disk is stalled. */
   stalled = false
   readonly #settings: TierSettings
@@ -44,11 +45,11 @@ export class Tiers {
 
   /** The global group's term. */
   get term(): number {
-    return this.speaker?.node.term ?? this.local.store.hardState.term
+    return this.regionLeader?.node.term ?? this.local.store.hardState.term
   }
 
   get lead(): Lead {
-    return this.speaker?.lead ?? (this.local.isCurrent ? this.local.store.lead : noLead)
+    return this.regionLeader?.lead ?? (this.local.isCurrent ? this.local.store.lead : noLead)
   }
 
   tick(): void {
@@ -60,7 +61,7 @@ export class Tiers {
     if (stalled) transferToBestVoter(this.local.node)
     this.local.tick()
     this.#dropDeposedRegionLeader()
-    this.speaker?.tick()
+    this.regionLeader?.tick()
     if (this.#ticks % globalHeartbeatTicks === 0) this.#announce()
     if (this.#ticks < this.#wantsLeadUntil) this.#requestLeadership()
   }
@@ -78,7 +79,7 @@ export class Tiers {
 
   #request(message: Message): boolean {
     const { id, leader } = this.local.node.basicStatus()
-    if (this.speaker !== undefined) this.speaker.onRequest(id, message)
+    if (this.regionLeader !== undefined) this.regionLeader.onRequest(id, message)
     else if (leader === noMember || leader === id) return false
     else this.#ports.send(leader, { case: 'request', value: message })
     return true
@@ -91,11 +92,12 @@ export class Tiers {
         this.#dropDeposedRegionLeader()
         return
       case 'global':
-        if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from)) this.speaker?.step(from, packet.value)
+        if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from))
+          this.regionLeader?.step(from, packet.value)
         return
       case 'request':
         if (packet.value.type === 'MsgReadIndexResp') this.#ports.onReadState(packet.value)
-        else this.speaker?.onRequest(from, packet.value)
+        else this.regionLeader?.onRequest(from, packet.value)
         return
       case 'fetchAfter':
         this.fetcher.serveFetch(from, packet.value)
@@ -117,8 +119,8 @@ export class Tiers {
 
   reportUnreachable(id: MemberId): void {
     this.local.node.reportUnreachable(id)
-    for (const { region, speaker } of this.heard.values())
-      if (speaker === id) this.speaker?.node.reportUnreachable(region)
+    for (const { region, regionLeader } of this.announcements.values())
+      if (regionLeader === id) this.regionLeader?.node.reportUnreachable(region)
   }
 
   /** Call after any input, disk completion or timer. */
@@ -127,33 +129,38 @@ export class Tiers {
     do {
       const confirmed = local.work()
       this.#dropDeposedRegionLeader()
-      if (this.speaker === undefined && local.node.basicStatus().role === 'leader' && local.isCurrent) {
-        this.speaker = new RegionLeader(this.#settings, this.#ports, local, (region) => this.heard.get(region)?.speaker)
+      if (this.regionLeader === undefined && local.node.basicStatus().role === 'leader' && local.isCurrent) {
+        this.regionLeader = new RegionLeader(
+          this.#settings,
+          this.#ports,
+          local,
+          (region) => this.announcements.get(region)?.regionLeader,
+        )
         this.#announce()
       }
-      for (const context of confirmed) this.speaker?.confirmations.onConfirmed(context)
-      this.speaker?.work()
+      for (const context of confirmed) this.regionLeader?.confirmations.onConfirmed(context)
+      this.regionLeader?.work()
     } while (local.node.hasReady())
     if (this.lead.leader === this.#settings.id) this.#wantsLeadUntil = 0
     const { committed } = this.#ports
     const { decided } = local.store
     if (decided > committed.lastIndex()) committed.append(local.store.between(committed.lastIndex(), decided))
-    local.trim(this.speaker?.node.basicStatus().applied)
+    local.trim(this.regionLeader?.node.basicStatus().applied)
   }
 
   #dropDeposedRegionLeader(): void {
-    if (this.speaker === undefined) return
+    if (this.regionLeader === undefined) return
     const { role, term } = this.local.node.basicStatus()
-    if (role !== 'leader' || term !== this.speaker.localTerm) this.speaker = undefined
+    if (role !== 'leader' || term !== this.regionLeader.localTerm) this.regionLeader = undefined
   }
 
   /** Announces to all members, so that any future leader of another region knows where to send. */
   #announce(): void {
-    if (this.speaker === undefined) return
+    if (this.regionLeader === undefined) return
     const { id: self, region, initialTopology } = this.#settings
     const value = {
       region,
-      localTerm: this.speaker.localTerm,
+      localTerm: this.regionLeader.localTerm,
       commit: this.local.store.decided,
       initialTopology,
     }
@@ -162,19 +169,19 @@ export class Tiers {
     for (const { members } of this.#ports.regions()) for (const { id } of members) listeners.add(id)
     // A region that was offline may not have the global leader in its member list, yet can get the new list only from
     // that leader.
-    for (const { speaker } of this.heard.values()) listeners.add(speaker)
+    for (const { regionLeader } of this.announcements.values()) listeners.add(regionLeader)
     for (const id of listeners) if (id !== self) this.#ports.send(id, { case: 'announcement', value })
   }
 
-  #onAnnouncement(speaker: MemberId, { region, localTerm, commit }: Announcement): void {
-    const before = this.heard.get(region)?.localTerm ?? 0
+  #onAnnouncement(regionLeader: MemberId, { region, localTerm, commit }: Announcement): void {
+    const before = this.announcements.get(region)?.localTerm ?? 0
     if (localTerm < before) return
-    this.heard.set(region, { region, localTerm, commit, speaker, atMs: this.#ports.nowMs() })
-    if (localTerm > before && region !== this.#settings.region) this.speaker?.node.reportUnreachable(region)
+    this.announcements.set(region, { region, localTerm, commit, regionLeader, atMs: this.#ports.nowMs() })
+    if (localTerm > before && region !== this.#settings.region) this.regionLeader?.node.reportUnreachable(region)
   }
 
   #requestLeadership(): void {
-    if (this.speaker === undefined) this.local.node.transferLeader(this.#settings.id)
-    else this.speaker.node.transferLeader(this.#settings.region)
+    if (this.regionLeader === undefined) this.local.node.transferLeader(this.#settings.id)
+    else this.regionLeader.node.transferLeader(this.#settings.region)
   }
 }
