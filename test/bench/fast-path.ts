@@ -1,6 +1,6 @@
 /**
  * Measures the benefit and cost of the fast path. Two clusters, one with `--enable-fast-path`, alternate under the same
- * put load while a proxy delays all peer traffic. Client traffic is not delayed.
+ * load while a proxy delays all peer traffic. Client traffic is not delayed.
  */
 
 import { join } from 'node:path'
@@ -9,9 +9,9 @@ import { methods } from '../support/client.ts'
 import type { TestCluster } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { fastCommits, waitForFastPathOpen } from '../support/fast-path.ts'
+import { clusterFastCommits, waitForFastPathOpen } from '../support/fast-path.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
+import { type Column, formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { timedRun, warmUp, writeBody } from './h2load.ts'
 import { cpuSeconds, serverEnvironment } from './subjects.ts'
 
@@ -24,60 +24,86 @@ export interface FastPathBench {
   readonly inFlight: readonly number[]
 }
 
-interface Run {
-  readonly clientAt: 'leader' | 'follower'
+type Role = 'leader' | 'follower' | 'other follower'
+
+/** One row of the table. */
+interface Workload {
+  readonly request: 'put' | 'get'
+  readonly clientAt: Role
   readonly inFlight: number
-  readonly seconds: number
-  readonly bodyFile: string
+  /** Meanwhile, a second client sends one put at a time to the first follower. */
+  readonly duringPuts?: boolean
 }
 
-type Figures = Readonly<Record<'p50Ms' | 'rate' | 'cpuUs' | 'fastShare', number>>
+interface Run extends Workload {
+  readonly seconds: number
+  readonly bodyFiles: Readonly<Record<Workload['request'], string>>
+}
 
-const { path, request } = methods.put
-const titles = [
-  'delay ms',
-  'client at',
-  'in flight',
-  'p50 off',
-  'p50 on',
-  'ratio',
-  'off/s',
-  'on/s',
-  'ratio',
-  'CPU ratio',
-  'fast %',
+type Figures = Readonly<Record<'p50Ms' | 'perSecond' | 'cpuUs' | 'fastShare', number>>
+
+const key = 'bench/key'
+const paths = { put: methods.put.path, get: methods.range.path }
+const columns: readonly Column[] = [
+  { title: 'delay ms', width: 8 },
+  { title: 'request', width: 16, align: 'left' },
+  { title: 'client at', width: 14, align: 'left' },
+  ...['in flight', 'p50 off', 'p50 on', 'ratio', 'off/s', 'on/s', 'ratio', 'CPU ratio', 'fast %'].map((title) => ({
+    title,
+    width: 9,
+  })),
 ]
 
-export async function fastPath({ nodes, seconds, rounds, delaysMs, inFlight: loads }: FastPathBench): Promise<void> {
+function listWorkloads({ nodes, inFlight: loads }: FastPathBench): Workload[] {
+  const writers: Role[] = ['follower', 'leader']
+  const readers: Role[] = nodes > 2 ? [...writers, 'other follower'] : writers
+  return [
+    ...loads.flatMap((inFlight) => writers.map((clientAt): Workload => ({ request: 'put', clientAt, inFlight }))),
+    ...writers.map((clientAt): Workload => ({ request: 'get', clientAt, inFlight: 1 })),
+    // A read waits for the writes that a follower may have committed early, so this is its worst case.
+    ...readers.map((clientAt): Workload => ({ request: 'get', clientAt, inFlight: 1, duringPuts: true })),
+  ]
+}
+
+export async function fastPath(bench: FastPathBench): Promise<void> {
+  const { nodes, seconds, rounds, delaysMs } = bench
   if (nodes < 2) throw new Error('the fast path needs a follower: add --nodes 3')
   await using directory = await temporaryDirectory()
-  const bodyFile = join(directory.path, 'put')
-  await writeBody(bodyFile, request.encode({ key: 'bench/key', value: Buffer.alloc(256, 'v') }))
+  const bodyFiles = { put: join(directory.path, 'put'), get: join(directory.path, 'get') }
+  await writeBody(bodyFiles.put, methods.put.request.encode({ key, value: Buffer.alloc(256, 'v') }))
+  await writeBody(bodyFiles.get, methods.range.request.encode({ key }))
   await using off = await start(nodes, false)
   await using on = await start(nodes, true)
   for (const cluster of [off, on]) cluster.setLatency(1)
-  for (const cluster of [off, on]) {
-    for (const endpoint of cluster.endpoints) await warmUp({ endpoint, path, bodyFile })
-  }
-  // Warm up with single requests, which run different code than batches, especially when the fast path is open.
   await waitForFastPathOpen(on)
-  for (const cluster of [off, on]) {
-    await measure(cluster, { clientAt: 'follower', inFlight: 1, seconds: 10, bodyFile })
-  }
+  for (const cluster of [off, on]) await warmUpCluster(cluster, bodyFiles)
   const table = new Table(
-    `Puts with the fast path off and on, latencies in milliseconds; ${nodes} members on this machine`,
-    titles.map((title) => ({ title, width: 9 })),
+    `Puts and linearizable gets with the fast path off and on, latencies in milliseconds; ${nodes} members on this machine`,
+    columns,
   )
   for (const delayMs of delaysMs) {
     for (const cluster of [off, on]) cluster.setLatency(delayMs)
-    for (const clientAt of ['follower', 'leader'] as const) {
-      for (const inFlight of loads) {
-        // The previous row may have closed the fast path for a few seconds.
-        await (delayMs > 0 ? waitForFastPathOpen(on) : untilNear(on))
-        const cells = await compare({ off, on }, { clientAt, inFlight, seconds, bodyFile }, rounds)
-        table.row([String(delayMs), clientAt, String(inFlight), ...cells])
-      }
+    for (const workload of listWorkloads(bench)) {
+      // The previous row may have closed the fast path for a few seconds.
+      await (delayMs > 0 ? waitForFastPathOpen(on) : untilNear(on))
+      const { request, duringPuts, clientAt, inFlight } = workload
+      const cells = await compare({ off, on }, { ...workload, seconds, bodyFiles }, rounds)
+      table.row([
+        String(delayMs),
+        duringPuts ? `${request} during puts` : request,
+        clientAt,
+        String(inFlight),
+        ...cells,
+      ])
     }
+  }
+}
+
+/** Single requests run different code than batches, so both are warmed up. */
+async function warmUpCluster(cluster: TestCluster, bodyFiles: Run['bodyFiles']): Promise<void> {
+  for (const endpoint of cluster.endpoints) await warmUp({ endpoint, path: paths.put, bodyFile: bodyFiles.put })
+  for (const clientAt of ['follower', 'leader'] as const) {
+    await measure(cluster, { request: 'get', clientAt, inFlight: 1, duringPuts: true, seconds: 3, bodyFiles })
   }
 }
 
@@ -108,34 +134,42 @@ async function compare(clusters: Record<'off' | 'on', TestCluster>, run: Run, ro
   const onToOff = (name: keyof Figures): string => formatDecimal(ratio(on(name), off(name)))
   return [
     ...[formatDecimal(median(off('p50Ms'))), formatDecimal(median(on('p50Ms'))), onToOff('p50Ms')],
-    ...[formatInteger(median(off('rate'))), formatInteger(median(on('rate'))), onToOff('rate')],
+    ...[formatInteger(median(off('perSecond'))), formatInteger(median(on('perSecond'))), onToOff('perSecond')],
     ...[onToOff('cpuUs'), formatInteger(100 * median(on('fastShare')))],
   ]
 }
 
-async function measure(cluster: TestCluster, { clientAt, inFlight, seconds, bodyFile }: Run): Promise<Figures> {
+async function measure(cluster: TestCluster, run: Run): Promise<Figures> {
+  const { request, clientAt, inFlight, duringPuts, seconds, bodyFiles } = run
   const leader = await cluster.leader()
-  const { endpoint } = clientAt === 'leader' ? leader : defined((await cluster.followers())[0], 'a follower')
+  const [follower, other] = await cluster.followers()
+  const members = { leader, follower, 'other follower': other }
+  const load = (name: Workload['request'], at: Role, streams: number): ReturnType<typeof timedRun> => {
+    const { endpoint } = defined(members[at], 'the cluster has a member in this role', at)
+    return timedRun({
+      endpoint,
+      path: paths[name],
+      bodyFile: bodyFiles[name],
+      seconds,
+      load: { connections: 1, streams },
+    })
+  }
   const pids = cluster.running.map(({ running }) => running.pid)
   const counters = async (): Promise<Record<'entries' | 'fast' | 'cpu', number>> => ({
     entries: (await leader.status()).raftIndex,
-    fast: await fastCommits(leader),
+    fast: await clusterFastCommits(cluster),
     cpu: cpuSeconds(pids),
   })
   const before = await counters()
-  const { rate, p50Ms } = await timedRun({
-    endpoint,
-    path,
-    bodyFile,
-    seconds,
-    load: { connections: 1, streams: inFlight },
-  })
+  const [{ rate, p50Ms }] = await Promise.all([
+    load(request, clientAt, inFlight),
+    duringPuts && load('put', 'follower', 1),
+  ])
   const after = await counters()
-  const entries = after.entries - before.entries
   return {
-    rate,
+    perSecond: rate,
     p50Ms,
-    cpuUs: ((after.cpu - before.cpu) * 1e6) / entries,
-    fastShare: (after.fast - before.fast) / entries,
+    cpuUs: ((after.cpu - before.cpu) * 1e6) / (rate * seconds),
+    fastShare: (after.fast - before.fast) / (after.entries - before.entries),
   }
 }

@@ -57,7 +57,7 @@ Workloads that run only on request (--only compaction, --only leases and so on):
                     and with ten times as many; without etcd
   compaction        latencies of puts while a million revisions are compacted, before and after
   console           a million keys: searches and size queries during puts, and the page in Chromium; without etcd
-  fast-path         puts at a follower and at the leader, with --enable-fast-path off and on, over delayed links;
+  fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
                     with --nodes 3 or more, without etcd
   leases            memory of 100,000 leases, renewals per second, and puts while 50,000 leases expire together
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
@@ -75,8 +75,8 @@ Workloads that run only on request (--only compaction, --only leases and so on):
   --rounds N        runs per row; the median is reported (3)
   --starts N        starts of each kind, and failovers (20)
   --snapshot-mib N  size of the state that is sent (1024)
-  --delays LIST     milliseconds between members, one way, for fast-path (0,1,10,40)
-  --in-flight LIST  requests in flight, for fast-path (1,8,64,512)
+  --delays LIST     milliseconds between members, one way, for fast-path (10)
+  --in-flight LIST  puts in flight, for fast-path (1,512)
   --beside FOLDER   another build of Keelson, measured too; for tracing, kubernetes and overheads
   --profile         leave a CPU profile of Keelson in the current folder
   --fill N          instead of all that: memory, disk and restart time with N keys of 256 bytes
@@ -94,8 +94,8 @@ const { values: options } = parseArgs({
     'snapshot-mib': { type: 'string', default: '1024' },
     only: { type: 'string', default: '' },
     neighbours: { type: 'string' },
-    delays: { type: 'string', default: '0,1,10,40' },
-    'in-flight': { type: 'string', default: '1,8,64,512' },
+    delays: { type: 'string', default: '10' },
+    'in-flight': { type: 'string', default: '1,512' },
     beside: { type: 'string' },
     fill: { type: 'string' },
     profile: { type: 'boolean', default: false },

@@ -221,13 +221,15 @@ export class ChaosRun implements AsyncDisposable {
   async #awaitFastCommit(): Promise<void> {
     const counts = this.#fastCommits
     if (counts === undefined) return
-    let last: { readonly pid: number; readonly count: number } | undefined
+    const first = new Map<number, number>()
     await eventually('a write is committed on the fast path', async () => {
-      const leader = await this.cluster.leader()
-      const before = last
-      last = { pid: leader.running.pid, count: await fastCommits(leader) }
-      counts.set(last.pid, last.count)
-      return before?.pid === last.pid && last.count > before.count ? true : undefined
+      for (const member of this.cluster.running) {
+        const { pid } = member.running
+        const count = await fastCommits(member)
+        counts.set(pid, count)
+        if (!first.has(pid)) first.set(pid, count)
+      }
+      return [...first].some(([pid, count]) => (counts.get(pid) ?? 0) > count) || undefined
     })
   }
 

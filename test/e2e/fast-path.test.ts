@@ -10,7 +10,7 @@ import { methods } from '../support/client.ts'
 import type { ClusterMember } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { fastCommits, waitForFastPathOpen } from '../support/fast-path.ts'
+import { clusterFastCommits, fastCommits, waitForFastPathOpen } from '../support/fast-path.ts'
 import { parseMetricSamples, scrape } from '../support/metrics-session.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
@@ -42,13 +42,13 @@ test('the fast path', async (t) => {
   const writeEverywhere = async (): Promise<void> => {
     for (const member of cluster.running) await eventually('a write', () => write(member))
   }
-  /** Writes at `b` until `a` commits a write by fast votes. */
+  /** Writes at `b` until a write is committed on the fast path under the leader `a`. */
   const writeFast = (): Promise<true> =>
     eventually('a fast commit', async () => {
       await transferLeadershipTo(cluster, a)
-      const before = await fastCommits(a)
+      const before = await clusterFastCommits(cluster)
       await write(b)
-      return (await fastCommits(a)) > before || undefined
+      return (await clusterFastCommits(cluster)) > before || undefined
     })
   const untilClosed = (reason: string): Promise<true> =>
     eventually(reason, async () => {
@@ -83,7 +83,6 @@ test('the fast path', async (t) => {
   await t.test('opens when the last member has the flag', async () => {
     await restart(c, true)
     await writeFast()
-    assert.ok((await sample(a, 'keelson_fast_commit_seconds_count')) > 0)
     assert.ok((await sample(b, 'keelson_fast_proposals_total{result="fast"}')) > 0)
     await eventually('the metric and the JSON status show it open', async () => {
       assert.equal(await sample(a, 'keelson_fast_open'), 1)
@@ -92,32 +91,53 @@ test('the fast path', async (t) => {
     })
   })
 
+  await t.test('with three voters, commits at the follower, and the other members serve nothing stale', async () => {
+    const observed = await eventually('a revoke and two writes that are committed early', async () => {
+      await writeFast()
+      const { id } = await a.client.call(methods.leaseGrant, { ttl: 600 })
+      const before = await fastCommits(b)
+      await b.client.call(methods.leaseRevoke, { id })
+      const { ttl } = await a.client.call(methods.leaseTimeToLive, { id })
+      const values: string[] = []
+      for (const [i, reader] of [a, c].entries()) {
+        await b.client.put('early', String(i))
+        values.push(String((await reader.client.call(methods.range, { key: 'early' })).kvs[0]?.value))
+      }
+      return (await fastCommits(b)) >= before + 3 ? { ttl, values } : undefined
+    })
+    assert.deepEqual(observed, { ttl: -1, values: ['0', '1'] })
+  })
+
   await t.test(
-    "recovers from the slots an entry that was only in the leader's log, after all members are killed",
+    "with four voters, recovers from the slots an entry that was only in the leader's log, after all members are killed",
     async () => {
+      const d = await joinNewMember(cluster, ['--enable-fast-path'])
+      const followers = [b, c, d]
       // The followers must not time out before the write is made, so a slow machine retries.
-      const unanswered = await eventually('a fast commit that no follower learns of', async () => {
+      const unacknowledged = await eventually('a fast commit that no follower learns of', async () => {
         cluster.heal()
         await writeFast()
         await waitForFastPathOpen(cluster)
         const before = await fastCommits(a)
-        for (const follower of [b, c]) cluster.cut(a, follower)
-        const tried = `unanswered/${writes.sent}`
+        for (const follower of followers) cluster.cut(a, follower)
+        const tried = `unacknowledged/${writes.sent}`
         // This put never completes, because the leader cannot send the commit index.
         void Promise.allSettled([b.client.put(tried, '')])
         await eventually('votes', async () => (await fastCommits(a)) > before || undefined, 1_000)
-        const slots = await Promise.all([b, c].map((follower) => sample(follower, 'keelson_fast_slots')))
+        const slots = await Promise.all(followers.map((follower) => sample(follower, 'keelson_fast_slots')))
         return slots.includes(0) ? undefined : tried
       })
-      await Promise.all([a, b, c].map((member) => member.kill()))
+      assert.ok((await sample(a, 'keelson_fast_commit_seconds_count')) > 0)
+      await Promise.all([a, ...followers].map((member) => member.kill()))
       cluster.heal()
       // Recovery does not depend on the flag.
-      await Promise.all([b.start(['--enable-fast-path']), c.start()])
-      const { kvs } = await eventually('a read', () => c.client.call(methods.range, { key: unanswered }))
+      await Promise.all([b.start(['--enable-fast-path']), c.start(), d.start()])
+      const { kvs } = await eventually('a read', () => c.client.call(methods.range, { key: unacknowledged }))
       assert.equal(kvs[0]?.version, 1)
       await a.start(['--enable-fast-path'])
       await restart(c, true)
       await cluster.assertConsistent()
+      await removeClusterMember(cluster, d, new SeededEntropy(1))
     },
   )
 

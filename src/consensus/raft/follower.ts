@@ -3,7 +3,7 @@
  */
 import { assert, BrokenInvariant } from '../../base/assert.ts'
 import type { Core } from './core.ts'
-import type { EntryId } from './entry.ts'
+import type { Entry, EntryId } from './entry.ts'
 import { restoreConfiguration } from './membership.ts'
 import { draftMessage, type Message, newMessage } from './message.ts'
 import { acknowledge } from './replication.ts'
@@ -31,6 +31,7 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
   }
   // The last committed entry matches too, even if the leader has recovered it under another term.
   const previous = { term: index === log.committed ? log.knownTerm(index) : logTerm, index }
+  if (index < log.lastIndex && log.matches(previous)) assertKeepsSharedEntries(core, entries)
   const lastNew = log.tryAppend(previous, core.fast.beforeAppend(previous, entries))
   if (lastNew !== undefined) {
     // Commit only as far as this append has verified, because the rest of the log may still diverge (figure 2, rule 5).
@@ -43,6 +44,21 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
   core.send(
     newMessage({ type: 'MsgAppResp', to: from, index, reject: true, rejectHint: hint.index, logTerm: hint.term }),
   )
+}
+
+/**
+ * A leader never probes below the last entry that it shares with a follower. The fast path relies on this, because an
+ * earlier entry may have a different term in each log (see "One entry with two terms" in docs/internals/fast-path.md).
+ * It would look like a conflict, and the follower would truncate entries that it has acknowledged.
+ *
+ * The follower knows that an entry is shared if it has the leader's term or is part of the append.
+ */
+function assertKeepsSharedEntries({ log, term }: Core, entries: readonly Entry[]): void {
+  const conflict = entries.find((entry) => !log.matches(entry))
+  if (conflict === undefined || conflict.index > log.lastIndex) return
+  const sharesLater =
+    log.lastId.term === term || entries.some((each) => each.index > conflict.index && log.matches(each))
+  assert(!sharesLater, 'a leader never probes below the last entry that it shares with a follower', conflict.index)
 }
 
 /** Handles a heartbeat. The leader never sends a commit index beyond this follower's match index. */

@@ -5,7 +5,7 @@ import { type MemberId, noMember } from './entry.ts'
 import { type Message, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 import { releasePostponedReads, respondToRead } from './reads.ts'
-import { broadcastAppend, broadcastHeartbeat, sendAppend, sendNextEntries } from './replication.ts'
+import { broadcastCommit, broadcastHeartbeat, sendAppend, sendCommit, sendNextEntries } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 
 export function tickLeader(core: Core, leading: LeaderState): void {
@@ -48,6 +48,7 @@ export function tryCommit(core: Core, leading: LeaderState): boolean {
   const byVotes = fast.committer?.tryCommit() ?? false
   if (!byMajority && !byVotes) return false
   releasePostponedReads(core, leading)
+  fast.offerSender?.releaseReadResponses()
   return true
 }
 
@@ -63,8 +64,17 @@ export function onAppendResponse(core: Core, leading: LeaderState, progress: Pro
  * still match, and the leader's own log can only lower it; see `Log.findConflictByTerm`.
  */
 function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm, rejectHint }: Message): void {
-  const hint = logTerm > 0 ? core.log.findConflictByTerm({ term: logTerm, index: rejectHint }).index : rejectHint
+  const followerHas = { term: logTerm, index: rejectHint }
+  const hint = logTerm > 0 ? core.log.findConflictByTerm(followerHas).index : rejectHint
+  const wasProbing = progress.state.at === 'probe'
   if (!progress.reject({ rejected: index, hint })) return
+  // See `assertKeepsSharedEntries` for the reason.
+  assert(
+    !wasProbing || progress.next > Math.min(rejectHint, index - 1) || !core.log.matches(followerHas),
+    'a leader never probes below the last entry that it shares with a follower',
+    progress.next,
+    rejectHint,
+  )
   core.logEvent('debug', 'decreased the next index', { member: from, rejected: index, next: progress.next })
   if (progress.state.at === 'replicate') progress.becomeProbe()
   sendAppend(core, from, progress)
@@ -89,10 +99,13 @@ function onAppendAcknowledged(core: Core, leading: LeaderState, progress: Progre
       break
   }
 
-  if (tryCommit(core, leading)) broadcastAppend(core)
+  if (tryCommit(core, leading)) broadcastCommit(core)
   // Otherwise only this follower may lack the commit index. Send it now instead of with the next heartbeat.
-  else if (from !== core.id && progress.canBumpCommit(core.log.committed)) sendAppend(core, from, progress)
-  if (from === core.id) return
+  else if (from !== core.id && progress.canBumpCommit(core.log.committed)) sendCommit(core, from, progress)
+  if (from === core.id) {
+    core.fast.offerSender?.onStored(progress.match)
+    return
+  }
 
   // The window has free capacity again, possibly for several messages.
   while (sendNextEntries(core, from, progress)) {}

@@ -19,6 +19,7 @@ import type { Snapshot } from './storage.ts'
  *   | `MsgSnap` | leader -> others | InstallSnapshot, Raft paper 7; the response is `MsgAppResp` |
  *   | `MsgProp` | any -> leader | a forwarded proposal; entries without term and index |
  *   | `MsgFastProp`, `MsgFastVote` | follower -> voters, voter -> leader | a proposal for the slots from `index`; see `fast/` |
+ *   | `MsgFastOffer` | leader -> follower | the leader has stored its log up to `index`; see `fast/offers.ts` |
  *   | `MsgReadIndex`, `MsgReadIndexResp` | any -> leader, back | Raft thesis 6.4 |
  *   | `MsgTransferLeader`, `MsgTimeoutNow` | any -> leader, leader -> target | Raft thesis 3.10 |
  *   | `MsgStorageAppend`, `MsgStorageAppendResp` | member -> its append thread, back | Raft thesis 10.2.1 |
@@ -37,6 +38,7 @@ export type MessageType =
   | 'MsgProp'
   | 'MsgFastProp'
   | 'MsgFastVote'
+  | 'MsgFastOffer'
   | 'MsgReadIndex'
   | 'MsgReadIndexResp'
   | 'MsgTransferLeader'
@@ -140,6 +142,11 @@ export function isStorageMessage(type: MessageType): boolean {
     type === 'MsgStorageApply' ||
     type === 'MsgStorageApplyResp'
   )
+}
+
+/** True for the fast path's messages, which count only in their own term and never change the receiver's term. */
+export function isFastMessage(type: MessageType): boolean {
+  return type === 'MsgFastProp' || type === 'MsgFastVote' || type === 'MsgFastOffer'
 }
 
 /** True for responses, which are accepted only from members of the configuration. */

@@ -16,7 +16,7 @@ import { encodeConfChange } from './conf-change-codec.ts'
 import type { ConfChange, ConfState } from './conf-state.ts'
 import { Core } from './core.ts'
 import { onLeaderGone, startElection } from './election.ts'
-import { type Entry, isLocalThread, type MemberId, noMember, totalEntryBytes } from './entry.ts'
+import { type Entry, type Index, isLocalThread, type MemberId, noMember, totalEntryBytes } from './entry.ts'
 import type { FastStatus } from './fast/options.ts'
 import { needsSnapshot } from './follower.ts'
 import { onSnapshotReport, onUnreachable } from './leader.ts'
@@ -270,6 +270,11 @@ export class RawNode {
   /** The current term. Read for every client response, so it avoids the allocation of `basicStatus`. */
   get term(): number {
     return this.#core.term
+  }
+
+  /** The highest index that followers may have committed ahead of this leader, or 0; see `early-commit.ts`. */
+  get offeredIndex(): Index {
+    return this.#core.fast.offerSender?.lastIndex ?? 0
   }
 
   basicStatus(): BasicStatus {

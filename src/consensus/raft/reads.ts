@@ -15,9 +15,9 @@ export function requestRead(core: Core, leading: LeaderState, read: ReadRequest)
     leading.reads.postpone(read)
     return
   }
-  const { committed } = core.log
-  if (isSoleVoter(core) || leading.reads.hasLease(leading.ticks)) respondToRead(core, read, committed)
-  else leading.reads.add(read, committed)
+  const index = core.fast.offerSender?.readIndex() ?? core.log.committed
+  if (isSoleVoter(core) || leading.reads.hasLease(leading.ticks)) respondToRead(core, read, index)
+  else leading.reads.add(read, index)
 }
 
 /** Resubmits the postponed reads once the term's first entry is committed. */
@@ -36,8 +36,16 @@ export function startReadRound(core: Core): void {
   if (core.state.role === 'leader' && core.state.reads.wantsRound) broadcastHeartbeat(core, core.state)
 }
 
-/** Notifies the requesting member that it may serve the read once it has applied `index`. */
-export function respondToRead(core: Core, { from, context }: ReadRequest, index: Index): void {
+/**
+ * Notifies the requesting member that it may serve the read once it has applied `index`. Only an offer can put `index`
+ * above the commit index; see `early-commit.ts`.
+ */
+export function respondToRead(core: Core, read: ReadRequest, index: Index): void {
+  if (index <= core.log.committed) sendReadIndex(core, read, index)
+  else core.fast.offerSender?.holdUntilCommitted(index, () => sendReadIndex(core, read, index))
+}
+
+function sendReadIndex(core: Core, { from, context }: ReadRequest, index: Index): void {
   if (from === core.id) core.readStates.push({ index, context })
   else core.send(newMessage({ type: 'MsgReadIndexResp', to: from, index, context }))
 }

@@ -12,6 +12,18 @@ export function broadcastAppend(core: Core): void {
   }
 }
 
+/** Like `broadcastAppend`, after the commit index has advanced. */
+export function broadcastCommit(core: Core): void {
+  for (const [id, progress] of core.tracker.progress) {
+    if (id !== core.id) sendCommit(core, id, progress)
+  }
+}
+
+/** Like `sendAppend`, but sends no empty append to a follower that derives the commit index from an offer. */
+export function sendCommit(core: Core, to: MemberId, progress: Progress): void {
+  trySendAppend(core, to, progress, !core.fast.offerSender?.derivesCommit(to))
+}
+
 /**
  * Sends an append even if there are no entries. An empty append still carries the commit index and checks that the logs
  * match.

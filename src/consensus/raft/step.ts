@@ -1,12 +1,12 @@
 /** The entry point for messages in every role: checks the term first (Raft paper 5.1), then dispatches by type. */
 import { unreachable } from '../../base/assert.ts'
-import type { Core } from './core.ts'
+import type { Core, LeaderState } from './core.ts'
 import { inLeaderLease, learnCommit, onVoteRequest, onVoteResponse, startElection } from './election.ts'
 import { type MemberId, noMember, totalDataBytes, totalEntryBytes } from './entry.ts'
 import { onAppend, onHeartbeat, onSnapshot } from './follower.ts'
 import { onAppendResponse, onHeartbeatResponse, tickLeader, transferLeadership, tryCommit } from './leader.ts'
 import { onApplied } from './membership.ts'
-import { type Message, newMessage } from './message.ts'
+import { isFastMessage, type Message, newMessage } from './message.ts'
 import { forwardProposal, proposeEntries, reduceUncommittedSize } from './proposals.ts'
 import { requestRead } from './reads.ts'
 import type { DropReason } from './ready.ts'
@@ -30,7 +30,7 @@ export function tick(core: Core): void {
 
 /** Processes a message. Returns the reason if it carries a proposal that is dropped. */
 export function step(core: Core, message: Message): DropReason | undefined {
-  if (message.type === 'MsgFastProp' || message.type === 'MsgFastVote') return dispatch(core, message)
+  if (isFastMessage(message.type)) return dispatch(core, message)
   // Term 0 marks a local request or a message that has no term.
   if (message.term > core.term && !enterLaterTerm(core, message)) return undefined
   if (message.term !== 0 && message.term < core.term) {
@@ -121,7 +121,7 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
   const { state } = core
   switch (type) {
     case 'MsgProp':
-      if (state.role === 'leader') return proposeEntries(core, state, message.entries)
+      if (state.role === 'leader') return onForwardedProposal(core, state, message)
       return forwardProposal(core, message.from, message.entries)
 
     case 'MsgFastProp':
@@ -130,6 +130,8 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
       if (state.role === 'leader' && tryCommit(core, state)) broadcastAppend(core)
       return dropped
     }
+    case 'MsgFastOffer':
+      return core.fast.step(message)
 
     case 'MsgApp':
     case 'MsgHeartbeat':
@@ -186,6 +188,7 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
     case 'MsgStorageAppendResp':
       if (message.index !== 0) core.log.unstable.stableTo({ term: message.logTerm, index: message.index })
       if (message.snapshot !== undefined) onSnapshotInstalled(core, message.snapshot)
+      core.fast.offerReceiver.tryCommit()
       return undefined
     case 'MsgStorageApplyResp':
       onEntriesApplied(core, message)
@@ -198,6 +201,12 @@ function dispatch(core: Core, message: Message): DropReason | undefined {
     default:
       return unreachable(type)
   }
+}
+
+function onForwardedProposal(core: Core, leading: LeaderState, { from, entries }: Message): DropReason | undefined {
+  const dropped = proposeEntries(core, leading, entries)
+  if (dropped === undefined) core.fast.offerSender?.onProposed(from, core.log.lastIndex)
+  return dropped
 }
 
 /**

@@ -60,6 +60,8 @@ export const MessageType = {
   TIMEOUT_NOW: 14,
   FAST_PROP: 15,
   FAST_VOTE: 16,
+  /** Sent only from protocol level 3 on. */
+  FAST_OFFER: 17,
 } as const
 /** From the wire any int32 may arrive in its place. */
 export type MessageType = (typeof MessageType)[keyof typeof MessageType]
@@ -81,6 +83,7 @@ export const MessageTypeName: Readonly<Record<number, string>> = {
   14: 'TIMEOUT_NOW',
   15: 'FAST_PROP',
   16: 'FAST_VOTE',
+  17: 'FAST_OFFER',
 }
 
 export const EntryType = {

@@ -503,10 +503,13 @@ const keelson = {
     'Fast vote requests received, by result: cast, repeated, occupied or not_ready.',
     ['result'],
   ),
-  fastCommits: counter('keelson_fast_commits_total', 'Entries that this leader committed by fast votes.'),
+  fastCommits: counter(
+    'keelson_fast_commits_total',
+    'Entries that this member committed on the fast path: early as a follower, or by fast votes as the leader.',
+  ),
   fastCommit: histogram(
     'keelson_fast_commit_seconds',
-    'Time from the arrival of a fast proposal at this leader to its commit.',
+    'Time from the arrival of a fast proposal at this leader to its commit. Empty with two or three voters.',
     stageSeconds,
   ),
   fastSlots: gauge('keelson_fast_slots', 'Uncommitted fast proposals that this member holds outside its log.'),

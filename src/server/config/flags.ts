@@ -218,7 +218,7 @@ export const flags = {
   'value-cache-bytes': keelson(bytes, 256 * MiB, 'Size of the value cache. Other values are read from the storage engine.'),
   'write-behind-bytes': keelson(bytes, 64 * MiB, 'Size of the write-behind buffer. When it is full, applying waits for the storage engine.'),
   'auto-disarm-nospace': keelson(bool, true, 'Clear a NOSPACE alarm five seconds after a compaction leaves a tenth of the quota free. If false, only `alarm disarm` clears it, as in etcd.'),
-  'enable-fast-path': keelson(bool, false, 'Under light load, commit writes sent to a follower in three hops instead of four. Takes effect once all members enable it.'),
+  'enable-fast-path': keelson(bool, false, 'Commit writes sent to a follower in two hops instead of four. With more than three voters: three hops, under light load. Takes effect once all members enable it.'),
   'fast-path-window': fastPathLimit('window', int, 'Number of log indexes above the commit index that fast proposals may use.'),
   'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Maximum size of a write on the fast path. Larger writes take the classic path.'),
   'fast-path-max-inflight': fastPathLimit('maxInflight', int, 'Maximum number of fast proposals in flight from this member. Further writes take the classic path.'),

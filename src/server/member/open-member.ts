@@ -11,7 +11,7 @@ import type { LogFields, RaftConfig } from '../../consensus/raft/ready.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Attributes } from '../../platform/telemetry/tracing.ts'
-import { encodeVersion, supportedLevel } from '../../state/cluster/protocol-level.ts'
+import { encodeVersion, ProtocolLevel, supportedLevel } from '../../state/cluster/protocol-level.ts'
 import { minTtlSeconds } from '../../state/lease/leases.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openEngine } from '../../storage/engine/open.ts'
@@ -274,20 +274,27 @@ function coreConfig({ options, disk, peers }: Assembly, machine: StateMachine): 
     maxInflightBytes: limits.inflightBytes.bound,
     checkQuorum: true,
     preVote: config.preVote,
-    fastPath: fastPathOptions(options, peers),
+    fastPath: fastPathOptions(options, peers, machine),
     stepDownOnRemoval: true,
     random: (n) => entropy.below(n),
     log: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
   }
 }
 
-function fastPathOptions({ config, openRegions }: OpenMemberOptions, peers: PeerLink): FastPathOptions | undefined {
+function fastPathOptions(
+  { config, openRegions }: OpenMemberOptions,
+  peers: PeerLink,
+  machine: StateMachine,
+): FastPathOptions | undefined {
   if (config.fastPath === undefined) return undefined
   const { minRoundTripMs = 0, ...bounds } = config.fastPath
   const isNear = (id: bigint): boolean => peers.roundTripMs(id) < minRoundTripMs
   // With regions the voters of the fast path are whole regions, which are assumed to be far apart.
   const byDistance = minRoundTripMs > 0 && openRegions === undefined
-  return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined }
+  // Regions commit early through decisive appends instead of offers.
+  const supportsOffers = (): boolean =>
+    openRegions === undefined && machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit
+  return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
 }
 
 function createLogTruncator({ options, disk, running }: Assembly, machine: StateMachine): LogTruncator {

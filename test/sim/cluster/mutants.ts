@@ -59,6 +59,22 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'time-to-live-from-old-state': [
     patch('server/member/leases/lease-calls.ts', 'await confirmLeader()', 'await (BROKEN || confirmLeader())'),
   ],
+  'renewal-misses-early-commit': [
+    patch('server/member/leases/lessor.ts', 'this.#options.mayLag?.()', '(!BROKEN && this.#options.mayLag?.())'),
+  ],
+  'time-to-live-misses-early-commit': [
+    patch('server/member/leases/lease-calls.ts', '|| mayLag?.()', '|| (!BROKEN && mayLag?.())'),
+  ],
+  'read-misses-early-commit': [
+    patch('consensus/raft/reads.ts', 'const index = ', 'const index = BROKEN ? core.log.committed : '),
+  ],
+  'offer-below-protocol-level': [
+    patch(
+      'server/member/open-member.ts',
+      'machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit',
+      '(BROKEN || machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit)',
+    ),
+  ],
   'leases-forgotten-by-new-leader': [
     patch('state/lease/expiry.ts', 'rest: leases.list()', 'rest: BROKEN ? [].values() : leases.list()'),
   ],

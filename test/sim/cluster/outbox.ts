@@ -6,6 +6,7 @@ import { defined } from '../../../src/base/assert.ts'
 import { totalEntryBytes } from '../../../src/consensus/raft/entry.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import type { Host } from '../../../src/server/member/host.ts'
+import { ProtocolLevel } from '../../../src/state/cluster/protocol-level.ts'
 import type { Machine } from './machine.ts'
 import type { Process } from './platform/scheduler.ts'
 import { brief } from './run-log.ts'
@@ -42,6 +43,7 @@ export class Outbox {
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.story.trace(() => this.#describe(message))
       this.#world.promises.onSend(this.#machine.name, message)
+      if (message.type === 'MsgFastOffer') this.#checkOffersAreSupported(host)
       this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, payloadBytes(message))
       let delays: readonly number[] | undefined
       for (const meddle of this.meddlers) delays ??= meddle(message)
@@ -49,6 +51,16 @@ export class Outbox {
       for (const ms of delays) process.after(ms, () => send(to, message, urgent))
       return true
     }
+  }
+
+  /** Below this level, a member may run a release that cannot decode an offer. */
+  #checkOffersAreSupported({ member }: Host): void {
+    const level = member.machine.membership.protocolLevel
+    if (level >= ProtocolLevel.EarlyCommit) return
+    this.#world.story.fail(
+      'every member can decode a message',
+      `${this.#machine.name} makes an offer at level ${level}`,
+    )
   }
 
   #describe({ type, from: _, to, entries, ...rest }: Message): string {

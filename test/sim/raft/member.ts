@@ -9,6 +9,7 @@ import {
   appendThread,
   applyThread,
   type Entry,
+  type EntryId,
   type Index,
   isConfChange,
   type MemberId,
@@ -36,8 +37,12 @@ export interface World {
   now: number
   send(message: Message): void
   drawFastPath(): FastPathOptions | undefined
-  /** Called when `leader` has committed by fast votes or recovered entries from slots. */
+  /** Called when `leader` has committed by fast votes, made an offer or recovered entries from slots. */
   onFastEntries(leader: Member): void
+  /** Called when `follower` has committed entries that `leader` offered. */
+  onEarlyCommit(follower: Member, leader: MemberId): void
+  /** Checks an entry that a follower has committed before any other member. */
+  checkStoredOnQuorum(entry: EntryId): void
   onApplied(member: Member, entry: Entry): void
   onRead(member: Member, context: string): void
   /** Undefined unless tracing is enabled. */
@@ -207,6 +212,7 @@ export class Member implements ObservedMember {
       const ready = node.ready()
       this.#observe(ready)
       this.#observeStatus(node)
+      this.#observeReads(ready)
       if (ready.hardState !== undefined || ready.mustSync) this.#observeFastPath(node)
       if (this.#world.settings.asyncStorageWrites) this.#handleReadyAsync(ready)
       else this.#handleReadySync(node, ready)
@@ -298,7 +304,7 @@ export class Member implements ObservedMember {
   }
 
   /** Inspects a Ready before it is handled. */
-  #observe({ entries, snapshot, readStates }: Ready): void {
+  #observe({ entries, snapshot }: Ready): void {
     const { truth, trace } = this.#world
     if (snapshot !== undefined) {
       trace?.(`${this.id} takes snapshot ${snapshot.index}/${snapshot.term}`)
@@ -306,8 +312,11 @@ export class Member implements ObservedMember {
       this.mirror.restart(snapshot)
     }
     for (const entry of entries) truth.onAppend(this, entry)
+  }
+
+  #observeReads({ readStates }: Ready): void {
     for (const { context, index } of readStates) {
-      truth.onReadState(this, context, index)
+      this.#world.truth.onReadState(this, context, index)
       this.#world.onRead(this, context)
     }
   }
@@ -319,15 +328,22 @@ export class Member implements ObservedMember {
     const { commits } = counters
     const recovered = counters.recovered.decided + counters.recovered.voted
     if (commits === before.commits && recovered === before.recovered) return
-    this.#world.census.fastCommits += commits - before.commits
+    const { leader } = node.basicStatus()
+    const isLeader = leader === this.id
+    this.#world.census[isLeader ? 'fastCommits' : 'earlyCommits'] += commits - before.commits
     this.#world.census.entriesRecovered += recovered - before.recovered
     this.#fastSeen = { commits, recovered }
-    this.#world.onFastEntries(this)
+    if (isLeader) this.#world.onFastEntries(this)
+    else this.#world.onEarlyCommit(this, leader)
   }
 
   #observeStatus(node: RawNode): void {
     const status = node.basicStatus()
-    this.#world.truth.onStatus(this, status, this.applied)
+    const { truth } = this.#world
+    const isFirst = status.commit > truth.commit
+    truth.onStatus(this, status, this.applied)
+    const term = this.mirror.term(status.commit) ?? 0
+    if (isFirst && !truth.hasLedSince(this, term)) this.#world.checkStoredOnQuorum({ index: status.commit, term })
     if (status.commit < this.#commitSeen) {
       throw new Violation('commit never goes back', `${this.id} from ${this.#commitSeen} to ${status.commit}`)
     }

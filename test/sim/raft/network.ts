@@ -83,6 +83,15 @@ export class Network {
     return kind === 'split' ? `split {${[...left].join(' ')}} from the rest` : `${kind} ${one}`
   }
 
+  /** Replaces the current partition with one that separates `group` from the rest. */
+  isolate(group: readonly number[]): void {
+    this.heal()
+    for (let from = 1; from <= this.#members; from++) {
+      for (let to = 1; to <= this.#members; to++)
+        if (group.includes(from) !== group.includes(to)) this.#cutLink(from, to)
+    }
+  }
+
   heal(): void {
     this.#cut.fill(0)
     this.#cutLinks = 0

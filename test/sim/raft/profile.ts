@@ -56,22 +56,30 @@ export interface Profile {
   readonly snapshotUnavailableRate: number
 
   readonly fastPath: boolean
+  /** Members may use offers when there are two or three voters. */
+  readonly offers: boolean
+  /** Per step: offers become unsupported or supported again, as in a downgrade and an upgrade. */
+  readonly levelChangeRate: number
   /** Per member start: the fast path is disabled on that member. */
   readonly fastOffRate: number
   /** Per append with a fast entry. */
   readonly fastAppendLossRate: number
-  /** Per fast commit or recovery: the leader is deposed while few logs have those entries. */
+  /** Per fast commit, offer or recovery: the leader is deposed while few logs have those entries. */
   readonly ambushRate: number
 }
+
+/** `offers` also uses slots, whenever the voters or the protocol level require them. */
+export type FastPathMode = 'off' | 'slots' | 'offers'
 
 /**
  * About one seed in three gets a stormy profile, in which leaders rarely last until their first entries are fully
  * replicated.
  */
-export function drawProfile(random: Random, fastPath: boolean): Profile {
+export function drawProfile(random: Random, mode: FastPathMode): Profile {
   const mixture = drawMixture(random)
   const classic = random.chance(0.34) ? stormy(random, mixture) : mixture
-  const profile = fastPath ? withFastPath(random, classic) : classic
+  const fast = mode === 'off' ? classic : withFastPath(random, classic)
+  const profile = mode === 'offers' ? withOffers(random, fast) : fast
   return random.chance(0.1) ? withLeaseReads(profile) : profile
 }
 
@@ -112,6 +120,8 @@ function drawMixture(random: Random): Profile {
     snapshotUnavailableRate: random.pick([0, 0.3]),
 
     fastPath: false,
+    offers: false,
+    levelChangeRate: 0,
     fastOffRate: 0,
     fastAppendLossRate: 0,
     ambushRate: 0,
@@ -144,6 +154,22 @@ function withFastPath(random: Random, classic: Profile): Profile {
     downStepsMax: random.pick([5, 30]),
     campaignRate: 0.001,
     proposalRate: random.pick([0.05, 0.1, 0.2]),
+  }
+}
+
+/** The group stays near three voters, so that config changes move it between offers and slots. */
+function withOffers(random: Random, profile: Profile): Profile {
+  const members = random.pick([2, 3, 3, 3, 3, 4, 5])
+  return {
+    ...profile,
+    members,
+    pool: members + random.pick([0, 1, 2]),
+    offers: true,
+    levelChangeRate: random.pick([0, 0, 0.005]),
+    diskStepsMax: random.pick([1, 3, 10]),
+    confChangeRate: random.pick([0, 0.01, 0.05]),
+    partitionStepsMax: random.pick([40, 150]),
+    ambushRate: profile.ambushRate / random.pick([1, 4]),
   }
 }
 

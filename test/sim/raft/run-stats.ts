@@ -12,6 +12,8 @@ export interface RunStats {
   /** Entries committed by fast votes, and entries that a new leader recovered from slots. */
   fastCommits: number
   entriesRecovered: number
+  /** Entries that a follower committed from offers. */
+  earlyCommits: number
   readsAnswered: number
   compactions: number
   snapshotsInstalled: number
@@ -30,6 +32,7 @@ export function emptyRunStats(): RunStats {
     jointConfigsApplied: 0,
     fastCommits: 0,
     entriesRecovered: 0,
+    earlyCommits: 0,
     readsAnswered: 0,
     compactions: 0,
     snapshotsInstalled: 0,

@@ -9,9 +9,16 @@
  * An entry committed by fast votes may be recovered under a later term. Marked entries therefore count as equal if
  * their logs have the same content up to them: see `#agree`.
  */
-import { assert } from '../../../src/base/assert.ts'
+import { assert, defined } from '../../../src/base/assert.ts'
 import { type ConfState, sameConfState } from '../../../src/consensus/raft/conf-state.ts'
-import type { Entry, EntryId, Index, MemberId, Term } from '../../../src/consensus/raft/entry.ts'
+import {
+  type Entry,
+  type EntryId,
+  type Index,
+  isConfChange,
+  type MemberId,
+  type Term,
+} from '../../../src/consensus/raft/entry.ts'
 import type { BasicStatus } from '../../../src/consensus/raft/ready.ts'
 import type { LogMirror } from './log-mirror.ts'
 
@@ -21,6 +28,9 @@ export type Rule =
   | 'leader completeness'
   | 'state machine safety'
   | 'one config change at a time'
+  | 'a leader commits config changes'
+  | 'a quorum stores what is committed'
+  | 'a read index is committed'
   | 'commit never goes back'
   | 'reads are linearizable'
   | 'the fast path stays in bounds'
@@ -160,6 +170,12 @@ export class SafetyChecker {
     }
   }
 
+  /** The configuration after the last config change up to `index` that any member has applied. */
+  configAt(index: Index): ConfState {
+    const latest = Math.max(...[...this.#configs.keys()].filter((each) => each <= index))
+    return defined(this.#configs.get(latest), 'the log begins with a configuration', index)
+  }
+
   /** Records the start of a read and returns its context. */
   beginRead(): string {
     const context = `read-${this.#reads.size + 1}`
@@ -175,6 +191,8 @@ export class SafetyChecker {
       const claim = `${member.id} answers ${context} at ${index}, but ${committed} was committed before it began`
       throw new Violation('reads are linearizable', claim)
     }
+    // The read would hang if a later leader's log ended below this index.
+    if (index > this.commit) throw new Violation('a read index is committed', `${member.id} waits for ${index}`)
   }
 
   /** Election Safety and Leader Completeness (Raft paper 5.2, 5.4). */
@@ -237,9 +255,18 @@ export class SafetyChecker {
       throw new Violation('state machine safety', `${member.id} commits ${index} without having it`)
     const known = this.#find({ index, term })
     assert(known !== undefined, 'an entry is seen before it is committed', index, term)
+    // A follower that applied a change first could remove itself and exit while the leader still needed its response.
+    if (isConfChange(known.entry) && !this.hasLedSince(member, term)) {
+      throw new Violation('a leader commits config changes', `${member.id} is the first to commit ${index}`)
+    }
     this.#terms.push(term)
     this.#commitTerms.push(commitTerm)
     this.#digests.push(digestOf(this.#digests[index - 1] as number, known.entry))
+  }
+
+  /** False if the member can have committed an entry of term `since` only as a follower. */
+  hasLedSince({ id }: ObservedMember, since: Term): boolean {
+    return [...this.#leaders].some(([term, leader]) => leader === id && term >= since)
   }
 
   #lacks({ mirror }: ObservedMember, { index, term }: EntryId): boolean {

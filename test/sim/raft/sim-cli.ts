@@ -1,5 +1,6 @@
 /** Simulates Raft groups for a given time, or replays one seed. */
 import { parseArgs } from 'node:util'
+import { brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { brokenFastRules } from '../../support/raft/broken-fast-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'
 import { optionsOrExit } from '../command-line.ts'
@@ -48,7 +49,7 @@ function parseWhole(name: string, value: string): number {
 }
 
 function parseRule(value: string): BrokenRule {
-  const rules = Object.keys({ ...brokenRules, ...brokenFastRules })
+  const rules = Object.keys({ ...brokenRules, ...brokenFastRules, ...brokenEarlyCommitRules })
   if (rules.includes(value)) return value as BrokenRule
   throw new RangeError(`--break takes one of ${rules.join(', ')}, got ${value}`)
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { type BrokenEarlyCommitRule, brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'
 import { defaultSteps, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
@@ -37,6 +38,13 @@ for (const broken of ['fast-small-quorum', 'fast-volatile-slots', 'fast-no-recov
   test(`the simulation detects the broken rule ${broken}`, () => {
     const evenSeeds = Array.from({ length: seedsToNotice / 2 }, (_, i) => 2 * (i + 1))
     assert.ok(evenSeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
+  })
+}
+
+for (const broken of Object.keys(brokenEarlyCommitRules) as BrokenEarlyCommitRule[]) {
+  test(`the simulation detects the broken rule ${broken}`, () => {
+    const offerSeeds = Array.from({ length: seedsToNotice }, (_, i) => 4 * (i + 1))
+    assert.ok(offerSeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
   })
 }
 

@@ -1,21 +1,29 @@
 /**
  * Simulates a Raft group in one process. One seed determines the behaviour of every message, disk, clock and client, so
- * a seed and a step identify a moment reproducibly. Even seeds use the fast path.
+ * a seed and a step identify a moment reproducibly. Even seeds use the fast path, and multiples of four use offers too.
  *
  * A run has two phases. First, all faults that the seed's profile allows are injected, and only safety is checked. Then
  * the faults stop and the group must recover: elect a leader, commit a new proposal on all members, and serve reads.
  */
 import { defined } from '../../../src/base/assert.ts'
 import { type ConfState, emptyConfState } from '../../../src/consensus/raft/conf-state.ts'
-import type { Entry, MemberId } from '../../../src/consensus/raft/entry.ts'
+import { type Entry, type EntryId, type MemberId, noMember } from '../../../src/consensus/raft/entry.ts'
 import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
+import { jointVoteResult } from '../../../src/consensus/raft/quorum/joint.ts'
 import type { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import { drawConfChange, payload, payloadNumber } from './clients.ts'
 import { LyingDisk, SimDisk } from './disk.ts'
 import { Member, snapshotData, type World } from './member.ts'
 import { Network } from './network.ts'
-import { drawFastPath, drawProfile, type Profile, type RaftSettings, withoutFaults } from './profile.ts'
+import {
+  drawFastPath,
+  drawProfile,
+  type FastPathMode,
+  type Profile,
+  type RaftSettings,
+  withoutFaults,
+} from './profile.ts'
 import { Random } from './random.ts'
 import { emptyRunStats } from './run-stats.ts'
 import { SafetyChecker, Violation } from './safety-checker.ts'
@@ -47,7 +55,10 @@ export class Simulation implements World {
   readonly #members: Member[] = []
   #profile: Profile
   #healAt = 0
+  #isDowngraded = false
   #ambush: { readonly leader: Member; readonly due: number } | undefined
+  /** Crashes at the next step. */
+  #crashNext: Member | undefined
   #termsSeen = 0
   #proposals = 0
   // Pending reports to snapshot senders, due once the snapshot has arrived or been lost.
@@ -61,7 +72,7 @@ export class Simulation implements World {
   constructor({ seed, lyingDisks = false, trace }: SimulationOptions) {
     this.random = new Random(seed)
     this.trace = trace
-    const profile = drawProfile(this.random, seed % 2 === 0)
+    const profile = drawProfile(this.random, fastPathMode(seed))
     // Disable compaction with a lying disk, so that it only ever loses the tail of a log.
     this.#profile = lyingDisks ? { ...profile, compactRate: 0, flushRate: 0 } : profile
     this.settings = this.#profile.raft
@@ -109,16 +120,33 @@ export class Simulation implements World {
     if (!this.#profile.fastPath && showsFastPath(message)) {
       throw new Violation('the fast path stays in bounds', `it is off, but shows in ${describe(message)}`)
     }
+    if (message.type === 'MsgFastOffer') this.#onOffer(message)
     this.#network.send(message)
   }
 
   drawFastPath(): FastPathOptions | undefined {
-    return drawFastPath(this.random, this.#profile)
+    const options = drawFastPath(this.random, this.#profile)
+    return options && { ...options, supportsOffers: () => this.#profile.offers && !this.#isDowngraded }
   }
 
   onFastEntries(leader: Member): void {
     if (!this.random.chance(this.#profile.ambushRate)) return
     this.#ambush ??= { leader, due: this.now + this.random.between(1, 6) }
+  }
+
+  /** Sometimes crashes one of the two members that hold the entries, and keeps the other from the next election. */
+  onEarlyCommit(follower: Member, leader: MemberId): void {
+    if (leader === noMember || this.#ambush !== undefined || !this.random.chance(this.#profile.ambushRate / 4)) return
+    const [crashed, isolated] = this.random.chance(0.5) ? [follower.id, leader] : [leader, follower.id]
+    this.#isolate([isolated])
+    this.#crashNext = this.#member(crashed)
+  }
+
+  checkStoredOnQuorum({ index, term }: EntryId): void {
+    const { voters, votersOutgoing } = this.truth.configAt(index)
+    const holds = (id: MemberId): boolean => this.#member(id).storage.term(index) === term
+    if (jointVoteResult({ incoming: voters, outgoing: votersOutgoing }, holds) === 'won') return
+    throw new Violation('a quorum stores what is committed', `${index}/${term} is committed early without one`)
   }
 
   onApplied(member: Member, entry: Entry): void {
@@ -128,6 +156,21 @@ export class Simulation implements World {
   onRead(member: Member): void {
     this.census.readsAnswered++
     this.#answered.add(member)
+  }
+
+  /** Sometimes keeps the offered entries from the other members, so that the next leader may not have them. */
+  #onOffer({ from, to }: Message): void {
+    if (this.#ambush !== undefined) return
+    this.onFastEntries(this.#member(from))
+    if (this.#ambush === undefined || this.random.chance(0.5)) return
+    this.#ambush = undefined
+    this.#isolate([from, to])
+  }
+
+  #isolate(group: readonly MemberId[]): void {
+    this.#healAt = this.now + this.random.between(1, this.#profile.partitionStepsMax)
+    this.#network.isolate(group.map(Number))
+    this.trace?.(`links cut until ${this.#healAt}: {${group.join(' ')}} from the rest`)
   }
 
   #createMembers(lyingDisks: boolean): void {
@@ -246,8 +289,11 @@ export class Simulation implements World {
       this.#network.heal()
       this.trace?.('all links work')
     }
+    if (profile.offers && random.chance(profile.levelChangeRate)) this.#isDowngraded = !this.#isDowngraded
     if (random.chance(profile.partitionRate)) this.#partition()
     if (this.#ambush?.due === this.now) this.#depose(this.#ambush.leader)
+    if (this.#crashNext !== undefined) this.#crash(this.#crashNext, 3)
+    this.#crashNext = undefined
     if (random.chance(profile.crashRate)) this.#crashSome()
     if (this.truth.terms > this.#termsSeen) this.#onNewLeader()
     if (random.chance(profile.slowDiskRate)) {
@@ -322,6 +368,7 @@ export class Simulation implements World {
   #heal(): void {
     this.trace?.('--- all faults are over')
     this.#ambush = undefined
+    this.#crashNext = undefined
     this.#profile = withoutFaults(this.#profile)
     this.#network.weather = this.#profile
     this.#network.heal()
@@ -373,6 +420,11 @@ export class Simulation implements World {
     })
     return `no recovery within ${ticks} ticks\n${lines.join('\n')}`
   }
+}
+
+function fastPathMode(seed: number): FastPathMode {
+  if (seed % 2 === 1) return 'off'
+  return seed % 4 === 0 ? 'offers' : 'slots'
 }
 
 function showsFastPath({ type, fast, slots, entries }: Message): boolean {

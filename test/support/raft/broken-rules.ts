@@ -3,9 +3,10 @@
  * methods are replaced from outside for one run, or the disk lies.
  */
 import { Log } from '../../../src/consensus/raft/log.ts'
+import { type BrokenEarlyCommitRule, brokenEarlyCommitRules, isEarlyCommitRule } from './broken-early-commit-rules.ts'
 import { type BrokenFastRule, brokenFastRules, isFastRule, type Replace } from './broken-fast-rules.ts'
 
-export type BrokenRule = keyof typeof brokenRules | BrokenFastRule
+export type BrokenRule = keyof typeof brokenRules | BrokenFastRule | BrokenEarlyCommitRule
 
 export const brokenRules = {
   'count-old-terms': 'a leader commits an entry of an earlier term by counting (Raft paper 5.4.2, figure 8)',
@@ -32,6 +33,7 @@ export function whileBroken<T>(rule: BrokenRule | undefined, act: () => T): T {
   }
   if (rule === 'vote-without-check') replace(Log.prototype, 'isUpToDate', () => true)
   if (isFastRule(rule)) brokenFastRules[rule](replace)
+  if (isEarlyCommitRule(rule)) brokenEarlyCommitRules[rule](replace)
   try {
     return act()
   } finally {

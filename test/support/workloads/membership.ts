@@ -14,9 +14,9 @@ const callTimeoutMs = 3_000
 const changeMs = 120_000
 
 /** Adds a member as a learner and waits for its promotion. */
-export async function joinNewMember(cluster: TestCluster): Promise<ClusterMember> {
+export async function joinNewMember(cluster: TestCluster, args: readonly string[] = []): Promise<ClusterMember> {
   const urls = cluster.running.map(({ peerUrl }) => peerUrl)
-  const member = await cluster.newMember([`--join=${urls.join()}`])
+  const member = await cluster.newMember([`--join=${urls.join()}`, ...args])
   const started = await member.start()
   await started.waitForLine(({ msg }) => msg === 'promoted to a voter')
   return member

@@ -39,6 +39,15 @@ export class FastPathAdmission {
     return this.reason === undefined
   }
 
+  /** True if proposals that arrive now may become fast entries. */
+  get allowsSlots(): boolean {
+    return this.isOpen && !this.#core.fast.usesOffers()
+  }
+
+  allowsOffersTo(follower: MemberId): boolean {
+    return this.isOpen && this.#core.fast.usesOffers() && this.#responses.get(follower)?.on === true
+  }
+
   get lacking(): MemberId[] {
     return [...this.#core.tracker.progress.keys()].filter((id) => this.#responses.get(id)?.on === false)
   }
@@ -64,7 +73,7 @@ export class FastPathAdmission {
    * with exponential backoff.
    */
   record(won: boolean): void {
-    if (!this.isOpen) return
+    if (!this.allowsSlots) return
     const sample = this.#sample
     if (won) sample.won++
     if (++sample.seen < sample.size) return
@@ -82,17 +91,21 @@ export class FastPathAdmission {
     if (log.term(log.committed) !== term) return 'starting'
     if (this.#leading.pendingConfIndex > log.applied) return 'confChange'
     for (const member of tracker.progress.keys()) {
-      if (member !== id && this.#responses.get(member)?.on !== true) return 'members'
+      // An offer involves only its recipient, so a member that is down does not keep the others from using offers.
+      const isEnabled = this.#responses.get(member)?.on ?? this.#core.fast.usesOffers()
+      if (member !== id && !isEnabled) return 'members'
     }
     return undefined
   }
 
-  /** Returns the reason why fast votes would currently be wasted work. */
+  /** Returns the reason why the fast path would currently be wasted work. */
   costReason(): GateReason | undefined {
     const { id, log, tracker, settings } = this.#core
     const { ticks, transferee } = this.#leading
     const isResponsive = (voter: MemberId): boolean =>
       voter === id || ticks - (this.#responses.get(voter)?.tick ?? 0) <= settings.electionTicks
+    // An offer replaces the message with the commit index, so it costs nothing under load.
+    if (this.#core.fast.usesOffers()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
     if (transferee !== noMember) return 'transfer'
     if (!isFastQuorum(tracker.config.voters, isResponsive)) return 'quorum'
     if (this.#hasNearMajority(isResponsive)) return 'near'
@@ -100,7 +113,7 @@ export class FastPathAdmission {
     return ticks <= this.#pausedUntilTick ? 'contention' : undefined
   }
 
-  /** Votes save at most the leader's round trip to a majority, regardless of the proposer's distance. */
+  /** The fast path saves at most the leader's round trip to a majority, regardless of the proposer's distance. */
   #hasNearMajority(isResponsive: (voter: MemberId) => boolean): boolean {
     const { id, tracker } = this.#core
     const { isNear } = this.#options

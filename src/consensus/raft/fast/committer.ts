@@ -1,5 +1,5 @@
 /**
- * The leader's side of the fast path, for one term. The leader appends and replicates a fast proposal like any other
+ * The leader's side of slots and votes, for one term. The leader appends and replicates a fast proposal like any other
  * and never waits for votes. Votes can only commit an entry earlier.
  */
 import type { Core, LeaderState } from '../core.ts'
@@ -43,7 +43,8 @@ export class FastCommitter {
   onProposal({ index, entries }: Message): DropReason | undefined {
     const core = this.#core
     this.admission.closeIfDue()
-    const fits = this.admission.isOpen && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
+    const fits =
+      this.admission.allowsSlots && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
     const ids = entries.map((entry) => (fits ? this.#idOf(entry) : undefined))
     const isFast = ids.every((id) => id !== undefined)
     const dropped = proposeEntries(core, this.#leading, entries, isFast ? 'fast' : undefined)

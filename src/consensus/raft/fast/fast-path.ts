@@ -1,18 +1,21 @@
 /**
  * The fast path's interface to the rest of the core. See docs/internals/fast-path.md.
  *
- *   proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit index--> proposer
+ *   offers, for two or three voters:  proposer --MsgProp--> leader --MsgApp, MsgFastOffer--> proposer
+ *   slots, for larger groups:         proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer
  *
- * `Proposer`, `FastVoter` and `FastCommitter` exist only if the fast path is enabled. `Slots`, `LeaderStarts` and
- * `FastRecovery` protect the entries committed on the fast path, so every member runs them. They do nothing if there
- * are no slots and no marked entries.
+ * `Proposer`, `FastVoter`, `FastCommitter` and `OfferSender` exist only if the fast path is enabled. `Slots`,
+ * `LeaderStarts` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do nothing
+ * if there are no slots and no marked entries.
  */
 import type { Core, LeaderState } from '../core.ts'
+import { isPairMajority } from '../early-commit.ts'
 import type { Entry, EntryId, Slot } from '../entry.ts'
 import type { Message, MessageDraft } from '../message.ts'
 import { proposeEntries } from '../proposals.ts'
 import type { DropReason } from '../ready.ts'
 import { FastCommitter } from './committer.ts'
+import { OfferReceiver, OfferSender } from './offers.ts'
 import {
   type ClosedReason,
   checkFastPathOptions,
@@ -31,8 +34,10 @@ export class FastPath {
   readonly starts: LeaderStarts
   readonly recovery: FastRecovery
   readonly proposer: Proposer | undefined
-  /** Set while this member is the leader. */
+  readonly offerReceiver: OfferReceiver
+  // Both are set while this member is the leader.
   committer: FastCommitter | undefined
+  offerSender: OfferSender | undefined
 
   readonly #core: Core
   readonly #options: FastPathOptions | undefined
@@ -44,6 +49,7 @@ export class FastPath {
     this.slots = new Slots(core.log, durable)
     this.starts = new LeaderStarts(core.log)
     this.recovery = new FastRecovery(core, this.slots, this.#counters)
+    this.offerReceiver = new OfferReceiver(core, this.#counters)
     if (options === undefined) return
     checkFastPathOptions(options)
     this.proposer = new Proposer(
@@ -57,13 +63,28 @@ export class FastPath {
   /** Called when the term or the role changes. */
   reset(): void {
     this.committer = undefined
+    this.offerSender = undefined
+    this.offerReceiver.reset()
     this.proposer?.reset()
     this.recovery.reset()
   }
 
   lead(leading: LeaderState): void {
-    if (this.#options !== undefined)
-      this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
+    if (this.#options === undefined) return
+    this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
+    this.offerSender = new OfferSender(this.#core, leading, this.committer.admission)
+  }
+
+  /**
+   * True if the group uses offers instead of slots, as far as this member knows. Members may disagree during a change,
+   * which costs only latency: the leader alone marks fast entries and makes offers.
+   */
+  usesOffers(): boolean {
+    return this.hasPairMajority() && (this.#options?.supportsOffers?.() ?? false)
+  }
+
+  hasPairMajority(): boolean {
+    return isPairMajority(this.#core.tracker.config.voters)
   }
 
   /** Sets `Message.fast`: a follower reports that it has the fast path enabled, and a leader that it is open. */
@@ -74,16 +95,17 @@ export class FastPath {
     else if (type === 'MsgApp' || type === 'MsgHeartbeat') message.fast = this.committer?.admission.isOpen ?? false
   }
 
-  /** Fast proposals and votes count only in their own term, and never change the receiver's term. */
+  /** Fast proposals, votes and offers count only in their own term. */
   isCurrent({ term }: Message): boolean {
     return term === this.#core.term
   }
 
-  /** Handles a `MsgFastProp` or `MsgFastVote`. */
+  /** Handles a `MsgFastProp`, `MsgFastVote` or `MsgFastOffer`. */
   step(message: Message): DropReason | undefined {
     const { state } = this.#core
     if (!this.isCurrent(message)) return undefined
     if (message.type === 'MsgFastVote') this.committer?.onVotes(message)
+    else if (message.type === 'MsgFastOffer') this.offerReceiver.onOffer(message.index)
     else if (state.role !== 'leader') this.proposer?.onProposal(message.index, message.entries)
     else if (this.committer !== undefined) return this.committer.onProposal(message)
     else return proposeEntries(this.#core, state, message.entries)

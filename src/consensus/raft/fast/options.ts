@@ -19,6 +19,11 @@ export interface FastPathOptions {
   readonly idOf: (data: Buffer) => string | undefined
   /** True if the network latency to this member is lower than the cost of fast votes. If unset, no member is near. */
   readonly isNear?: ((id: MemberId) => boolean) | undefined
+  /**
+   * True if all members understand offers. A group of two or three voters then uses them instead of slots. If unset,
+   * slots are always used.
+   */
+  readonly supportsOffers?: (() => boolean) | undefined
 }
 
 /** Returns the id of `data`, or undefined if it is not eligible for the fast path. */
@@ -49,7 +54,7 @@ export function checkFastPathOptions(options: FastPathOptions): void {
  * Why a leader keeps the fast path closed.
  *
  * - `starting`: the leader's first entry is not committed yet.
- * - `members`: a member has the fast path disabled or has not responded in this term.
+ * - `members`: a member has the fast path disabled or, with slots, has not responded in this term.
  * - `quorum`: too few voters are responding.
  * - `near`: a majority is close to the leader.
  * - `contention`: recent proposals were mostly not committed by votes.
@@ -65,12 +70,12 @@ export type ClosedReason = GateReason | 'off' | 'noLeader' | 'leader' | 'learner
 /** Counters since this member started. */
 export interface FastCounters {
   /**
-   * Proposals made by this member as a follower. `fast`: it got its slot. `dropped`: the term ended before the outcome
-   * was known.
+   * Proposals made by this member as a follower. `fast`: it got its slot, or was sent while the leader made offers.
+   * `dropped`: the term ended before the outcome was known.
    */
   readonly proposals: Record<'fast' | 'classic' | 'lostSlot' | 'dropped', number>
   readonly votes: Record<'cast' | 'repeated' | 'occupied' | 'notReady', number>
-  /** Entries that this leader committed by votes, before a majority had acknowledged them. */
+  /** Entries that this member committed by votes as leader, or from offers as follower. */
   commits: number
   readonly closed: Record<GateReason, number>
   readonly recovered: Record<'decided' | 'voted', number>

@@ -38,7 +38,7 @@ export class Proposer {
     if (leader === noMember) return 'noLeader'
     if (!this.leaderIsOpen) return 'leader'
     if (tracker.get(id)?.isLearner !== false) return 'learner'
-    return this.#cooldownTicksLeft > 0 ? 'cooling' : undefined
+    return this.#cooldownTicksLeft > 0 && !this.#core.fast.usesOffers() ? 'cooling' : undefined
   }
 
   reset(): void {
@@ -52,9 +52,13 @@ export class Proposer {
     if (this.#cooldownTicksLeft > 0) this.#cooldownTicksLeft--
   }
 
-  /** Sends all of `entries` on the fast path. Returns false if they must take the classic path. */
+  /** Proposes all of `entries` into slots. Returns false if they must be forwarded to the leader instead. */
   tryPropose(entries: readonly Entry[]): boolean {
     const core = this.#core
+    if (core.fast.usesOffers()) {
+      this.#counters.proposals[this.closedReason === undefined ? 'fast' : 'classic'] += entries.length
+      return false
+    }
     const first = Math.max(core.log.lastIndex, this.#highSlot) + 1
     if (!this.#mayPropose(first, entries)) {
       this.#counters.proposals.classic += entries.length

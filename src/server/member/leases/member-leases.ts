@@ -28,6 +28,8 @@ export class MemberLeases implements LeasesPort {
     this.#parts = parts
     this.#auth = auth
     this.#requestSpans = requestSpans
+    // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
+    const mayLag = parts.regions?.mayLag ?? ((): boolean => consensus.offeredIndex > machine.appliedIndex)
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
@@ -35,7 +37,7 @@ export class MemberLeases implements LeasesPort {
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.internalCaller),
       confirmLeader,
-      mayLag: parts.regions?.mayLag,
+      mayLag,
       appliesEarlierTerm: () => machine.openedTerm < consensus.term,
       onExpired: () => {
         this.expired++
@@ -50,7 +52,7 @@ export class MemberLeases implements LeasesPort {
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       leasesSettled: () => machine.store.leasesSettled(),
       confirmLeader,
-      mayLag: parts.regions?.mayLag,
+      mayLag,
       stopping,
     })
   }

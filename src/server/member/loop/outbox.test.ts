@@ -55,6 +55,13 @@ test('in a rapid series of writes only the last gets a commit notice, and the ne
   assert.deepEqual(write(), ['entries', 'notice'])
 })
 
+test('a commit notice is not delayed if it follows the response to a read that waits for it', () => {
+  const { send, left, write } = inStreak()
+  send({ type: 'MsgReadIndexResp', index: streakMin + 2 })
+  left()
+  assert.deepEqual(write(), ['entries', 'notice'])
+})
+
 test('a commit notice is not delayed if a write or read on the follower waits for it', () => {
   const { send, left, write } = inStreak()
   assert.deepEqual(write(2n), ['entries', 'notice'])

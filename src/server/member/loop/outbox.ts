@@ -61,7 +61,7 @@ export class Outbox {
       case 'MsgApp':
         return this.#onAppend(this.#follower(message.to), message)
       case 'MsgReadIndexResp':
-        this.#release(this.#follower(message.to))
+        this.#onReadIndex(this.#follower(message.to), message.index)
         return true
       case 'MsgAppResp':
         return this.#onAppendResponse(message)
@@ -72,6 +72,12 @@ export class Outbox {
       default:
         return true
     }
+  }
+
+  /** The follower's read waits for `index`. Its commit notice may be delayed already, or may follow this response. */
+  #onReadIndex(follower: Follower, index: number): void {
+    follower.awaitedIndex = Math.max(follower.awaitedIndex, index)
+    this.#release(follower)
   }
 
   #onAppendResponse(answer: TracedMessage): boolean {

@@ -19,6 +19,7 @@ const kinds: readonly MessageType[] = [
   'MsgProp',
   'MsgFastProp',
   'MsgFastVote',
+  'MsgFastOffer',
   'MsgReadIndex',
   'MsgReadIndexResp',
   'MsgTransferLeader',

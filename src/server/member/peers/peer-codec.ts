@@ -153,6 +153,7 @@ const wireTypes: Readonly<Record<MessageType, WireMessageType>> = {
   MsgProp: WireMessageType.PROP,
   MsgFastProp: WireMessageType.FAST_PROP,
   MsgFastVote: WireMessageType.FAST_VOTE,
+  MsgFastOffer: WireMessageType.FAST_OFFER,
   MsgReadIndex: WireMessageType.READ_INDEX,
   MsgReadIndexResp: WireMessageType.READ_INDEX_RESP,
   MsgTransferLeader: WireMessageType.TRANSFER_LEADER,

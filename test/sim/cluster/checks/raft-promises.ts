@@ -22,6 +22,7 @@ export class RaftPromises {
     if (message.reject) return
     if (message.type === 'MsgApp') this.#onLeading(name, message.term)
     else if (message.type === 'MsgFastVote') this.#story.count('fast votes')
+    else if (message.type === 'MsgFastOffer') this.#story.count('offers')
     else if (message.type === 'MsgVoteResp') this.#onVote(name, message)
     else if (message.type === 'MsgAppResp') {
       const { term = 0, index = 0 } = this.#acknowledged.get(name) ?? {}

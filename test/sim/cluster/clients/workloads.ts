@@ -3,6 +3,7 @@ import type { World } from '../world.ts'
 import { explore } from './explorer.ts'
 import { runInformer } from './informer.ts'
 import { churn, useKeys } from './keys.ts'
+import { probeLaggingLeader } from './lagging-leader.ts'
 import { holdLeases } from './leases.ts'
 import { list } from './lister.ts'
 import { compete } from './locks.ts'
@@ -17,7 +18,12 @@ export const workloads = {
   lists: list,
   informer: runInformer,
   leases: (world) =>
-    Promise.all([holdLeases(world, 'holder1'), holdLeases(world, 'holder2'), probeReplacedLeaders(world)]),
+    Promise.all([
+      holdLeases(world, 'holder1'),
+      holdLeases(world, 'holder2'),
+      probeReplacedLeaders(world),
+      probeLaggingLeader(world),
+    ]),
   locks: compete,
   explorer: explore,
   rights: changePermissions,
