@@ -26,14 +26,14 @@ const stepTypes: Record<string, ConfChangeType> = {
 export function runConfChangeFile(path: string): string[] {
   const tracker = new ProgressTracker({ messagesMax: 10, bytesMax: 0 })
   let lastIndex = 0
-  return runStanzas(path, (stanza) => answer(stanza, tracker, lastIndex++))
+  return runStanzas(path, (stanza) => runCommand(stanza, tracker, lastIndex++))
 }
 
-function answer(stanza: Stanza, tracker: ProgressTracker, lastIndex: number): string {
+function runCommand(stanza: Stanza, tracker: ProgressTracker, lastIndex: number): string {
   const changes = parseSteps(stanza.input)
   if (typeof changes === 'string') return changes
   const changed = change(stanza, new Changer(tracker, lastIndex), changes)
-  if ('refused' in changed) return changed.refused
+  if ('error' in changed) return changed.error
   tracker.install(changed)
   return `${describeConfig(tracker.config)}\n${describeProgressMap(tracker.progress)}`
 }
@@ -48,9 +48,9 @@ function change({ command, args }: Stanza, changer: Changer, changes: ConfChange
         changes,
       )
     case 'leave-joint':
-      return changes.length > 0 ? { refused: 'this command takes no input' } : changer.leaveJoint()
+      return changes.length > 0 ? { error: 'this command takes no input' } : changer.leaveJoint()
     default:
-      return { refused: 'unknown command' }
+      return { error: 'unknown command' }
   }
 }
 

@@ -27,10 +27,10 @@ export function rewriteInteractionFile(path: string): void {
   const env = new InteractionEnv()
   let shift = 0
   for (const stanza of parse(text)) {
-    const answer = ['----', ...comparable(run(env, stanza)).split('\n')]
+    const output = ['----', ...comparable(run(env, stanza)).split('\n')]
     const { from, to } = stanza.answerLines
-    lines.splice(from + shift, to - from, ...answer)
-    shift += answer.length - (to - from)
+    lines.splice(from + shift, to - from, ...output)
+    shift += output.length - (to - from)
   }
   writeFileSync(path, lines.join('\n'))
 }

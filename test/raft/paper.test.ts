@@ -32,7 +32,7 @@ function inRole(role: Role, options: MemberOptions = {}): TestMember {
 
 test('figure 2, state: term, vote and log are durable before a vote response is sent', () => {
   const member = new TestMember({ asyncStorageWrites: true })
-  member.node.step({ ...question, term: 1 })
+  member.node.step({ ...request, term: 1 })
   const [write, ...others] = member.node.ready().messages
   assert.equal(others.length, 0)
   assert.equal(write?.type, 'MsgStorageAppend')
@@ -64,13 +64,13 @@ test('figure 2, state: a member restarts with its previous term, vote and log', 
     { term: 3, vote: 2n, commit: 1, lastIndex: 2, role: 'follower' },
   )
   assert.deepEqual(
-    ofType(member.receive({ ...question, from: 3n, term: 3, logTerm: 2, index: 2 }), 'MsgVoteResp')[0]?.reject,
+    ofType(member.receive({ ...request, from: 3n, term: 3, logTerm: 2, index: 2 }), 'MsgVoteResp')[0]?.reject,
     true,
   )
 })
 
 const append: Message = message({ type: 'MsgApp', from: 2n })
-const question: Message = message({ type: 'MsgVote', from: 2n })
+const request: Message = message({ type: 'MsgVote', from: 2n })
 
 function message(fields: Pick<Message, 'type' | 'from'>): Message {
   return {
@@ -108,8 +108,8 @@ for (const role of ['follower', 'candidate', 'leader'] as const) {
 
 test('figure 2, AppendEntries 1 (5.1): with CheckQuorum a stale leader is sent the later term', () => {
   const member = new TestMember({ checkQuorum: true, hardState: { term: 2 } })
-  const [answer] = member.receive({ ...append, term: 1 })
-  assert.deepEqual([answer?.type, answer?.to, answer?.term, answer?.reject], ['MsgAppResp', 2n, 2, false])
+  const [response] = member.receive({ ...append, term: 1 })
+  assert.deepEqual([response?.type, response?.to, response?.term, response?.reject], ['MsgAppResp', 2n, 2, false])
 })
 
 const consistency = [
@@ -120,10 +120,10 @@ const consistency = [
 for (const { name, previous, hint } of consistency) {
   test(`figure 2, AppendEntries 2 (5.3): an append is rejected when ${name}, with a hint where the logs may match`, () => {
     const member = new TestMember({ terms: [1, 2] })
-    const [answer] = member.receive({ ...append, term: 3, ...previous })
-    assert.equal(answer?.reject, true)
-    assert.equal(answer?.index, previous.index)
-    assert.deepEqual([answer?.logTerm, answer?.rejectHint], [hint.term, hint.index])
+    const [response] = member.receive({ ...append, term: 3, ...previous })
+    assert.equal(response?.reject, true)
+    assert.equal(response?.index, previous.index)
+    assert.deepEqual([response?.logTerm, response?.rejectHint], [hint.term, hint.index])
   })
 }
 
@@ -136,9 +136,9 @@ for (const { name, at, add, want } of logs) {
   test(`figure 2, AppendEntries 3 and 4 (5.3): ${name}`, () => {
     const member = new TestMember({ terms: [1, 2, 2] })
     const logTerm = at === 1 ? 1 : 2
-    const [answer] = member.receive({ ...append, term: 3, logTerm, index: at, entries: entriesOf(at + 1, add) })
+    const [response] = member.receive({ ...append, term: 3, logTerm, index: at, entries: entriesOf(at + 1, add) })
     assert.deepEqual(member.terms, want)
-    assert.deepEqual([answer?.reject, answer?.index], [false, at + add.length])
+    assert.deepEqual([response?.reject, response?.index], [false, at + add.length])
   })
 }
 
@@ -159,10 +159,10 @@ for (const { name, commit, add, want } of commits) {
 
 test('figure 2, RequestVote 1 (5.1): a candidate of an earlier term gets no vote', () => {
   const member = new TestMember({ hardState: { term: 3 } })
-  assert.deepEqual(member.receive({ ...question, term: 2 }), [])
+  assert.deepEqual(member.receive({ ...request, term: 2 }), [])
   assert.equal(member.status.vote, 0n)
-  const [answer] = member.receive({ ...question, type: 'MsgPreVote', term: 2 })
-  assert.deepEqual([answer?.type, answer?.term, answer?.reject], ['MsgPreVoteResp', 3, true])
+  const [response] = member.receive({ ...request, type: 'MsgPreVote', term: 2 })
+  assert.deepEqual([response?.type, response?.term, response?.reject], ['MsgPreVoteResp', 3, true])
 })
 
 const votes = [
@@ -174,10 +174,10 @@ const votes = [
   { name: 'whose log is shorter', vote: 0n, last: { logTerm: 2, index: 3 }, granted: true },
 ]
 for (const { name, vote, last, granted } of votes) {
-  test(`figure 2, RequestVote 2 (5.2, 5.4): a voter ${name} ${granted ? 'grants' : 'refuses'} its vote`, () => {
+  test(`figure 2, RequestVote 2 (5.2, 5.4): a voter ${name} ${granted ? 'grants' : 'denies'} its vote`, () => {
     const member = new TestMember({ terms: [1, 2], hardState: { term: 3, vote } })
-    const [answer] = member.receive({ ...question, term: 3, ...last })
-    assert.deepEqual([answer?.type, answer?.to, answer?.reject], ['MsgVoteResp', 2n, !granted])
+    const [response] = member.receive({ ...request, term: 3, ...last })
+    assert.deepEqual([response?.type, response?.to, response?.reject], ['MsgVoteResp', 2n, !granted])
     assert.equal(member.status.vote, granted ? 2n : vote)
   })
 }
@@ -222,27 +222,27 @@ test('figure 2, followers (5.2): a message from the leader or a granted vote res
   member.tick(9)
   member.receive({ ...append, term: 1 })
   assert.deepEqual(member.tick(9), [])
-  member.receive({ ...question, from: 3n, term: 2 })
+  member.receive({ ...request, from: 3n, term: 2 })
   assert.deepEqual(member.tick(9), [])
-  member.receive({ ...question, from: 2n, term: 2 })
-  assert.equal(member.tick(1).length, 2, 'a vote that is refused puts nothing off')
+  member.receive({ ...request, from: 2n, term: 2 })
+  assert.equal(member.tick(1).length, 2, 'a vote that is rejected puts nothing off')
 })
 
 test('figure 2, followers (5.2): a granted vote resets the election timer even within the same term', () => {
   const member = new TestMember({ hardState: { term: 2 } })
   member.tick(9)
-  assert.equal(member.receive({ ...question, term: 2 })[0]?.reject, false)
+  assert.equal(member.receive({ ...request, term: 2 })[0]?.reject, false)
   assert.deepEqual(member.tick(9), [])
 })
 
 test('5.2: each role change picks a new random election timeout, between one and two times the base', () => {
-  const asked: number[] = []
-  const member = new TestMember({ random: (n) => asked.push(n) % n })
-  const started = [...asked]
+  const bounds: number[] = []
+  const member = new TestMember({ random: (n) => bounds.push(n) % n })
+  const started = [...bounds]
   member.node.campaign()
   member.work()
   assert.deepEqual(started, [10])
-  assert.ok(asked.length > started.length)
+  assert.ok(bounds.length > started.length)
 
   const seen = new Set<number>()
   for (let drawn = 0; drawn < 10; drawn++) {
@@ -266,26 +266,26 @@ test('figure 2, candidates (5.2): a candidate increments its term, votes for its
 })
 
 const elections = [
-  { size: 1, granted: 0, refused: 0, want: 'leader' },
-  { size: 3, granted: 0, refused: 0, want: 'candidate' },
-  { size: 3, granted: 1, refused: 0, want: 'leader' },
-  { size: 3, granted: 0, refused: 1, want: 'candidate' },
-  { size: 3, granted: 0, refused: 2, want: 'follower' },
-  { size: 5, granted: 1, refused: 2, want: 'candidate' },
-  { size: 5, granted: 2, refused: 0, want: 'leader' },
-  { size: 5, granted: 2, refused: 2, want: 'leader' },
-  { size: 5, granted: 1, refused: 3, want: 'follower' },
-  { size: 4, granted: 1, refused: 1, want: 'candidate' },
-  { size: 4, granted: 1, refused: 2, want: 'follower' },
+  { size: 1, granted: 0, rejected: 0, want: 'leader' },
+  { size: 3, granted: 0, rejected: 0, want: 'candidate' },
+  { size: 3, granted: 1, rejected: 0, want: 'leader' },
+  { size: 3, granted: 0, rejected: 1, want: 'candidate' },
+  { size: 3, granted: 0, rejected: 2, want: 'follower' },
+  { size: 5, granted: 1, rejected: 2, want: 'candidate' },
+  { size: 5, granted: 2, rejected: 0, want: 'leader' },
+  { size: 5, granted: 2, rejected: 2, want: 'leader' },
+  { size: 5, granted: 1, rejected: 3, want: 'follower' },
+  { size: 4, granted: 1, rejected: 1, want: 'candidate' },
+  { size: 4, granted: 1, rejected: 2, want: 'follower' },
 ] as const
-for (const { size, granted, refused, want } of elections) {
-  test(`figure 2, candidates (5.2): with ${size} voters, ${granted} grants and ${refused} rejections: ${want}`, () => {
+for (const { size, granted, rejected, want } of elections) {
+  test(`figure 2, candidates (5.2): with ${size} voters, ${granted} grants and ${rejected} rejections: ${want}`, () => {
     const voters = Array.from({ length: size }, (_, i) => BigInt(i + 1))
     const member = new TestMember({ voters })
     member.node.campaign()
     member.work()
-    const answers = [...voters.slice(1, 1 + granted), ...voters.slice(1 + granted, 1 + granted + refused)]
-    answers.forEach((from, i) => {
+    const responses = [...voters.slice(1, 1 + granted), ...voters.slice(1 + granted, 1 + granted + rejected)]
+    responses.forEach((from, i) => {
       member.receive({ type: 'MsgVoteResp', from, term: 1, reject: i >= granted })
     })
     assert.equal(member.status.role, want)
@@ -417,7 +417,7 @@ test("figure 7 (5.3): every follower in the figure converges on the leader's log
     new TestMember({ id, voters, terms, hardState: { term: terms.at(-1) ?? 0 } })
   const group = new TestGroup([member(1n, leader), ...followers.map((terms, i) => member(BigInt(i + 2), terms))])
   // The figure's leader has term 8. Term 7 belongs to the fourth follower.
-  group.member(1n).node.step({ ...question, type: 'MsgVoteResp', from: 5n, term: 7, reject: true })
+  group.member(1n).node.step({ ...request, type: 'MsgVoteResp', from: 5n, term: 7, reject: true })
   group.elect(1n)
   assert.equal(group.member(1n).status.role, 'leader')
   group.tick(1n)
@@ -446,9 +446,9 @@ test('7: a follower that needs compacted entries receives the snapshot, then the
 // Found by the whole-member simulation: seed 3901314 at 7d8564e.
 test('a candidate sends its later term to a rival that it does not know as a voter', () => {
   const member = inRole('candidate', { voters: [1n, 2n], learners: [3n], hardState: { term: 6 } })
-  const answers = [2n, 3n, 4n].flatMap((from) => member.receive({ type: 'MsgVote', from, term: 5 }))
+  const responses = [2n, 3n, 4n].flatMap((from) => member.receive({ type: 'MsgVote', from, term: 5 }))
   assert.deepEqual(
-    answers.map(({ type, to, term, reject }) => [type, to, term, reject]),
+    responses.map(({ type, to, term, reject }) => [type, to, term, reject]),
     [3n, 4n].map((to) => ['MsgVoteResp', to, 7, true]),
   )
 })

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { Message } from '../../src/consensus/raft/message.ts'
 import { TestMember } from './test-member.ts'
 
-const heartbeatAnswer = { type: 'MsgHeartbeatResp', from: 2n, term: 1 } as const
+const heartbeatResponse = { type: 'MsgHeartbeatResp', from: 2n, term: 1 } as const
 
 /** Returns the number of entries in each append to member 2. */
 function entryCounts(messages: readonly Message[]): number[] {
@@ -19,17 +19,17 @@ function leaderWith(words: readonly string[]): TestMember {
 }
 
 test('a small probe carries its entries', () => {
-  assert.deepEqual(entryCounts(leaderWith(['small']).receive(heartbeatAnswer)), [2])
+  assert.deepEqual(entryCounts(leaderWith(['small']).receive(heartbeatResponse)), [2])
 })
 
 const backlogs = { 'a large entry': ['x'.repeat(5_000)], 'many small entries': Array<string>(2_000).fill('x') }
 for (const [name, words] of Object.entries(backlogs)) {
   test(`${name}: sent once, however often the probe is repeated`, () => {
     const leader = leaderWith(words)
-    for (let i = 0; i < 3; i++) assert.deepEqual(entryCounts(leader.receive(heartbeatAnswer)), [0])
+    for (let i = 0; i < 3; i++) assert.deepEqual(entryCounts(leader.receive(heartbeatResponse)), [0])
     assert.deepEqual(entryCounts(leader.propose('more')), [], 'a proposal does not repeat the probe')
-    const probeAnswer = { type: 'MsgAppResp', from: 2n, term: 1, index: 0 } as const
-    assert.deepEqual(entryCounts(leader.receive(probeAnswer)), [words.length + 2])
-    assert.deepEqual(entryCounts(leader.receive(probeAnswer)), [])
+    const probeResponse = { type: 'MsgAppResp', from: 2n, term: 1, index: 0 } as const
+    assert.deepEqual(entryCounts(leader.receive(probeResponse)), [words.length + 2])
+    assert.deepEqual(entryCounts(leader.receive(probeResponse)), [])
   })
 }

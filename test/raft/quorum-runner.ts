@@ -32,10 +32,10 @@ const verdictNames: Record<VoteResult, string> = { pending: 'VotePending', won: 
 
 /** @returns one message per failed stanza */
 export function runQuorumFile(path: string): string[] {
-  return runStanzas(path, answer)
+  return runStanzas(path, runCommand)
 }
 
-function answer({ command, args }: Stanza): string {
+function runCommand({ command, args }: Stanza): string {
   const joint = args.has('cfgj')
   const outgoing = args.values('cfgj')
   const cfg = args.values('cfg').map(BigInt)

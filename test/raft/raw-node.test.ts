@@ -146,7 +146,7 @@ test('one call can propose tens of thousands of entries', () => {
   assert.equal(member.status.applied, 200_001)
 })
 
-const refused: { name: string; message: Parameters<typeof newMessage>[0]; want: string }[] = [
+const rejected: { name: string; message: Parameters<typeof newMessage>[0]; want: string }[] = [
   {
     name: 'a response from a non-member',
     message: { type: 'MsgAppResp', to: 1n, from: 9n, term: 1 },
@@ -164,7 +164,7 @@ const refused: { name: string; message: Parameters<typeof newMessage>[0]; want: 
     want: 'misdirected',
   },
 ]
-for (const { name, message, want } of refused) {
+for (const { name, message, want } of rejected) {
   test(`${name} is rejected as ${want}`, () => {
     assert.equal(dropped(new TestMember().node.step(newMessage(message))), want)
   })
@@ -294,8 +294,8 @@ test('vote requests are ignored while a leader is active, except for a leadershi
     member.receive({ type: 'MsgHeartbeat', from: 2n, term: 1 })
     member.tick(9)
     assert.deepEqual(member.receive({ type, from: 3n, term: 2 }), [])
-    const [answer] = member.receive({ type, from: 3n, term: 2, context: transferContext })
-    assert.equal(answer?.reject, false)
+    const [response] = member.receive({ type, from: 3n, term: 2, context: transferContext })
+    assert.equal(response?.reject, false)
   }
 })
 
@@ -309,8 +309,8 @@ test('a pre-vote rejection with a later term updates the term (Raft thesis 9.6)'
 
 test("a pre-vote rejection carries the rejecting member's term", () => {
   const member = new TestMember({ terms: [1, 2], hardState: { term: 2 } })
-  const [answer] = member.receive({ type: 'MsgPreVote', from: 2n, term: 3, logTerm: 1, index: 1 })
-  assert.deepEqual([answer?.term, answer?.reject, member.status.term], [2, true, 2])
+  const [response] = member.receive({ type: 'MsgPreVote', from: 2n, term: 3, logTerm: 1, index: 1 })
+  assert.deepEqual([response?.term, response?.reject, member.status.term], [2, true, 2])
 })
 
 test('a learner votes on request but does not campaign', () => {
@@ -318,8 +318,8 @@ test('a learner votes on request but does not campaign', () => {
   assert.deepEqual(member.tick(30), [])
   member.node.campaign()
   assert.equal(member.status.role, 'follower')
-  const [answer] = member.receive({ type: 'MsgVote', from: 1n, term: 1 })
-  assert.deepEqual([answer?.type, answer?.reject], ['MsgVoteResp', false])
+  const [response] = member.receive({ type: 'MsgVote', from: 1n, term: 1 })
+  assert.deepEqual([response?.type, response?.reject], ['MsgVoteResp', false])
 })
 
 test('a member does not campaign while a committed config change is unapplied', () => {
@@ -346,18 +346,18 @@ test('a snapshot message without a snapshot is ignored', () => {
 })
 
 const snapshots = [
-  { name: 'older than its commit index', index: 1, term: 1, voters: [1n, 2n, 3n], answer: 2 },
-  { name: 'whose configuration excludes it', index: 9, term: 1, voters: [2n, 3n], answer: 2 },
-  { name: 'whose last entry it already has', index: 3, term: 1, voters: [1n, 2n, 3n], answer: 3 },
+  { name: 'older than its commit index', index: 1, term: 1, voters: [1n, 2n, 3n], response: 2 },
+  { name: 'whose configuration excludes it', index: 9, term: 1, voters: [2n, 3n], response: 2 },
+  { name: 'whose last entry it already has', index: 3, term: 1, voters: [1n, 2n, 3n], response: 3 },
 ]
-for (const { name, index, term, voters, answer } of snapshots) {
+for (const { name, index, term, voters, response } of snapshots) {
   test(`a follower does not install a snapshot ${name}, and responds with its index`, () => {
     const member = new TestMember({ terms: [1, 1, 1], hardState: { term: 1, commit: 2 } })
     const snapshot = { index, term, confState: confStateOf(voters), data: noData }
     const [sent] = member.receive({ type: 'MsgSnap', from: 2n, term: 1, snapshot })
-    assert.deepEqual([sent?.type, sent?.index], ['MsgAppResp', answer])
+    assert.deepEqual([sent?.type, sent?.index], ['MsgAppResp', response])
     assert.equal(member.storage.snapshot().index, 0)
-    assert.equal(member.status.commit, answer)
+    assert.equal(member.status.commit, response)
   })
 }
 
@@ -439,8 +439,8 @@ test('an unavailable snapshot is requested again', () => {
   run()
   node.step(newMessage({ type: 'MsgVoteResp', to: 1n, from: 2n, term: 1 }))
   run()
-  const refuse = newMessage({ type: 'MsgAppResp', to: 1n, from: 2n, term: 1, index: 2, reject: true })
-  node.step(refuse)
+  const rejection = newMessage({ type: 'MsgAppResp', to: 1n, from: 2n, term: 1, index: 2, reject: true })
+  node.step(rejection)
   assert.equal(node.hasReady(), false)
   available = true
   node.step(newMessage({ type: 'MsgHeartbeatResp', to: 1n, from: 2n, term: 1 }))
@@ -604,8 +604,8 @@ test('a follower that forgets its leader accepts vote requests immediately', () 
   member.receive({ type: 'MsgHeartbeat', from: 2n, term: 1 })
   assert.equal(member.node.forgetLeader(), true)
   assert.equal(member.status.leader, 0n)
-  const [answer] = member.receive({ type: 'MsgVote', from: 3n, term: 2 })
-  assert.equal(answer?.reject, false)
+  const [response] = member.receive({ type: 'MsgVote', from: 3n, term: 2 })
+  assert.equal(response?.reject, false)
 
   const leader = new TestMember({ checkQuorum: true, readOnly: 'leaseBased' })
   leader.lead()

@@ -7,13 +7,13 @@ import { parse, type Stanza } from './datadriven.ts'
 export const sharedScenarios = new URL('../../../shared/raft-scenarios/', import.meta.url).pathname
 
 /**
- * Runs a whole file. `answer` returns the output of a command.
+ * Runs a whole file. `runCommand` returns the output of a command.
  * @returns one message per failed stanza
  */
-export function runStanzas(path: string, answer: (stanza: Stanza) => string): string[] {
+export function runStanzas(path: string, runCommand: (stanza: Stanza) => string): string[] {
   const failures: string[] = []
   for (const stanza of parse(readFileSync(path, 'utf8'))) {
-    const got = endLine(answerOrError(stanza, answer))
+    const got = endLine(outputOrError(stanza, runCommand))
     if (got === stanza.expected) continue
     failures.push(`${path}:${stanza.line}: ${stanza.command}\n--- expected\n${stanza.expected}--- got\n${got}`)
   }
@@ -26,9 +26,9 @@ export function scenarioFiles(folder: string): string[] {
   return names.sort().map((name) => join(folder, name))
 }
 
-function answerOrError(stanza: Stanza, answer: (stanza: Stanza) => string): string {
+function outputOrError(stanza: Stanza, runCommand: (stanza: Stanza) => string): string {
   try {
-    return answer(stanza)
+    return runCommand(stanza)
   } catch (error) {
     // An exception fails this stanza, but the rest of the file still runs.
     return error instanceof Error ? (error.stack ?? error.message) : String(error)

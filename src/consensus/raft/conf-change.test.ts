@@ -21,7 +21,7 @@ function steps(text: string): ConfChangeSingle[] {
 }
 
 function accepted(changed: ConfChangeResult): TrackedConfig {
-  assert.ok(!('refused' in changed), 'refused' in changed ? changed.refused : '')
+  assert.ok(!('error' in changed), 'error' in changed ? changed.error : '')
   return { ...changed, limits }
 }
 
@@ -85,7 +85,7 @@ const refusals: { name: string; changed: () => ConfChangeResult; text: string }[
   },
 ]
 for (const { name, changed, text } of refusals) {
-  test(`refused: ${name}`, () => assert.deepEqual(changed(), { refused: text }))
+  test(`rejected: ${name}`, () => assert.deepEqual(changed(), { error: text }))
 }
 
 test('a demoted voter becomes a learner when the joint configuration is left', () => {
@@ -172,7 +172,7 @@ function walk(acts: readonly Act[], visit: (before: TrackedConfig, after: Tracke
   let now = restored({ voters: [1n] })
   for (const each of acts) {
     const changed = each(new Changer(now, lastIndex))
-    if ('refused' in changed) continue
+    if ('error' in changed) continue
     const after = { ...changed, limits }
     visit(now, after)
     now = after

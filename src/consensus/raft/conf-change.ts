@@ -21,7 +21,7 @@ import { type Config, emptyConfig, type TrackedConfig, toConfState } from './tra
 /** The next configuration with its members' progress, or etcd's message for why the change is rejected. */
 export type ConfChangeResult =
   | { readonly config: Config; readonly progress: ReadonlyMap<MemberId, Progress> }
-  | { readonly refused: string }
+  | { readonly error: string }
 
 export class Changer {
   readonly #from: TrackedConfig
@@ -40,12 +40,12 @@ export class Changer {
   /** Changes at most one voter, and any learners, in one step (Raft thesis 4.1). */
   simple(changes: readonly ConfChangeSingle[]): ConfChangeResult {
     const { voters } = this.#from.config
-    if (isJoint(voters)) return { refused: "can't apply simple config change in joint config" }
+    if (isJoint(voters)) return { error: "can't apply simple config change in joint config" }
     const draft = new ConfigDraft(this.#from, this.#lastIndex)
     draft.apply(changes)
-    if (draft.incoming.size === 0) return { refused: 'removed all voters' }
+    if (draft.incoming.size === 0) return { error: 'removed all voters' }
     if (countDifferences(voters.incoming, draft.incoming) > 1) {
-      return { refused: 'more than one voter changed without entering joint config' }
+      return { error: 'more than one voter changed without entering joint config' }
     }
     return draft.finish()
   }
@@ -57,18 +57,18 @@ export class Changer {
    */
   enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): ConfChangeResult {
     const { voters } = this.#from.config
-    if (isJoint(voters)) return { refused: 'config is already joint' }
-    if (voters.incoming.length === 0) return { refused: "can't make a zero-voter config joint" }
+    if (isJoint(voters)) return { error: 'config is already joint' }
+    if (voters.incoming.length === 0) return { error: "can't make a zero-voter config joint" }
     const draft = new ConfigDraft(this.#from, this.#lastIndex)
     draft.enterJoint(autoLeave)
     draft.apply(changes)
-    if (draft.incoming.size === 0) return { refused: 'removed all voters' }
+    if (draft.incoming.size === 0) return { error: 'removed all voters' }
     return draft.finish()
   }
 
   /** Leaves the joint configuration (Raft thesis 4.3: from C_old,new to C_new). */
   leaveJoint(): ConfChangeResult {
-    if (!isJoint(this.#from.config.voters)) return { refused: "can't leave a non-joint config" }
+    if (!isJoint(this.#from.config.voters)) return { error: "can't leave a non-joint config" }
     const draft = new ConfigDraft(this.#from, this.#lastIndex)
     draft.leaveJoint()
     return draft.finish()
@@ -100,7 +100,7 @@ export class Changer {
     }
     draft.apply(makeIncoming)
     const empty = votersOutgoing.length === 0 && makeIncoming.length === 0
-    if (draft.incoming.size === 0 && !empty) return { refused: 'removed all voters' }
+    if (draft.incoming.size === 0 && !empty) return { error: 'removed all voters' }
     const restored = draft.finish()
     assert(
       sameConfState(toConfState(restored.config), confState),

@@ -34,7 +34,7 @@ export interface LeaderView {
   readonly isSettled: () => boolean
 }
 
-/** What a leader may offer and has offered, for one term. */
+/** Decides which followers may receive offers, and delays reads until the offers are committed. Lasts one term. */
 export class EarlyCommitLeader {
   /** The highest index offered. Followers may have applied entries up to here. */
   lastIndex: Index = 0

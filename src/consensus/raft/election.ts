@@ -151,8 +151,8 @@ export function onVoteResponse(core: Core, message: Message): void {
   }
   if (!message.reject) core.fast.recovery.onGrant(message)
   core.tracker.recordVote(message.from, !message.reject)
-  const { granted, refused, verdict } = core.tracker.tallyVotes()
-  core.logEvent('info', 'counted votes', { granted, refused })
+  const { granted, rejected, verdict } = core.tracker.tallyVotes()
+  core.logEvent('info', 'counted votes', { granted, rejected })
   switch (verdict) {
     case 'pending':
       return

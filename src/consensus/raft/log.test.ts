@@ -136,26 +136,26 @@ test('limitSize returns a prefix within the limit, with at least one entry', () 
 })
 
 const agreements = [
-  // Logs in the style of Raft paper figure 7. `ask` is the position of the rejected append.
-  { name: 'the given index if its term is not higher', log: [1, 1, 4], ask: { term: 4, index: 3 }, want: [3, 4] },
+  // Logs in the style of Raft paper figure 7. `probe` is the position of the rejected append.
+  { name: 'the given index if its term is not higher', log: [1, 1, 4], probe: { term: 4, index: 3 }, want: [3, 4] },
   {
     name: 'the end of the last term that is not higher',
     log: [1, 3, 3, 3, 5, 5],
-    ask: { term: 2, index: 6 },
+    probe: { term: 2, index: 6 },
     want: [1, 1],
   },
   {
     name: 'the last entry of a run of a lower term',
     log: [1, 3, 3, 3, 5, 5],
-    ask: { term: 4, index: 6 },
+    probe: { term: 4, index: 6 },
     want: [4, 3],
   },
-  { name: 'index 0 if all terms are higher', log: [3, 3, 3], ask: { term: 2, index: 3 }, want: [0, 0] },
-  { name: 'an unknown term past the end of the log', log: [1, 1], ask: { term: 4, index: 3 }, want: [3, 0] },
+  { name: 'index 0 if all terms are higher', log: [3, 3, 3], probe: { term: 2, index: 3 }, want: [0, 0] },
+  { name: 'an unknown term past the end of the log', log: [1, 1], probe: { term: 4, index: 3 }, want: [3, 0] },
 ]
-for (const { name, log, ask, want } of agreements) {
+for (const { name, log, probe, want } of agreements) {
   test(`Raft paper 5.3, end: the logs may match at ${name}`, () => {
-    const found = logOf(log, 2).findConflictByTerm(ask)
+    const found = logOf(log, 2).findConflictByTerm(probe)
     assert.deepEqual([found.index, found.term], want)
   })
 }

@@ -28,7 +28,7 @@ export function restoreConfiguration(core: Core, confState: ConfState): void {
 
 function switchToConfig(core: Core, next: ConfChangeResult): ConfState {
   // The leader appends only valid changes. If validation is disabled, the proposer is responsible for that.
-  assert(!('refused' in next), 'a committed config change is valid', 'refused' in next ? next.refused : '')
+  assert(!('error' in next), 'a committed config change is valid', 'error' in next ? next.error : '')
   const { tracker } = core
   tracker.install(next)
   const confState = tracker.confState()

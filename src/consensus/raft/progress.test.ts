@@ -126,10 +126,10 @@ const rejectRows = [
 ]
 for (const { name, member, rejected, hint, want, next } of rejectRows) {
   test(`reject: ${name}`, () => {
-    const asked = member()
-    assert.equal(asked.reject({ rejected, hint }), want)
-    assert.equal(asked.next, next)
-    if (want) assert.deepEqual(asked.state, { at: 'probe', paused: false })
+    const progress = member()
+    assert.equal(progress.reject({ rejected, hint }), want)
+    assert.equal(progress.next, next)
+    if (want) assert.deepEqual(progress.state, { at: 'probe', paused: false })
   })
 }
 
@@ -145,12 +145,12 @@ test('canBumpCommit: a commit index is sent only once, and only if the follower 
   assert.equal(member.canBumpCommit(0), false)
   assert.equal(member.canBumpCommit(9), true)
   member.sentCommit(9)
-  assert.equal(member.canBumpCommit(10), false, 'it holds nothing after what it was told')
+  assert.equal(member.canBumpCommit(10), false, 'it holds nothing after what it was sent')
   member.sentEntries(8, 0)
   assert.equal(member.canBumpCommit(10), true)
   member.becomeProbe()
   member.sentCommit(2)
-  assert.equal(member.canBumpCommit(3), true, 'what was told may be lost with the appends')
+  assert.equal(member.canBumpCommit(3), true, 'what was sent may be lost with the appends')
 })
 
 test('reset: a new leader keeps only the learner flag', () => {

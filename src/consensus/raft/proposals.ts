@@ -104,7 +104,7 @@ function checkConfChange(
   if (joint && !leaves) return 'the joint configuration must be left first'
   if (!joint && leaves) return 'there is no joint configuration to leave'
   const next = nextConfig(core.tracker, core.log.lastIndex, change)
-  return 'refused' in next ? next.refused : undefined
+  return 'error' in next ? next.error : undefined
 }
 
 function replicate(core: Core, entries: readonly Entry[]): void {

@@ -9,7 +9,7 @@ import { emptyConfig, ProgressTracker } from './tracker.ts'
 function tracking(confState: Partial<ConfState>): ProgressTracker {
   const tracker = new ProgressTracker({ messagesMax: 10, bytesMax: 0 })
   const restored = new Changer(tracker, 1).restore({ ...emptyConfState, ...confState })
-  assert.ok(!('refused' in restored))
+  assert.ok(!('error' in restored))
   tracker.install(restored)
   return tracker
 }
@@ -48,12 +48,12 @@ test("tallyVotes: a voter's first response counts, and non-members and learners 
   tracker.recordVote(2n, true)
   tracker.recordVote(4n, true)
   tracker.recordVote(9n, true)
-  assert.deepEqual(tracker.tallyVotes(), { granted: 1, refused: 1, verdict: 'pending' })
+  assert.deepEqual(tracker.tallyVotes(), { granted: 1, rejected: 1, verdict: 'pending' })
   tracker.recordVote(3n, true)
-  assert.deepEqual(tracker.tallyVotes(), { granted: 2, refused: 1, verdict: 'won' })
+  assert.deepEqual(tracker.tallyVotes(), { granted: 2, rejected: 1, verdict: 'won' })
   assert.equal(tracker.votes.get(3n), true)
   tracker.resetVotes()
-  assert.deepEqual(tracker.tallyVotes(), { granted: 0, refused: 0, verdict: 'pending' })
+  assert.deepEqual(tracker.tallyVotes(), { granted: 0, rejected: 0, verdict: 'pending' })
 })
 
 test('isSingleton: is true only for a single voter across both halves', () => {
@@ -84,7 +84,7 @@ test('install: the role of a member follows the configuration', () => {
   const third = member(tracker, 3n)
   const changed = new Changer(tracker, 5).simple([{ type: 'addNode', nodeId: 3n }])
   assert.equal(third.isLearner, true, 'a change that is only computed touches nobody')
-  assert.ok(!('refused' in changed))
+  assert.ok(!('error' in changed))
   tracker.install(changed)
   assert.equal(third.isLearner, false)
   assert.equal(tracker.get(3n), third)

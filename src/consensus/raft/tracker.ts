@@ -136,16 +136,16 @@ export class ProgressTracker implements TrackedConfig {
   }
 
   /** Returns the state of the election. The counts are only for logging, and exclude learners and non-members. */
-  tallyVotes(): { readonly granted: number; readonly refused: number; readonly verdict: VoteResult } {
+  tallyVotes(): { readonly granted: number; readonly rejected: number; readonly verdict: VoteResult } {
     let granted = 0
-    let refused = 0
+    let rejected = 0
     for (const [id, vote] of this.#votes) {
       const member = this.#progress.get(id)
       if (member === undefined || member.isLearner) continue
       if (vote) granted++
-      else refused++
+      else rejected++
     }
-    return { granted, refused, verdict: jointVoteResult(this.#config.voters, this.#voteOf) }
+    return { granted, rejected, verdict: jointVoteResult(this.#config.voters, this.#voteOf) }
   }
 }
 

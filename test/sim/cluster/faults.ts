@@ -46,7 +46,7 @@ const networkFaults = {
   },
   deafenWhileHandingOver: async (s) => {
     const strike = { ...s, target: s.world.leader ?? s.target }
-    const undo = meddle(s, ({ type }) => {
+    const undo = intercept(s, ({ type }) => {
       if (type === 'MsgTimeoutNow') undo.push(...cut(linksTo(strike)))
       return undefined
     })
@@ -62,7 +62,7 @@ const networkFaults = {
       return from === successor ? [] : undefined
     }
     await Promise.all([
-      holdFault(s, 'all that the next leader says is lost', meddle(s, mute)),
+      holdFault(s, 'all that the next leader says is lost', intercept(s, mute)),
       operations.moveLeader(s),
     ])
   },
@@ -102,17 +102,17 @@ const networkFaults = {
     holdFault(
       s,
       'messages are lost',
-      meddle(s, () => (s.random.chance(0.3) ? [] : undefined)),
+      intercept(s, () => (s.random.chance(0.3) ? [] : undefined)),
     ),
   delayMessages: (s) =>
     holdFault(
       s,
       'messages overtake each other',
-      meddle(s, () => (s.random.chance(0.3) ? [s.random.below(2_500)] : undefined)),
+      intercept(s, () => (s.random.chance(0.3) ? [s.random.below(2_500)] : undefined)),
     ),
   needlessState: async (s) => {
     await Promise.all([
-      holdFault(s, 'a state goes to a follower that has the entries', meddle(s, sendNeedlessState(s))),
+      holdFault(s, 'a state goes to a follower that has the entries', intercept(s, sendNeedlessState(s))),
       flood(s),
     ])
   },
@@ -122,7 +122,7 @@ const networkFaults = {
       if (message.type === 'MsgProp') s.world.story.count('proposals doubled')
       return [0, s.random.below(2_500)]
     }
-    return holdFault(s, 'messages come twice', meddle(s, double))
+    return holdFault(s, 'messages come twice', intercept(s, double))
   },
 } satisfies Record<string, Fault>
 
@@ -278,10 +278,10 @@ function raise<Field extends string>(thing: Record<NoInfer<Field>, number>, fiel
   }
 }
 
-function meddle({ world }: FaultContext, meddler: MessageInterceptor): Undo[] {
+function intercept({ world }: FaultContext, interceptor: MessageInterceptor): Undo[] {
   return world.machines.map(({ outbox }) => {
-    outbox.meddlers.add(meddler)
-    return () => outbox.meddlers.delete(meddler)
+    outbox.interceptors.add(interceptor)
+    return () => outbox.interceptors.delete(interceptor)
   })
 }
 
@@ -396,7 +396,7 @@ function crashAfter(s: FaultContext, wanted: MessageType): Promise<void> {
     s.world.outside.after(0.01, () => sender?.crash('power', `right after its ${type}`))
     return undefined
   }
-  return holdFault(s, `a power failure waits for the next to send a ${wanted}`, meddle(s, watch))
+  return holdFault(s, `a power failure waits for the next to send a ${wanted}`, intercept(s, watch))
 }
 
 /** Crashes all members except the target as soon as one member has applied the target's removal. */

@@ -11,7 +11,7 @@ function patch(file: string, find: string, put: string): Patch {
   return { file: `src/${file}`, find, put }
 }
 
-function answerBeforeSync(type: string): Patch {
+function respondBeforeSync(type: string): Patch {
   const early = `message.responses.filter(({ type, to }) => type === '${type}' && to !== this.#options.memberId)`
   return patch(
     'server/member/loop/storage-work.ts',
@@ -21,8 +21,8 @@ function answerBeforeSync(type: string): Patch {
 }
 
 export const mutants: Readonly<Record<string, readonly Patch[]>> = {
-  'vote-before-sync': [answerBeforeSync('MsgVoteResp')],
-  'acknowledgement-before-sync': [answerBeforeSync('MsgAppResp')],
+  'vote-before-sync': [respondBeforeSync('MsgVoteResp')],
+  'acknowledgement-before-sync': [respondBeforeSync('MsgAppResp')],
   'log-never-synced': [patch('server/member/open-member.ts', 'options.config.unsafeNoFsync', 'BROKEN')],
   // A leader treats its own copy as a quorum.
   'apply-before-commit': [
@@ -193,7 +193,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/leases/lessor.ts', 'const proposed =', 'const proposed = BROKEN ? undefined :'),
   ],
   'later-term-told-once': [
-    patch('server/member/loop/outbox.ts', 'answer.reject || repeats', 'answer.reject || (repeats && !BROKEN)'),
+    patch('server/member/loop/outbox.ts', 'response.reject || repeats', 'response.reject || (repeats && !BROKEN)'),
   ],
   'dead-transfer-is-waited-for': [
     patch(

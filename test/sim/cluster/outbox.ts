@@ -21,7 +21,7 @@ function payloadBytes({ entries, slots }: Message): number {
 }
 
 export class Outbox {
-  readonly meddlers = new Set<MessageInterceptor>()
+  readonly interceptors = new Set<MessageInterceptor>()
   readonly #world: World
   readonly #machine: Machine
 
@@ -46,7 +46,7 @@ export class Outbox {
       if (message.type === 'MsgFastOffer') this.#checkOffersAreSupported(host)
       this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, payloadBytes(message))
       let delays: readonly number[] | undefined
-      for (const meddle of this.meddlers) delays ??= meddle(message)
+      for (const intercept of this.interceptors) delays ??= intercept(message)
       if (delays === undefined) return send(to, message, urgent)
       for (const ms of delays) process.after(ms, () => send(to, message, urgent))
       return true

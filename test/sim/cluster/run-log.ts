@@ -49,7 +49,7 @@ export class RunLog {
     this.#scheduler.stop()
   }
 
-  onAnswer(bytes: Buffer): void {
+  onResponse(bytes: Buffer): void {
     this.#digest.update(bytes)
   }
 

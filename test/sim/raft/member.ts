@@ -30,9 +30,9 @@ import { digestOf, type ObservedMember, type SafetyChecker, Violation } from './
 /** The environment that a member runs in. */
 export interface World {
   readonly random: Random
-  readonly truth: SafetyChecker
+  readonly checker: SafetyChecker
   readonly settings: RaftSettings
-  readonly census: RunStats
+  readonly stats: RunStats
   /** The current time, in steps. */
   now: number
   send(message: Message): void
@@ -102,7 +102,7 @@ export class Member implements ObservedMember {
   }
 
   start(): void {
-    const { random, settings, truth, trace } = this.#world
+    const { random, settings, checker, trace } = this.#world
     const { storage } = this
     storage.takeSnapshot = () => this.#takeSnapshot()
     this.#applied = storage.flushed
@@ -127,7 +127,7 @@ export class Member implements ObservedMember {
     if (commit < hardState.commit) throw new Violation('commit never goes back', `${this.id} restarts at ${commit}`)
     this.#commitSeen = commit
     this.#fastSeen = { commits: 0, recovered: 0 }
-    truth.checkState(this, this.#applied)
+    checker.checkState(this, this.#applied)
     this.nextTick = this.#world.now + random.between(1, this.tickSteps)
     this.#dirty = true
     trace?.(`${this.id} starts: term ${term} vote ${vote} commit ${commit} applied ${this.applied}`)
@@ -138,7 +138,7 @@ export class Member implements ObservedMember {
     this.disk.crash()
     this.#applying = []
     this.#dirty = false
-    this.#world.truth.onStop(this)
+    this.#world.checker.onStop(this)
   }
 
   tick(): void {
@@ -153,7 +153,7 @@ export class Member implements ObservedMember {
   }
 
   /** Makes a client request on this member's node. */
-  ask<T>(request: (node: RawNode) => T): T {
+  call<T>(request: (node: RawNode) => T): T {
     this.#dirty = true
     return request(this.#running())
   }
@@ -171,7 +171,7 @@ export class Member implements ObservedMember {
     const { storage } = this
     if (!this.#takeSnapshot() || storage.term(this.applied) === 'unavailable') return
     storage.flushed = this.#applied
-    this.#world.census.compactions++
+    this.#world.stats.compactions++
     storage.log.compact(Math.max(this.applied - keep, storage.firstIndex() - 1))
     this.#world.trace?.(`${this.id} compacts: log begins at ${storage.firstIndex()}`)
   }
@@ -191,7 +191,7 @@ export class Member implements ObservedMember {
   }
 
   #running(): RawNode {
-    return defined(this.node, 'a member that is asked for something runs', this.id)
+    return defined(this.node, 'a member that is called is running', this.id)
   }
 
   /** Rebuilds the mirror from the disk after a restart. */
@@ -254,9 +254,9 @@ export class Member implements ObservedMember {
   #onSnapshotInstalled({ index, confState, data }: Snapshot): void {
     assert(index > this.applied, 'a snapshot is ahead of what is applied', index, this.applied)
     this.#applied = { index, confState, digest: data.readUInt32LE(0) }
-    this.#world.census.snapshotsInstalled++
-    this.#world.truth.checkState(this, this.#applied)
-    this.#world.truth.checkConfig(this, index, confState)
+    this.#world.stats.snapshotsInstalled++
+    this.#world.checker.checkState(this, this.#applied)
+    this.#world.checker.checkConfig(this, index, confState)
   }
 
   #applyAll(): void {
@@ -272,30 +272,30 @@ export class Member implements ObservedMember {
   }
 
   #apply(entries: readonly Entry[]): void {
-    const { truth, random } = this.#world
+    const { checker, random } = this.#world
     if (entries.length === 0) return
     for (const entry of entries) {
       if (entry.index <= this.#awaitedSnapshot || entry.index <= this.applied) continue
       this.#applyOne(entry)
     }
-    truth.checkState(this, this.#applied)
+    checker.checkState(this, this.#applied)
     if (random.chance(this.flushRate) && this.storage.term(this.applied) !== 'unavailable') {
       this.storage.flushed = this.#applied
     }
   }
 
   #applyOne(entry: Entry): void {
-    const { truth, trace, census } = this.#world
+    const { checker, trace, stats } = this.#world
     if (entry.index !== this.applied + 1) {
       throw new Violation('state machine safety', `${this.id} applies ${entry.index} after ${this.applied}`)
     }
-    truth.onApply(this, entry)
+    checker.onApply(this, entry)
     let { confState } = this.#applied
     if (isConfChange(entry)) {
       confState = this.#running().applyConfChange(permitted(decodeConfChange(entry), confState))
-      truth.checkConfig(this, entry.index, confState)
-      census.configsApplied++
-      if (confState.votersOutgoing.length > 0) census.jointConfigsApplied++
+      checker.checkConfig(this, entry.index, confState)
+      stats.configsApplied++
+      if (confState.votersOutgoing.length > 0) stats.jointConfigsApplied++
       this.#dirty = true
       trace?.(`${this.id} applies config change ${entry.index}: ${describeConfState(confState)}`)
     }
@@ -305,18 +305,18 @@ export class Member implements ObservedMember {
 
   /** Inspects a Ready before it is handled. */
   #observe({ entries, snapshot }: Ready): void {
-    const { truth, trace } = this.#world
+    const { checker, trace } = this.#world
     if (snapshot !== undefined) {
       trace?.(`${this.id} takes snapshot ${snapshot.index}/${snapshot.term}`)
       this.#awaitedSnapshot = snapshot.index
       this.mirror.restart(snapshot)
     }
-    for (const entry of entries) truth.onAppend(this, entry)
+    for (const entry of entries) checker.onAppend(this, entry)
   }
 
   #observeReads({ readStates }: Ready): void {
     for (const { context, index } of readStates) {
-      this.#world.truth.onReadState(this, context, index)
+      this.#world.checker.onReadState(this, context, index)
       this.#world.onRead(this, context)
     }
   }
@@ -330,8 +330,8 @@ export class Member implements ObservedMember {
     if (commits === before.commits && recovered === before.recovered) return
     const { leader } = node.basicStatus()
     const isLeader = leader === this.id
-    this.#world.census[isLeader ? 'fastCommits' : 'earlyCommits'] += commits - before.commits
-    this.#world.census.entriesRecovered += recovered - before.recovered
+    this.#world.stats[isLeader ? 'fastCommits' : 'earlyCommits'] += commits - before.commits
+    this.#world.stats.entriesRecovered += recovered - before.recovered
     this.#fastSeen = { commits, recovered }
     if (isLeader) this.#world.onFastEntries(this)
     else this.#world.onEarlyCommit(this, leader)
@@ -339,11 +339,11 @@ export class Member implements ObservedMember {
 
   #observeStatus(node: RawNode): void {
     const status = node.basicStatus()
-    const { truth } = this.#world
-    const isFirst = status.commit > truth.commit
-    truth.onStatus(this, status, this.applied)
+    const { checker } = this.#world
+    const isFirst = status.commit > checker.commit
+    checker.onStatus(this, status, this.applied)
     const term = this.mirror.term(status.commit) ?? 0
-    if (isFirst && !truth.hasLedSince(this, term)) this.#world.checkStoredOnQuorum({ index: status.commit, term })
+    if (isFirst && !checker.hasLedSince(this, term)) this.#world.checkStoredOnQuorum({ index: status.commit, term })
     if (status.commit < this.#commitSeen) {
       throw new Violation('commit never goes back', `${this.id} from ${this.#commitSeen} to ${status.commit}`)
     }

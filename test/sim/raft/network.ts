@@ -22,7 +22,7 @@ const partitionKinds = ['split', 'split', 'isolate', 'one friend', 'deaf', 'mute
 type PartitionKind = (typeof partitionKinds)[number]
 
 export class Network {
-  weather: NetworkConditions
+  conditions: NetworkConditions
   /** Called for each lost message. For a duplicated message, only if no copy is left. */
   onLost: (message: Message) => void = () => {}
 
@@ -34,22 +34,22 @@ export class Network {
   #cutLinks = 0
   #now = 0
 
-  constructor(random: Random, members: number, weather: NetworkConditions) {
+  constructor(random: Random, members: number, conditions: NetworkConditions) {
     this.#random = random
     this.#members = members
-    this.weather = weather
+    this.conditions = conditions
     this.#cut = new Uint8Array((members + 1) ** 2)
   }
 
   send(message: Message): void {
-    const { lossRate, fastAppendLossRate } = this.weather
+    const { lossRate, fastAppendLossRate } = this.conditions
     const isFast = fastAppendLossRate > 0 && message.entries.some(({ mark }) => mark === 'fast')
     if (this.isCut(message.from, message.to) || this.#random.chance(lossRate + (isFast ? fastAppendLossRate : 0))) {
       this.onLost(message)
       return
     }
     this.#enqueue(message)
-    if (this.#random.chance(this.weather.duplicateRate)) this.#enqueue(message)
+    if (this.#random.chance(this.conditions.duplicateRate)) this.#enqueue(message)
   }
 
   /** Advances one step and returns the messages that arrive, in send order. */
@@ -127,7 +127,7 @@ export class Network {
   }
 
   #enqueue(message: Message): void {
-    const delay = this.#random.between(1, this.weather.delayMax)
+    const delay = this.#random.between(1, this.conditions.delayMax)
     this.#wheel[(this.#now + delay) % horizon]?.push(message)
   }
 }

@@ -23,7 +23,7 @@ export interface RunOptions {
 export interface SeedRun {
   readonly failure: Failure | undefined
   /** Event counts, up to the failure if there was one. */
-  readonly census: RunStats
+  readonly stats: RunStats
 }
 
 export function runSeed(seed: number, { steps, broken, trace }: RunOptions): SeedRun {
@@ -34,12 +34,12 @@ export function runSeed(seed: number, { steps, broken, trace }: RunOptions): See
       simulation = new Simulation({ seed, lyingDisks: broken === 'skip-fsync', ...(traceStep && { trace: traceStep }) })
       simulation.run(steps)
     })
-    return { failure: undefined, census: simulation?.census ?? emptyRunStats() }
+    return { failure: undefined, stats: simulation?.stats ?? emptyRunStats() }
   } catch (error) {
     // Any exception is a finding: either a violated invariant of the group or a failed assertion in a member.
     const what = error instanceof Error ? (error.stack ?? error.message) : String(error)
     const failure = { seed, step: simulation?.now ?? 0, what }
-    return { failure, census: simulation?.census ?? emptyRunStats() }
+    return { failure, stats: simulation?.stats ?? emptyRunStats() }
   }
 }
 

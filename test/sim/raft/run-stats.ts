@@ -14,7 +14,7 @@ export interface RunStats {
   entriesRecovered: number
   /** Entries that a follower committed from offers. */
   earlyCommits: number
-  readsAnswered: number
+  readsServed: number
   compactions: number
   snapshotsInstalled: number
   crashes: number
@@ -33,7 +33,7 @@ export function emptyRunStats(): RunStats {
     fastCommits: 0,
     entriesRecovered: 0,
     earlyCommits: 0,
-    readsAnswered: 0,
+    readsServed: 0,
     compactions: 0,
     snapshotsInstalled: 0,
     crashes: 0,

@@ -115,7 +115,7 @@ export class SafetyChecker {
       known.push({ entry, previousTerm, digest: digestOf(before, entry) })
     } else if (!this.#agree(entry.index - 1, same.previousTerm, previousTerm) || !sameEntry(same.entry, entry)) {
       const place = `index ${entry.index} term ${entry.term}`
-      throw new Violation('log matching', `${member.id} holds another entry than somebody else at ${place}`)
+      throw new Violation('log matching', `${member.id} and another member hold different entries at ${place}`)
     }
     member.mirror.put(entry)
   }
@@ -186,9 +186,9 @@ export class SafetyChecker {
   /** Checks the read index that `member` was given for a read (Raft thesis 6.4). */
   onReadState(member: ObservedMember, context: string, index: Index): void {
     const committed = this.#reads.get(context)
-    if (committed === undefined) throw new Violation('reads are linearizable', `nobody asked for ${context}`)
+    if (committed === undefined) throw new Violation('reads are linearizable', `no client requested ${context}`)
     if (index < committed) {
-      const claim = `${member.id} answers ${context} at ${index}, but ${committed} was committed before it began`
+      const claim = `${member.id} serves ${context} at ${index}, but ${committed} was committed before it began`
       throw new Violation('reads are linearizable', claim)
     }
     // The read would hang if a later leader's log ended below this index.

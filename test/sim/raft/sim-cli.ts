@@ -62,9 +62,9 @@ function printFailure({ seed, step, what }: Failure, { steps, broken }: Argument
 }
 
 function replay(seed: number, { steps, broken }: Arguments): number {
-  const { failure, census } = runSeed(seed, { steps, broken, trace: print })
+  const { failure, stats } = runSeed(seed, { steps, broken, trace: print })
   print(
-    `\n${Object.entries(census)
+    `\n${Object.entries(stats)
       .map(([what, count]) => `${what} ${count}`)
       .join('  ')}`,
   )

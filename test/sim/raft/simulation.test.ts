@@ -52,8 +52,8 @@ test('every kind of event occurs often in the runs', () => {
   const runs = 50
   const sum = emptyRunStats()
   for (let seed = 1; seed <= runs; seed++) {
-    const { census } = runSeed(seed, { steps: defaultSteps, broken: undefined })
-    for (const what of Object.keys(sum) as (keyof RunStats)[]) sum[what] += census[what]
+    const { stats } = runSeed(seed, { steps: defaultSteps, broken: undefined })
+    for (const what of Object.keys(sum) as (keyof RunStats)[]) sum[what] += stats[what]
   }
   const rare = Object.entries(sum).filter(([, count]) => count < runs)
   assert.deepEqual(rare, [])
@@ -67,6 +67,6 @@ test('a seed replays with an identical trace', () => {
     return lines
   }
   const lines = trace()
-  assert.ok(lines.length > 500, 'a trace tells what happens')
+  assert.ok(lines.length > 500, 'the trace lists the events')
   assert.deepEqual(trace(), lines)
 })

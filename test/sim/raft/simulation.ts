@@ -45,10 +45,10 @@ const backlogMax = 40
 
 export class Simulation implements World {
   readonly random: Random
-  readonly truth = new SafetyChecker()
+  readonly checker = new SafetyChecker()
   readonly settings: RaftSettings
   readonly trace: ((line: string) => void) | undefined
-  readonly census = emptyRunStats()
+  readonly stats = emptyRunStats()
   now = 0
 
   readonly #network: Network
@@ -67,7 +67,7 @@ export class Simulation implements World {
   // served a read.
   #firstFresh = Number.POSITIVE_INFINITY
   readonly #appliedFresh = new Set<Member>()
-  readonly #answered = new Set<Member>()
+  readonly #servedRead = new Set<Member>()
 
   constructor({ seed, lyingDisks = false, trace }: SimulationOptions) {
     this.random = new Random(seed)
@@ -89,9 +89,9 @@ export class Simulation implements World {
       this.#heal()
       this.#awaitRecovery()
     } finally {
-      this.census.steps = this.now
-      this.census.leaders = this.truth.terms
-      this.census.entriesCommitted = this.truth.commit
+      this.stats.steps = this.now
+      this.stats.leaders = this.checker.terms
+      this.stats.entriesCommitted = this.checker.commit
     }
   }
 
@@ -101,7 +101,7 @@ export class Simulation implements World {
     for (const message of this.#network.advance()) this.#deliver(message)
     while ((this.#snapshotReports[0]?.due ?? this.now + 1) <= this.now) this.#snapshotReports.shift()?.report()
     this.#issueRequests()
-    this.#causeTrouble()
+    this.#injectFaults()
     const { busyRate } = this.#profile
     for (const member of this.#members) {
       if (!member.running) {
@@ -143,7 +143,7 @@ export class Simulation implements World {
   }
 
   checkStoredOnQuorum({ index, term }: EntryId): void {
-    const { voters, votersOutgoing } = this.truth.configAt(index)
+    const { voters, votersOutgoing } = this.checker.configAt(index)
     const holds = (id: MemberId): boolean => this.#member(id).storage.term(index) === term
     if (jointVoteResult({ incoming: voters, outgoing: votersOutgoing }, holds) === 'won') return
     throw new Violation('a quorum stores what is committed', `${index}/${term} is committed early without one`)
@@ -154,8 +154,8 @@ export class Simulation implements World {
   }
 
   onRead(member: Member): void {
-    this.census.readsAnswered++
-    this.#answered.add(member)
+    this.stats.readsServed++
+    this.#servedRead.add(member)
   }
 
   /** Sometimes keeps the offered entries from the other members, so that the next leader may not have them. */
@@ -179,7 +179,7 @@ export class Simulation implements World {
     const confState: ConfState = { ...emptyConfState, voters }
     // The group's initial history is one entry, which all initial members have as a snapshot.
     const past = { index: 1, term: 1, confState, data: snapshotData(0) }
-    this.truth.begin(past)
+    this.checker.begin(past)
     for (let id = 1; id <= pool; id++) {
       const disk = lyingDisks ? new LyingDisk(this.random) : new SimDisk(this.random)
       if (id <= members) {
@@ -215,7 +215,7 @@ export class Simulation implements World {
       return
     }
     this.trace?.(`${describe(message)}`)
-    this.census.messages++
+    this.stats.messages++
     member.receive(message)
     if (message.type === 'MsgSnap') this.#reportSnapshot(message, true)
   }
@@ -225,14 +225,14 @@ export class Simulation implements World {
     if (message.type === 'MsgSnap') this.#reportSnapshot(message, false)
     else if (this.random.chance(0.1)) {
       const sender = this.#member(message.from)
-      if (sender.running) sender.ask((node) => node.reportUnreachable(message.to))
+      if (sender.running) sender.call((node) => node.reportUnreachable(message.to))
     }
   }
 
   #reportSnapshot({ from, to }: Message, ok: boolean): void {
     const report = (): void => {
       const sender = this.#member(from)
-      if (sender.running) sender.ask((node) => node.reportSnapshot(to, ok))
+      if (sender.running) sender.call((node) => node.reportSnapshot(to, ok))
     }
     this.#snapshotReports.push({ due: this.now + 5, report })
   }
@@ -241,29 +241,29 @@ export class Simulation implements World {
     const { random } = this
     const profile = this.#profile
     if (random.chance(profile.proposalRate)) this.#proposeSomewhere()
-    if (random.chance(profile.readRate)) this.#onSomebody((node) => node.readIndex(this.truth.beginRead()))
+    if (random.chance(profile.readRate)) this.#onRandomMember((node) => node.readIndex(this.checker.beginRead()))
     if (random.chance(profile.confChangeRate)) this.#changeConfiguration()
     if (random.chance(profile.transferRate)) {
       const to = BigInt(random.between(1, profile.pool))
-      this.#onSomebody((node, from) => {
-        this.trace?.(`ask ${from} to transfer leadership to ${to}`)
+      this.#onRandomMember((node, from) => {
+        this.trace?.(`request at ${from}: transfer leadership to ${to}`)
         node.transferLeader(to)
       })
     }
-    if (random.chance(profile.campaignRate)) this.#onSomebody((node) => node.campaign())
-    if (random.chance(profile.forgetRate)) this.#onSomebody((node) => node.forgetLeader())
+    if (random.chance(profile.campaignRate)) this.#onRandomMember((node) => node.campaign())
+    if (random.chance(profile.forgetRate)) this.#onRandomMember((node) => node.forgetLeader())
   }
 
-  #onSomebody(request: (node: RawNode, id: MemberId) => void): void {
+  #onRandomMember(request: (node: RawNode, id: MemberId) => void): void {
     const member = this.random.pick(this.#members)
-    if (member.running) member.ask((node) => request(node, member.id))
+    if (member.running) member.call((node) => request(node, member.id))
   }
 
   /** Skips lagging members, so that the group can catch up once the faults stop. */
   #proposeSomewhere(): void {
     const member = this.random.pick(this.#members)
     if (!member.running || member.mirror.lastIndex - member.applied > backlogMax) return
-    member.ask((node) => this.#propose(node, this.random.between(1, 3)))
+    member.call((node) => this.#propose(node, this.random.between(1, 3)))
   }
 
   #propose(node: RawNode, count: number): void {
@@ -278,11 +278,11 @@ export class Simulation implements World {
     if (!member.running) return
     const { members: voters, pool } = this.#profile
     const change = drawConfChange(this.random, member.confState, { voters, pool })
-    this.trace?.(`ask ${member.id} for ${text(change)}`)
-    member.ask((node) => node.proposeConfChange(change))
+    this.trace?.(`request at ${member.id}: ${text(change)}`)
+    member.call((node) => node.proposeConfChange(change))
   }
 
-  #causeTrouble(): void {
+  #injectFaults(): void {
     const { random } = this
     const profile = this.#profile
     if (this.now === this.#healAt) {
@@ -295,7 +295,7 @@ export class Simulation implements World {
     if (this.#crashNext !== undefined) this.#crash(this.#crashNext, 3)
     this.#crashNext = undefined
     if (random.chance(profile.crashRate)) this.#crashSome()
-    if (this.truth.terms > this.#termsSeen) this.#onNewLeader()
+    if (this.checker.terms > this.#termsSeen) this.#onNewLeader()
     if (random.chance(profile.slowDiskRate)) {
       const member = random.pick(this.#members)
       const slow = member.disk.flushStepsMax > profile.diskStepsMax
@@ -309,7 +309,7 @@ export class Simulation implements World {
 
   #partition(centre?: Member): void {
     this.#healAt = this.now + this.random.between(1, this.#profile.partitionStepsMax)
-    this.census.partitions++
+    this.stats.partitions++
     const what = this.#network.partition(Number((centre ?? this.#victim()).id))
     this.trace?.(`links cut until ${this.#healAt}: ${what}`)
   }
@@ -321,8 +321,8 @@ export class Simulation implements World {
     if (random.chance(0.5)) this.#partition(leader)
     else this.#crash(leader, this.#profile.downStepsMax)
     if (random.chance(0.3)) this.#crash(random.pick(this.#members), 3)
-    for (const member of this.#members) if (member.running) member.ask((node) => node.forgetLeader())
-    this.#onSomebody((node) => node.campaign())
+    for (const member of this.#members) if (member.running) member.call((node) => node.forgetLeader())
+    this.#onRandomMember((node) => node.campaign())
   }
 
   /** Usually crashes one member, and sometimes all of them, as in a power cut. */
@@ -339,27 +339,27 @@ export class Simulation implements World {
   #crash(member: Member, downStepsMax: number): void {
     if (!member.running) return
     member.crash()
-    this.census.crashes++
+    this.stats.crashes++
     member.restartAt = this.now + this.random.between(1, downStepsMax)
     this.trace?.(`${member.id} crashes until ${member.restartAt}`)
   }
 
   /** Called when a new term has a leader. */
   #onNewLeader(): void {
-    this.#termsSeen = this.truth.terms
-    const leader = this.truth.leaders.at(-1)
+    this.#termsSeen = this.checker.terms
+    const leader = this.checker.leaders.at(-1)
     if (leader !== undefined && this.random.chance(this.#profile.coupRate)) this.#crash(this.#member(leader.id), 2)
   }
 
   /** If the profile allows it, a restarted member may campaign immediately, still using the term from its disk. */
   #restart(member: Member): void {
     member.start()
-    if (this.#profile.campaignRate > 0 && this.random.chance(0.5)) member.ask((node) => node.campaign())
+    if (this.#profile.campaignRate > 0 && this.random.chance(0.5)) member.call((node) => node.campaign())
   }
 
   /** Picks the target of a fault, often a leader because that matters most. */
   #victim(): Member {
-    const { leaders } = this.truth
+    const { leaders } = this.checker
     if (leaders.length > 0 && this.random.chance(0.5)) return this.#member(this.random.pick(leaders).id)
     return this.random.pick(this.#members)
   }
@@ -370,10 +370,10 @@ export class Simulation implements World {
     this.#ambush = undefined
     this.#crashNext = undefined
     this.#profile = withoutFaults(this.#profile)
-    this.#network.weather = this.#profile
+    this.#network.conditions = this.#profile
     this.#network.heal()
     this.#firstFresh = this.#proposals + 1
-    this.#answered.clear()
+    this.#servedRead.clear()
     for (const member of this.#members) {
       this.#applyProfile(member)
       if (!member.running) member.start()
@@ -382,15 +382,15 @@ export class Simulation implements World {
 
   #awaitRecovery(): void {
     const slowestClock = Math.max(...this.#members.map((member) => member.tickSteps))
-    const backlog = this.truth.commit - Math.min(...this.#members.map((member) => member.applied))
+    const backlog = this.checker.commit - Math.min(...this.#members.map((member) => member.applied))
     const ticks = recoveryTicksMax + backlog * catchUpTicks
     const deadline = this.now + ticks * slowestClock
     for (;;) {
       const needed = this.#retire()
-      if (needed.every((member) => this.#appliedFresh.has(member) && this.#answered.has(member))) return
+      if (needed.every((member) => this.#appliedFresh.has(member) && this.#servedRead.has(member))) return
       if (this.now >= deadline) throw new Violation('liveness', this.#describeStandstill(ticks, needed))
-      this.random.pick(needed).ask((node) => this.#propose(node, 1))
-      for (const member of needed) member.ask((node) => node.readIndex(this.truth.beginRead()))
+      this.random.pick(needed).call((node) => this.#propose(node, 1))
+      for (const member of needed) member.call((node) => node.readIndex(this.checker.beginRead()))
       for (let i = 0; i < 10; i++) this.step()
     }
   }
@@ -414,9 +414,9 @@ export class Simulation implements World {
 
   #describeStandstill(ticks: number, needed: readonly Member[]): string {
     const lines = needed.map((member) => {
-      const status = member.ask((node) => node.status())
+      const status = member.call((node) => node.status())
       const fresh = this.#appliedFresh.has(member)
-      return `${text(status)} applied ${member.applied} fresh ${fresh} read ${this.#answered.has(member)}`
+      return `${text(status)} applied ${member.applied} fresh ${fresh} read ${this.#servedRead.has(member)}`
     })
     return `no recovery within ${ticks} ticks\n${lines.join('\n')}`
   }

@@ -80,10 +80,11 @@ export class Outbox {
     this.#release(follower)
   }
 
-  #onAppendResponse(answer: TracedMessage): boolean {
+  #onAppendResponse(response: TracedMessage): boolean {
     const last = this.#acknowledged
-    const repeats = !answer.reject && last?.index === answer.index && last.term === answer.term && last.to === answer.to
-    this.#acknowledged = answer.reject || repeats ? undefined : answer
+    const repeats =
+      !response.reject && last?.index === response.index && last.term === response.term && last.to === response.to
+    this.#acknowledged = response.reject || repeats ? undefined : response
     return !repeats
   }
 

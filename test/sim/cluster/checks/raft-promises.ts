@@ -38,17 +38,17 @@ export class RaftPromises {
         `${name} voted in term ${voted.term}, and starts in term ${term} without that vote`,
       )
     }
-    const told = this.#acknowledged.get(name)
-    if (told !== undefined && term <= told.term && lastIndex < told.index) {
-      const detail = `${name} acknowledged index ${told.index} in term ${told.term}, and starts with a log up to ${lastIndex}`
+    const acknowledged = this.#acknowledged.get(name)
+    if (acknowledged !== undefined && term <= acknowledged.term && lastIndex < acknowledged.index) {
+      const detail = `${name} acknowledged index ${acknowledged.index} in term ${acknowledged.term}, and starts with a log up to ${lastIndex}`
       this.#story.fail('acknowledged entries stay in the log', detail)
     }
   }
 
   /** True if the member has acknowledged the log up to this position and no later term has had a leader. */
   hasNewestLog(name: string, { term, index }: Pick<Message, 'term' | 'index'>): boolean {
-    const told = this.#acknowledged.get(name)
-    return told?.term === term && told.index >= index && Math.max(...this.#leaders.keys()) === term
+    const acknowledged = this.#acknowledged.get(name)
+    return acknowledged?.term === term && acknowledged.index >= index && Math.max(...this.#leaders.keys()) === term
   }
 
   #onVote(name: string, message: Message): void {

@@ -71,17 +71,17 @@ export class Client {
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
     const floor = this.world.revision
-    let answer: ResponseOf<M> | undefined
+    let first: ResponseOf<M> | undefined
     await this.stream(method, request, options, (response) => {
-      answer = response
+      first = response
       return 'enough'
     })
-    if (answer === undefined) throw new CallFailed('no answer')
+    if (first === undefined) throw new CallFailed('no response')
     this.world.story.count(method.name)
     const { serializable } = request as { readonly serializable?: boolean }
     if (linearizable.has(method) && !serializable)
-      this.#checkRevision(method, answer as ResponseOf<typeof kv.put>, floor)
-    return answer
+      this.#checkRevision(method, first as ResponseOf<typeof kv.put>, floor)
+    return first
   }
 
   /**

@@ -196,7 +196,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
   #send(bytes: Buffer): void {
     if (this.ended) return
     const { method, onMessage } = this.#caller
-    this.#world.story.onAnswer(bytes)
+    this.#world.story.onResponse(bytes)
     this.#toClient.post(this.#delayMs(), () => onMessage(method.response.decode(bytes)))
   }
 
