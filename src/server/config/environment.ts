@@ -76,11 +76,17 @@ export function readEnvironment(
       log.push({
         level: 'info',
         msg: 'recognized and used environment variable',
-        fields: { 'variable-name': sourceName, 'variable-value': text },
+        fields: { 'variable-name': sourceName, 'variable-value': redact(sourceName, text) },
       })
     }
   }
   return { variables: [...variables.values()], gates, log }
+}
+
+/** Hides a password from the log output. A user may be given as `NAME:PASSWORD`. */
+function redact(sourceName: string, text: string): string {
+  if (/PASSW/.test(sourceName)) return '[redacted]'
+  return /_USER(NAME)?$/.test(sourceName) ? text.replace(/:.*/s, ':[redacted]') : text
 }
 
 function currentNamesFirst(a: string, b: string): number {
@@ -92,12 +98,14 @@ function currentNamesFirst(a: string, b: string): number {
 function strayQuotesWarning(sourceName: string, text: string): DeferredLogLine {
   const msg =
     'environment variable has quotes or a carriage return around its value; they are treated as part of the value'
-  return { level: 'warn', msg, fields: { 'variable-name': sourceName, 'variable-value': text } }
+  return { level: 'warn', msg, fields: { 'variable-name': sourceName, 'variable-value': redact(sourceName, text) } }
 }
 
 function checkVariable(other: Variable | undefined, { name, text, sourceName }: Variable): void {
   if (other !== undefined && other.text !== text) {
-    throw invalidConfigError(`${other.sourceName}=${other.text} and ${sourceName}=${text} disagree: set one of them`)
+    throw invalidConfigError(
+      `${other.sourceName}=${redact(other.sourceName, other.text)} and ${sourceName}=${redact(sourceName, text)} disagree: set one of them`,
+    )
   }
   checkText(findFlagKind(name), text, sourceName)
 }
@@ -114,7 +122,7 @@ function checkText(kind: FlagKind<unknown> | undefined, text: string, sourceName
 
 function unrecognized(sourceName: string, text: string, name: string): DeferredLogLine {
   const near = suggestName(name, settable)
-  const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${text}` }
+  const fields: Record<string, string> = { 'environment-variable': `${sourceName}=${redact(sourceName, text)}` }
   if (near !== undefined) fields['nearest'] = variablePrefix(sourceName) + variableSuffix(near)
   return { level: 'warn', msg: 'unrecognized environment variable', fields }
 }
@@ -133,5 +141,9 @@ function shadowed(sourceName: string, text: string): ConfigError {
   // The doubled closing parenthesis matches etcd's message.
   const msg =
     'conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))'
-  return new ConfigError(1, msg, { level: 'fatal', msg, fields: { 'environment-variable': `${sourceName}=${text}` } })
+  return new ConfigError(1, msg, {
+    level: 'fatal',
+    msg,
+    fields: { 'environment-variable': `${sourceName}=${redact(sourceName, text)}` },
+  })
 }
