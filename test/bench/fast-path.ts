@@ -156,7 +156,7 @@ async function measure(cluster: TestCluster, run: Run): Promise<Figures> {
   }
   const pids = cluster.running.map(({ running }) => running.pid)
   const counters = async (): Promise<Record<'entries' | 'fast' | 'cpu', number>> => ({
-    entries: (await leader.status()).raftIndex,
+    entries: Math.max(...(await Promise.all(cluster.running.map(async (each) => (await each.status()).raftIndex)))),
     fast: await clusterFastCommits(cluster),
     cpu: cpuSeconds(pids),
   })
