@@ -195,17 +195,15 @@ export class Proposals {
     return [...this.#waiting()].filter((proposal) => proposal.term !== 0 && proposal.term < term).map(prepareResend)
   }
 
-  /** Returns the oldest proposals that started before `beforeMs` and are safe to resend, up to `bytesMax` in total. */
-  overdue({ beforeMs, bytesMax }: { readonly beforeMs: number; readonly bytesMax: number }): Proposal[] {
-    const overdue: Proposal[] = []
-    let remaining = bytesMax
+  /**
+   * Yields the proposals in flight that started before `beforeMs` and are safe to resend, oldest first. Pass those that
+   * are resent to `prepareResend`.
+   */
+  *resendable(beforeMs: number): Generator<Proposal> {
     for (const proposal of this.#waiting()) {
-      if (proposal.sinceMs >= beforeMs) break
-      if (proposal.term === 0 || !hasProposalId(proposal.data) || proposal.data.length > remaining) continue
-      remaining -= proposal.data.length
-      overdue.push(prepareResend(proposal))
+      if (proposal.sinceMs >= beforeMs) return
+      if (proposal.term !== 0 && hasProposalId(proposal.data)) yield proposal
     }
-    return overdue
   }
 
   /**
@@ -320,7 +318,7 @@ export function mayTakeEffect({ term, hasCopies }: Proposal): boolean {
 }
 
 /** Prepares an in-flight proposal to be proposed again. */
-function prepareResend(proposal: Proposal): Proposal {
+export function prepareResend(proposal: Proposal): Proposal {
   if (hasProposalId(proposal.data)) proposal.hasCopies = true
   // Copy the bytes, because the term will be overwritten and a log may still reference them.
   else proposal.data = Buffer.from(proposal.data)

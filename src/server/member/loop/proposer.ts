@@ -16,15 +16,11 @@ import { etcdEncodedSize } from './command-prefix.ts'
 
 import type { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
-import { type Finish, mayTakeEffect, type Proposal } from './proposals.ts'
+import { type Finish, mayTakeEffect, type Proposal, prepareResend } from './proposals.ts'
+import { ResendBudget } from './resend-budget.ts'
 
 /** Maximum size of a message that forwards proposals. The same as for the core's appends. */
 const forwardBytes = 1024 * 1024
-
-/**
- * Maximum bytes resent per election timeout to the same leader. Kept small because the cause may be a congested link.
- */
-const retryBytes = 256 * 1024
 
 export interface ProposerLoop {
   readonly state: { readonly leader: bigint; readonly role: Role; readonly applyBacklog: number }
@@ -44,7 +40,9 @@ export class Proposer {
   #proposed: Proposal[] = []
   /** On the monotonic clock. */
   #leaderLostMs = Number.NEGATIVE_INFINITY
-  #retriedMs = Number.NEGATIVE_INFINITY
+  /** True from the loss of a leader until proposals are submitted again. */
+  #wasLeaderLost = false
+  readonly #resendBudget: ResendBudget
   /** Metrics: proposals that failed locally, were resent, or were rejected because a queue was full. */
   failed = 0
   retries = 0
@@ -54,6 +52,7 @@ export class Proposer {
     this.#options = options
     this.#loop = loop
     this.#node = options.node
+    this.#resendBudget = new ResendBudget(options.electionTimeoutMs)
   }
 
   get #spans(): EntrySpans | undefined {
@@ -113,7 +112,9 @@ export class Proposer {
 
   /** Without a leader, proposals wait until their timeout. */
   submitToCore(): void {
-    if (this.#proposed.length === 0 || this.#loop.state.leader === 0n) return
+    if (this.#loop.state.leader === 0n) return
+    if (this.#wasLeaderLost) this.#resendAfterLeaderLoss()
+    if (this.#proposed.length === 0) return
     const { proposals } = this.#options
     const batch =
       this.#loop.state.role === 'leader' ? this.#proposed : this.#proposed.slice(0, forwardBatchSize(this.#proposed))
@@ -132,6 +133,18 @@ export class Proposer {
     if (result.dropped === 'noLeader' || result.dropped === 'transferring')
       this.#proposed = [...proposals.markNotAccepted(batch), ...this.#proposed]
     else this.#onDropped(batch, result.dropped)
+  }
+
+  /**
+   * If the leader was lost and is back in the same term, the path to it was broken, and everything in flight was probably
+   * lost. In a multi-region cluster, a change of region leader has this effect. For earlier terms, see `onTermApplied`.
+   */
+  #resendAfterLeaderLoss(): void {
+    const { proposals, nowMs } = this.#options
+    this.#wasLeaderLost = false
+    this.#resendBudget.postpone(nowMs())
+    const lost = [...proposals.resendable(Number.POSITIVE_INFINITY)].filter(({ term }) => term === this.#node.term)
+    this.#retry(lost.map(prepareResend))
   }
 
   #observeAccepted(accepted: readonly Proposal[]): void {
@@ -159,9 +172,8 @@ export class Proposer {
       this.#fail(proposal.finish, error)
     }
     // A leader's accepted proposals are in its log, but a follower's may have been lost with a connection.
-    const beforeMs = nowMs - electionTimeoutMs
-    if (this.#loop.state.role === 'leader' || this.#loop.state.leader === 0n || this.#retriedMs > beforeMs) return
-    this.#retry(proposals.overdue({ beforeMs, bytesMax: retryBytes }))
+    if (this.#loop.state.role === 'leader' || this.#loop.state.leader === 0n) return
+    this.#retry(this.#resendBudget.select(proposals.resendable(nowMs - electionTimeoutMs), nowMs).map(prepareResend))
   }
 
   /** Called after the first entry of `term` is applied. */
@@ -177,7 +189,7 @@ export class Proposer {
   #retry(lost: readonly Proposal[]): void {
     if (lost.length === 0) return
     const { proposals, nowMs } = this.#options
-    this.#retriedMs = nowMs()
+    this.#resendBudget.postpone(nowMs())
     for (const proposal of lost) {
       if (!proposal.bound) {
         this.retries++
@@ -189,6 +201,7 @@ export class Proposer {
 
   onLeaderLost(): void {
     this.#leaderLostMs = this.#options.nowMs()
+    this.#wasLeaderLost = true
   }
 
   /** Fails all pending proposals. `wasAccepted` is true if the proposal may still take effect. */
