@@ -29,7 +29,7 @@ test('the log stays pinned until the member is within the normal log retention',
   assert.deepEqual([...held], [9_000], 'the member has not acknowledged anything yet')
   state.match = 9_940
   catchUp.releaseFinishedPins()
-  assert.deepEqual([...held], [9_000])
+  assert.deepEqual([...held], [9_940])
   state.match = 9_950
   catchUp.releaseFinishedPins()
   assert.deepEqual([...held], [])
@@ -53,5 +53,27 @@ test('a pin is released after a timeout, or when this member is no longer the le
   catchUp.pin(3n, 9_500)(true)
   state.leads = false
   catchUp.releaseFinishedPins()
+  assert.deepEqual([...held], [])
+})
+
+test('a pin moves along with a member that gains on the log, and outlasts the timeout', () => {
+  const { clock, held, state, catchUp } = setUp()
+  catchUp.pin(2n, 9_000)(true)
+  for (state.match of [9_100, 9_200, 9_300]) {
+    clock.advance(20_000)
+    catchUp.releaseFinishedPins()
+    assert.deepEqual([...held], [state.match])
+  }
+})
+
+test('a pin expires if the member advances more slowly than the log grows', () => {
+  const { clock, held, state, catchUp } = setUp()
+  catchUp.pin(2n, 9_000)(true)
+  catchUp.releaseFinishedPins()
+  for (state.match of [9_100, 9_200]) {
+    state.lastIndex += 500
+    clock.advance(20_000)
+    catchUp.releaseFinishedPins()
+  }
   assert.deepEqual([...held], [])
 })

@@ -2,26 +2,42 @@
  * Pins the log for a member that is receiving a snapshot, until that member is within the normal log retention.
  * Thousands of writes may arrive while a snapshot is transferred and installed. If the log were truncated right away,
  * the member would need one snapshot after another.
+ *
+ * After the transfer, the pin moves along with the member, and lasts while the member makes progress. A member that
+ * advances more slowly than the log grows makes no progress, so the pinned part of the log stays bounded.
  */
 import type { Clock } from '../../../platform/io/clock.ts'
 
+export interface ReceiverProgress {
+  /** The last index that the receiver is known to hold. */
+  readonly match: number
+  /** The last index of this member's log. */
+  readonly lastIndex: number
+  /** True if the receiver fetches entries at intervals, and so needs the pin even when it has almost all of them. */
+  readonly isFetching?: boolean
+}
+
 export interface CatchUpOptions {
-  readonly clock: Clock
+  readonly clock: Pick<Clock, 'monotonicMs'>
   /** Keeps the log from `index` on, until the returned function is called. */
   readonly pinLog: (index: number) => () => void
   /** The number of entries that the log retains anyway. */
   readonly keepEntries: number
-  /** Returns a member's match index and the leader's last index, or undefined if this member is not the leader. */
-  readonly progressOf: (id: bigint) => { readonly match: number; readonly lastIndex: number } | undefined
+  /** Returns undefined if this member has stopped supplying the receiver with entries. */
+  readonly progressOf: (id: bigint) => ReceiverProgress | undefined
 }
 
-/** A member that has not caught up within this time gets another snapshot, so that the log stops growing. */
-const catchUpTimeoutMs = 30_000
+/** A member that makes no progress for this long gets another snapshot, so that the log stops growing. */
+const progressTimeoutMs = 30_000
 
 interface Pin {
   readonly id: bigint
-  readonly untilMs: number
-  readonly release: () => void
+  index: number
+  release: () => void
+  /** Undefined during the transfer. */
+  untilMs: number | undefined
+  /** How far the member was behind after the transfer. Advancing counts as progress only within this distance. */
+  maxLag: number | undefined
 }
 
 export class CatchUp {
@@ -32,32 +48,52 @@ export class CatchUp {
     this.#options = options
   }
 
+  /** The members that the log is pinned for. */
+  get receivers(): bigint[] {
+    return [...this.#pins].map(({ id }) => id)
+  }
+
   /**
    * Pins the log for a snapshot at `index` sent to `id`. Call the returned function when the transfer ends, with
    * whether it succeeded.
    */
   pin(id: bigint, index: number): (succeeded: boolean) => void {
     const { clock, pinLog } = this.#options
-    const release = pinLog(index)
+    const pin: Pin = { id, index, release: pinLog(index), untilMs: undefined, maxLag: undefined }
+    this.#pins.add(pin)
     return (succeeded) => {
-      if (succeeded) this.#pins.add({ id, untilMs: clock.monotonicMs() + catchUpTimeoutMs, release })
-      else release()
+      if (succeeded) pin.untilMs = clock.monotonicMs() + progressTimeoutMs
+      else this.#release(pin)
     }
   }
 
-  /** Releases the pins that are no longer needed. Call periodically. */
+  /** Moves the pins forward, and releases those that are not needed any more. Call periodically. */
   releaseFinishedPins(): void {
+    const { clock, keepEntries, progressOf } = this.#options
     for (const pin of this.#pins) {
-      if (!this.#canRelease(pin)) continue
-      this.#pins.delete(pin)
-      pin.release()
+      if (pin.untilMs === undefined) continue
+      const progress = progressOf(pin.id)
+      if (progress !== undefined) this.#advance(pin, progress)
+      const isNeeded =
+        progress !== undefined && (progress.isFetching || progress.match + keepEntries / 2 < progress.lastIndex)
+      if (!isNeeded || clock.monotonicMs() >= pin.untilMs) this.#release(pin)
     }
   }
 
-  #canRelease({ id, untilMs }: Pin): boolean {
-    const { clock, keepEntries, progressOf } = this.#options
-    const progress = progressOf(id)
-    if (progress === undefined || clock.monotonicMs() >= untilMs) return true
-    return progress.match + keepEntries / 2 >= progress.lastIndex
+  #advance(pin: Pin, { match, lastIndex }: ReceiverProgress): void {
+    const { clock, keepEntries, pinLog } = this.#options
+    pin.maxLag ??= Math.max(lastIndex - pin.index, keepEntries)
+    const hasAdvanced = match > pin.index
+    if (match >= lastIndex || (hasAdvanced && lastIndex - match <= pin.maxLag))
+      pin.untilMs = clock.monotonicMs() + progressTimeoutMs
+    if (!hasAdvanced) return
+    pin.release()
+    pin.index = match
+    pin.release = pinLog(match)
+  }
+
+  #release(pin: Pin): void {
+    this.#pins.delete(pin)
+    pin.release()
   }
 }
