@@ -618,6 +618,10 @@ export interface Announcement {
   readonly localTerm: number
   readonly commit: number
   readonly initialTopology: string
+  /** The region cannot store writes, or the region leader's disk is not responding. */
+  readonly stalled: boolean
+  /** The sender has not received anything from the receiver recently. */
+  readonly oneWay: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -626,6 +630,8 @@ export interface AnnouncementInit {
   readonly localTerm?: number | undefined
   readonly commit?: number | undefined
   readonly initialTopology?: string | undefined
+  readonly stalled?: boolean | undefined
+  readonly oneWay?: boolean | undefined
 }
 
 export const Announcement: Codec<Announcement, AnnouncementInit> = {
@@ -672,6 +678,12 @@ export function sizeAnnouncement(m: AnnouncementInit): number {
   if (m.initialTopology !== undefined && m.initialTopology !== '') {
     bytes += 1 + sizeUtf8(m.initialTopology)
   }
+  if (m.stalled !== undefined && m.stalled) {
+    bytes += 1 + 1
+  }
+  if (m.oneWay !== undefined && m.oneWay) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -693,10 +705,25 @@ export function writeAnnouncement(m: AnnouncementInit, buffer: Buffer, start: nu
     buffer[at++] = 34
     at = writeUtf8(buffer, at, m.initialTopology)
   }
+  if (m.stalled !== undefined && m.stalled) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.stalled)
+  }
+  if (m.oneWay !== undefined && m.oneWay) {
+    buffer[at++] = 48
+    at = writeBool(buffer, at, m.oneWay)
+  }
   return at
 }
 
-const fieldsOfAnnouncement: FieldNames = { 1: 'region', 2: 'local_term', 3: 'commit', 4: 'initial_topology' }
+const fieldsOfAnnouncement: FieldNames = {
+  1: 'region',
+  2: 'local_term',
+  3: 'commit',
+  4: 'initial_topology',
+  5: 'stalled',
+  6: 'one_way',
+}
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readAnnouncement(r: Reader, earlier?: Announcement): Announcement {
@@ -704,11 +731,15 @@ export function readAnnouncement(r: Reader, earlier?: Announcement): Announcemen
   let localTerm: number = 0
   let commit: number = 0
   let initialTopology: string = ''
+  let stalled: boolean = false
+  let oneWay: boolean = false
   if (earlier !== undefined) {
     region = earlier.region
     localTerm = earlier.localTerm
     commit = earlier.commit
     initialTopology = earlier.initialTopology
+    stalled = earlier.stalled
+    oneWay = earlier.oneWay
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -725,11 +756,17 @@ export function readAnnouncement(r: Reader, earlier?: Announcement): Announcemen
       case 34:
         initialTopology = r.utf8()
         break
+      case 40:
+        stalled = r.bool()
+        break
+      case 48:
+        oneWay = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.regions.Announcement', fieldsOfAnnouncement)
     }
   }
-  return { region, localTerm, commit, initialTopology }
+  return { region, localTerm, commit, initialTopology, stalled, oneWay }
 }
 
 export function createAnnouncement(init?: AnnouncementInit): Announcement {
@@ -738,6 +775,8 @@ export function createAnnouncement(init?: AnnouncementInit): Announcement {
     localTerm: init?.localTerm ?? 0,
     commit: init?.commit ?? 0,
     initialTopology: init?.initialTopology ?? '',
+    stalled: init?.stalled ?? false,
+    oneWay: init?.oneWay ?? false,
   }
 }
 
@@ -747,6 +786,8 @@ export function toJsonAnnouncement(m: AnnouncementInit, _lists?: ListsToJson): J
   if (m.localTerm !== undefined && m.localTerm !== 0) json['local_term'] = String(m.localTerm)
   if (m.commit !== undefined && m.commit !== 0) json['commit'] = String(m.commit)
   if (m.initialTopology !== undefined && m.initialTopology !== '') json['initial_topology'] = m.initialTopology
+  if (m.stalled !== undefined && m.stalled) json['stalled'] = m.stalled
+  if (m.oneWay !== undefined && m.oneWay) json['one_way'] = m.oneWay
   return json
 }
 
@@ -761,6 +802,245 @@ export function fromJsonAnnouncement(json: unknown, depth = 0): Announcement {
       pick(from, 'initial_topology', 'initialTopology'),
       'keelson.regions.Announcement.initial_topology',
     ),
+    stalled: fromBool(pick(from, 'stalled', 'stalled'), 'keelson.regions.Announcement.stalled'),
+    oneWay: fromBool(pick(from, 'one_way', 'oneWay'), 'keelson.regions.Announcement.one_way'),
+  }
+}
+
+/** Every member sends its status to its neighbors, to the other regions' leaders, and to both ends of its snapshot transfers. */
+export interface MemberStatus {
+  readonly region: bigint
+  /** The other regions whose leaders the member exchanges messages with, in both directions. */
+  readonly reachableRegions: readonly bigint[]
+  /** The member's disk is not responding. */
+  readonly stalled: boolean
+  /** The member's own copy of the global log is durable up to this index. */
+  readonly durableIndex: number
+  /** The member has fetched entries that its local log does not record as committed yet. */
+  readonly aheadOfRegion: boolean
+  /** A member of another region offers its log to this member. */
+  readonly hasRemoteSource: boolean
+  /** The member is sending a snapshot to the receiver, or has sent one and keeps the entries after it. */
+  readonly offersLog: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface MemberStatusInit {
+  readonly region?: bigint | undefined
+  readonly reachableRegions?: readonly bigint[] | undefined
+  readonly stalled?: boolean | undefined
+  readonly durableIndex?: number | undefined
+  readonly aheadOfRegion?: boolean | undefined
+  readonly hasRemoteSource?: boolean | undefined
+  readonly offersLog?: boolean | undefined
+}
+
+export const MemberStatus: Codec<MemberStatus, MemberStatusInit> = {
+  typeName: 'keelson.regions.MemberStatus',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeMemberStatus(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeMemberStatus(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeMemberStatus(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeMemberStatus(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeMemberStatus(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readMemberStatus(new Reader(buffer, start, end))
+  },
+  create: createMemberStatus,
+  toJson: toJsonMemberStatus,
+  fromJson: (json) => fromJsonMemberStatus(json),
+}
+
+export function sizeMemberStatus(m: MemberStatusInit): number {
+  let bytes = 0
+  if (m.region !== undefined && m.region !== 0n) {
+    bytes += 1 + 8
+  }
+  if (m.reachableRegions !== undefined && m.reachableRegions.length > 0) {
+    const place = reserve()
+    let packed = 0
+    for (const item of m.reachableRegions) packed += sizeBigint(item)
+    bytes += 1 + keep(place, packed)
+  }
+  if (m.stalled !== undefined && m.stalled) {
+    bytes += 1 + 1
+  }
+  if (m.durableIndex !== undefined && m.durableIndex !== 0) {
+    bytes += 1 + sizeNumber(m.durableIndex)
+  }
+  if (m.aheadOfRegion !== undefined && m.aheadOfRegion) {
+    bytes += 1 + 1
+  }
+  if (m.hasRemoteSource !== undefined && m.hasRemoteSource) {
+    bytes += 1 + 1
+  }
+  if (m.offersLog !== undefined && m.offersLog) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeMemberStatus(m: MemberStatusInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.region !== undefined && m.region !== 0n) {
+    buffer[at++] = 9
+    at = writeFixed64(buffer, at, m.region)
+  }
+  if (m.reachableRegions !== undefined && m.reachableRegions.length > 0) {
+    buffer[at++] = 18
+    at = writeKept(buffer, at)
+    for (const item of m.reachableRegions) at = writeBigint(buffer, at, item)
+  }
+  if (m.stalled !== undefined && m.stalled) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.stalled)
+  }
+  if (m.durableIndex !== undefined && m.durableIndex !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.durableIndex)
+  }
+  if (m.aheadOfRegion !== undefined && m.aheadOfRegion) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.aheadOfRegion)
+  }
+  if (m.hasRemoteSource !== undefined && m.hasRemoteSource) {
+    buffer[at++] = 48
+    at = writeBool(buffer, at, m.hasRemoteSource)
+  }
+  if (m.offersLog !== undefined && m.offersLog) {
+    buffer[at++] = 56
+    at = writeBool(buffer, at, m.offersLog)
+  }
+  return at
+}
+
+const fieldsOfMemberStatus: FieldNames = {
+  1: 'region',
+  2: 'reachable_regions',
+  3: 'stalled',
+  4: 'durable_index',
+  5: 'ahead_of_region',
+  6: 'has_remote_source',
+  7: 'offers_log',
+}
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readMemberStatus(r: Reader, earlier?: MemberStatus): MemberStatus {
+  let region: bigint = 0n
+  const reachableRegions: bigint[] = earlier === undefined ? [] : (earlier.reachableRegions as bigint[])
+  let stalled: boolean = false
+  let durableIndex: number = 0
+  let aheadOfRegion: boolean = false
+  let hasRemoteSource: boolean = false
+  let offersLog: boolean = false
+  if (earlier !== undefined) {
+    region = earlier.region
+    stalled = earlier.stalled
+    durableIndex = earlier.durableIndex
+    aheadOfRegion = earlier.aheadOfRegion
+    hasRemoteSource = earlier.hasRemoteSource
+    offersLog = earlier.offersLog
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 9:
+        region = r.fixed64()
+        break
+      case 16:
+        reachableRegions.push(r.uint64())
+        break
+      case 18: {
+        const outer = r.enter()
+        while (r.position < r.end) reachableRegions.push(r.uint64())
+        r.leave(outer)
+        break
+      }
+      case 24:
+        stalled = r.bool()
+        break
+      case 32:
+        durableIndex = r.uint64Number()
+        break
+      case 40:
+        aheadOfRegion = r.bool()
+        break
+      case 48:
+        hasRemoteSource = r.bool()
+        break
+      case 56:
+        offersLog = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.regions.MemberStatus', fieldsOfMemberStatus)
+    }
+  }
+  return { region, reachableRegions, stalled, durableIndex, aheadOfRegion, hasRemoteSource, offersLog }
+}
+
+export function createMemberStatus(init?: MemberStatusInit): MemberStatus {
+  return {
+    region: init?.region ?? 0n,
+    reachableRegions: [...(init?.reachableRegions ?? [])],
+    stalled: init?.stalled ?? false,
+    durableIndex: init?.durableIndex ?? 0,
+    aheadOfRegion: init?.aheadOfRegion ?? false,
+    hasRemoteSource: init?.hasRemoteSource ?? false,
+    offersLog: init?.offersLog ?? false,
+  }
+}
+
+export function toJsonMemberStatus(m: MemberStatusInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.region !== undefined && m.region !== 0n) json['region'] = String(m.region)
+  if (m.reachableRegions !== undefined && m.reachableRegions.length > 0)
+    json['reachable_regions'] = m.reachableRegions.map((item) => String(item))
+  if (m.stalled !== undefined && m.stalled) json['stalled'] = m.stalled
+  if (m.durableIndex !== undefined && m.durableIndex !== 0) json['durable_index'] = String(m.durableIndex)
+  if (m.aheadOfRegion !== undefined && m.aheadOfRegion) json['ahead_of_region'] = m.aheadOfRegion
+  if (m.hasRemoteSource !== undefined && m.hasRemoteSource) json['has_remote_source'] = m.hasRemoteSource
+  if (m.offersLog !== undefined && m.offersLog) json['offers_log'] = m.offersLog
+  return json
+}
+
+export function fromJsonMemberStatus(json: unknown, depth = 0): MemberStatus {
+  const from = fromObject(json, 'keelson.regions.MemberStatus', depth)
+
+  return {
+    region: fromUint64(pick(from, 'region', 'region'), 'keelson.regions.MemberStatus.region'),
+    reachableRegions: fromList(
+      pick(from, 'reachable_regions', 'reachableRegions'),
+      'keelson.regions.MemberStatus.reachable_regions',
+      fromUint64,
+    ),
+    stalled: fromBool(pick(from, 'stalled', 'stalled'), 'keelson.regions.MemberStatus.stalled'),
+    durableIndex: fromUint64Number(
+      pick(from, 'durable_index', 'durableIndex'),
+      'keelson.regions.MemberStatus.durable_index',
+    ),
+    aheadOfRegion: fromBool(
+      pick(from, 'ahead_of_region', 'aheadOfRegion'),
+      'keelson.regions.MemberStatus.ahead_of_region',
+    ),
+    hasRemoteSource: fromBool(
+      pick(from, 'has_remote_source', 'hasRemoteSource'),
+      'keelson.regions.MemberStatus.has_remote_source',
+    ),
+    offersLog: fromBool(pick(from, 'offers_log', 'offersLog'), 'keelson.regions.MemberStatus.offers_log'),
   }
 }
 
@@ -776,6 +1056,7 @@ export interface Packet {
     | { readonly case: 'fetchAfter'; readonly value: number }
     | { readonly case: 'announcement'; readonly value: Announcement }
     | { readonly case: 'takeLead'; readonly value: boolean }
+    | { readonly case: 'status'; readonly value: MemberStatus }
     | undefined
 }
 
@@ -790,6 +1071,7 @@ export interface PacketInit {
     | { readonly case: 'fetchAfter'; readonly value: number }
     | { readonly case: 'announcement'; readonly value: AnnouncementInit }
     | { readonly case: 'takeLead'; readonly value: boolean }
+    | { readonly case: 'status'; readonly value: MemberStatusInit }
     | undefined
 }
 
@@ -858,6 +1140,10 @@ export function sizePacket(m: PacketInit): number {
         bytes += 1 + 1
         break
       }
+      case 'status': {
+        bytes += 1 + keep(reserve(), sizeMemberStatus(m.body.value))
+        break
+      }
     }
   }
   return bytes
@@ -908,6 +1194,12 @@ export function writePacket(m: PacketInit, buffer: Buffer, start: number): numbe
         at = writeBool(buffer, at, m.body.value)
         break
       }
+      case 'status': {
+        buffer[at++] = 74
+        at = writeKept(buffer, at)
+        at = writeMemberStatus(m.body.value, buffer, at)
+        break
+      }
     }
   }
   return at
@@ -922,6 +1214,7 @@ const fieldsOfPacket: FieldNames = {
   6: 'fetch_after',
   7: 'announcement',
   8: 'take_lead',
+  9: 'status',
 }
 
 export function readPacket(r: Reader): Packet {
@@ -964,6 +1257,12 @@ export function readPacket(r: Reader): Packet {
       case 64:
         body = { case: 'takeLead', value: r.bool() }
         break
+      case 74: {
+        const outer = r.enter()
+        body = { case: 'status', value: readMemberStatus(r, body?.case === 'status' ? body.value : undefined) }
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.regions.Packet', fieldsOfPacket)
     }
@@ -995,6 +1294,8 @@ function createPacketCase(init: PacketInit['body']): Packet['body'] {
       return { case: 'announcement', value: createAnnouncement(init.value) }
     case 'takeLead':
       return { case: 'takeLead', value: init.value }
+    case 'status':
+      return { case: 'status', value: createMemberStatus(init.value) }
   }
 }
 
@@ -1023,6 +1324,9 @@ export function toJsonPacket(m: PacketInit, lists: ListsToJson = allAtOnce): Jso
         break
       case 'takeLead':
         json['take_lead'] = m.body.value
+        break
+      case 'status':
+        json['status'] = toJsonMemberStatus(m.body.value, lists)
         break
     }
   }
@@ -1066,6 +1370,11 @@ export function fromJsonPacket(json: unknown, depth = 0): Packet {
   if (json8 !== undefined) {
     refuseSecond(body, 'keelson.regions.Packet.take_lead')
     body = { case: 'takeLead', value: fromBool(json8, 'keelson.regions.Packet.take_lead') }
+  }
+  const json9 = pick(from, 'status', 'status')
+  if (json9 !== undefined) {
+    refuseSecond(body, 'keelson.regions.Packet.status')
+    body = { case: 'status', value: fromJsonMemberStatus(json9, depth + 1) }
   }
   return {
     topology: fromUint32(pick(from, 'topology', 'topology'), 'keelson.regions.Packet.topology'),

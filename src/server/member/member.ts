@@ -360,6 +360,11 @@ export class Member implements MemberPort {
     return this.#parts.log.segmentCount ?? 0
   }
 
+  /** The members that are receiving a snapshot from this member, or are catching up after one. */
+  get snapshotReceivers(): readonly bigint[] {
+    return this.#services.catchUp.receivers
+  }
+
   /** Sends a snapshot of the current state to the recipient of `message`. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
     const { machine } = this.#parts

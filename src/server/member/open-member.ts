@@ -451,8 +451,7 @@ function createCatchUp(parts: MemberParts, leadership: Leadership): CatchUp {
     pinLog: (index) => truncator.pin(index),
     keepEntries: truncator.keepEntries,
     progressOf: (id) => {
-      // Any member of a region can send snapshots, and none of them learns the receiver's progress.
-      if (parts.regions !== undefined) return { match: 0, lastIndex: Number.POSITIVE_INFINITY }
+      if (parts.regions !== undefined) return parts.regions.progressOf(id)
       if (!leadership.isLeader) return undefined
       const { progress, lastIndex } = consensus.fullStatus()
       const match = progress.get(id)?.match

@@ -15,6 +15,7 @@ import type { OpenMemberOptions } from './open-member.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { StartupError } from './start/startup-error.ts'
 import type { StateMachine } from './state/state-machine.ts'
+import type { ReceiverProgress } from './transfer/catch-up.ts'
 
 export interface RegionsPort {
   readonly node: RawNode
@@ -25,6 +26,8 @@ export interface RegionsPort {
   readonly mayLag: () => boolean
   start(): void
   receive(from: bigint, parcel: Buffer): void
+  /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
+  progressOf(id: bigint): ReceiverProgress | undefined
   /** Transfers region leadership to another member. Resolves even if that fails. */
   stepDown(): Promise<void>
   close(): Promise<void>

@@ -45,6 +45,8 @@ const pseudoLeader: MemberId = 1n
  */
 const changeTypes: readonly Entry['type'][] = ['confChange', 'confChangeV2']
 
+const noLeader: ProposeResult = { ok: false, dropped: 'noLeader' }
+
 export class GlobalView extends RawNode {
   readonly #id: MemberId
   readonly #source: ViewSource
@@ -138,7 +140,7 @@ export class GlobalView extends RawNode {
   }
 
   override propose(data: Buffer | readonly Buffer[], options?: { readonly classic?: boolean }): ProposeResult {
-    return toProposeResult(this.#source.tiers?.propose(Buffer.isBuffer(data) ? [data] : data, options))
+    return this.#source.tiers?.propose(Buffer.isBuffer(data) ? [data] : data, options) ?? noLeader
   }
 
   override proposeConfChange(change: ConfChange): ProposeResult {
@@ -146,7 +148,7 @@ export class GlobalView extends RawNode {
   }
 
   override readIndex(context: string): ProposeResult {
-    return toProposeResult(this.#source.tiers?.readIndex(context))
+    return this.#source.tiers?.readIndex(context) ?? noLeader
   }
 
   override transferLeader(to: MemberId): void {
@@ -166,10 +168,6 @@ export class GlobalView extends RawNode {
   override reportUnreachable(id: MemberId): void {
     this.#source.tiers?.reportUnreachable(id)
   }
-}
-
-function toProposeResult(ok: boolean | undefined): ProposeResult {
-  return ok === true ? { ok } : { ok: false, dropped: 'noLeader' }
 }
 
 function wrapConfChange({ type, data }: Pick<Entry, 'type' | 'data'>): Buffer {

@@ -21,7 +21,7 @@ function linkOf(initialTopology: string, given?: Packet, compression = true) {
   )
   const packet: Packet = given ?? {
     case: 'announcement',
-    value: { region: 7n, localTerm: 2, commit: 9, initialTopology },
+    value: { region: 7n, localTerm: 2, commit: 9, initialTopology, stalled: false, oneWay: true },
   }
   link.send(1n, packet)
   return { link, errors, packet, sent }

@@ -85,8 +85,9 @@ function hasMessage(packet: Packet): packet is Extract<Packet, { value: Message 
 }
 
 function decodePacket(body: NonNullable<WirePacket['body']>): Packet {
-  if (body.case === 'fetchAfter' || body.case === 'announcement' || body.case === 'takeLead') return body
-  if (body.case !== 'global') return { case: body.case, value: decodeRaftMessage(body.value) }
+  if (body.case === 'local' || body.case === 'request' || body.case === 'committed')
+    return { case: body.case, value: decodeRaftMessage(body.value) }
+  if (body.case !== 'global') return body
   const { message, compressed, ...rest } = body.value
   return { case: 'global', value: { ...rest, message: decodeRaftMessage(compressed ? decompress(message) : message) } }
 }

@@ -5,12 +5,16 @@ import { sleep, type Timer } from '../../platform/io/clock.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
+import { stallThresholdTicks } from '../member/loop/disk-stall-detector.ts'
 import type { RegionsParts, RegionsPort } from '../member/regions-port.ts'
+import type { ReceiverProgress } from '../member/transfer/catch-up.ts'
 import { RegionChanges } from './changes.ts'
+import { FirstSnapshot } from './first-snapshot.ts'
 import { GlobalView, toGlobalEntry } from './global-view.ts'
 import { deriveRegions, type Region } from './layout.ts'
 import { PacketLink } from './packet-link.ts'
 import { type OpenedPlacement, toSnapshotMarker } from './start.ts'
+import type { LastAnnouncement } from './tiers/peer-view.ts'
 import {
   bounds,
   type CommittedLog,
@@ -19,8 +23,8 @@ import {
   type TierPorts,
   type TierSettings,
 } from './tiers/ports.ts'
-import { transferToBestVoter } from './tiers/reconcile.ts'
-import { type LastAnnouncement, Tiers } from './tiers/tiers.ts'
+import { transferToFirst } from './tiers/reconcile.ts'
+import { Tiers } from './tiers/tiers.ts'
 
 export type RegionObserver = Pick<TierPorts, 'onBatch' | 'onLocalRound'>
 
@@ -39,16 +43,16 @@ export class RegionMember implements RegionsPort {
   readonly #config: CRaftConfig
   readonly #opened: OpenedPlacement | undefined
   readonly #observer: RegionObserver
+  readonly #firstSnapshot: FirstSnapshot
   #layout: { readonly rows: readonly MemberRow[]; readonly regions: readonly Region[] } | undefined
   #batchTimer: Timer | undefined
-  #snapshotRequestedMs: number
 
   constructor(parts: RegionsParts, config: CRaftConfig, opened: OpenedPlacement | undefined, observer: RegionObserver) {
     this.#parts = parts
     this.#config = config
     this.#opened = opened
     this.#observer = observer
-    this.#snapshotRequestedMs = parts.options.clock.monotonicMs() - parts.options.config.electionTimeoutMs
+    this.#firstSnapshot = new FirstSnapshot(parts.options.clock, parts.options.config.electionTimeoutMs)
     this.electionTimeoutMs = config.electionTimeoutMs
     this.link = new PacketLink(parts.peers, parts.options.logger, opened?.placement.initialTopology ?? '', config)
     this.node = new GlobalView(parts.core, this)
@@ -57,7 +61,16 @@ export class RegionMember implements RegionsPort {
 
   start(): void {
     const opened = this.#opened
-    if (opened !== undefined) this.tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal), opened.log)
+    if (opened === undefined) return
+    const tiers = new Tiers(this.#settings(opened), this.#ports(opened.wal), opened.log)
+    this.tiers = tiers
+    this.#parts
+      .running()
+      .consensus.disk.include(() => ({ silentTicks: tiers.local.silentTicks, heldTicks: tiers.heldTicks }))
+  }
+
+  progressOf(id: bigint): ReceiverProgress | undefined {
+    return this.tiers?.fetchServer.progressOf(id)
   }
 
   readonly mayLag = (): boolean => (this.tiers?.regionLeader?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
@@ -73,7 +86,7 @@ export class RegionMember implements RegionsPort {
    * timeout.
    */
   recentAnnouncement({ id }: Region): LastAnnouncement | undefined {
-    const announcement = this.tiers?.announcements.get(id)
+    const announcement = this.tiers?.peers.announcements.get(id)
     const silentMs = this.#parts.options.clock.monotonicMs() - (announcement?.atMs ?? 0)
     return silentMs < this.electionTimeoutMs ? announcement : undefined
   }
@@ -86,13 +99,9 @@ export class RegionMember implements RegionsPort {
     this.#wake()
   }
 
-  /** Requests a snapshot, preferably from this region's leader, otherwise from any region leader. */
-  #requestSnapshot(source: bigint, packet: Packet): void {
-    const { clock, config } = this.#parts.options
-    const retryMs = config.electionTimeoutMs * (packet.case === 'local' ? 1 : 3)
-    if (clock.monotonicMs() - this.#snapshotRequestedMs < retryMs) return
-    this.#snapshotRequestedMs = clock.monotonicMs()
-    this.link.send(source, { case: 'fetchAfter', value: 0 })
+  #requestSnapshot(from: bigint, packet: Packet): void {
+    const source = this.#firstSnapshot.chooseSource(from, packet)
+    if (source !== undefined) this.link.send(source, { case: 'fetchAfter', value: 0 })
   }
 
   onPlainMember(id: bigint): void {
@@ -105,7 +114,7 @@ export class RegionMember implements RegionsPort {
 
   async stepDown(): Promise<void> {
     const { tiers } = this
-    if (tiers?.regionLeader === undefined || !transferToBestVoter(tiers.local.node)) return
+    if (tiers?.regionLeader === undefined || !transferToFirst(tiers.local.node, tiers.failover.successors())) return
     this.#wake()
     const isDone = (): boolean => tiers.regionLeader === undefined && tiers.local.isCurrent
     await this.waitFor(isDone, this.#parts.options.config.electionTimeoutMs)
@@ -143,17 +152,19 @@ export class RegionMember implements RegionsPort {
       localElectionTicks: core.electionTicks,
       globalHeartbeatTicks: ticks(this.#config.heartbeatIntervalMs),
       globalElectionTicks: ticks(this.electionTimeoutMs),
+      stallTicks: stallThresholdTicks(options.config),
       snapshotCount: options.config.snapshotCount,
     }
   }
 
   #ports(wal: Wal): TierPorts {
-    const { core, options } = this.#parts
+    const { core, options, peers } = this.#parts
     return {
       ...this.#observer,
       committed: this.#committedLog(),
       disk: this.#localDisk(wal),
       send: (to, packet) => this.link.send(to, packet),
+      isConnected: (id) => peers.reach.isConnected(id),
       regions: () => this.regions(),
       onLeft: (id) => this.members.onLeft(id),
       onReadState: (state) => this.node.onReadState(state),
@@ -171,7 +182,7 @@ export class RegionMember implements RegionsPort {
   }
 
   #committedLog(): CommittedLog {
-    const { core, machine, peers } = this.#parts
+    const { core, machine, peers, running } = this.#parts
     const { storage } = core
     return {
       lastIndex: () => this.node.lastIndex,
@@ -186,7 +197,8 @@ export class RegionMember implements RegionsPort {
         })
         return typeof entries === 'string' ? undefined : entries.map(toGlobalEntry)
       },
-      sendState: (to) => peers.send([newMessage({ type: 'MsgSnap', to, from: core.id, term: machine.appliedTerm })]),
+      snapshotReceivers: () => running().snapshotReceivers,
+      sendSnapshot: (to) => peers.send([newMessage({ type: 'MsgSnap', to, from: core.id, term: machine.appliedTerm })]),
     }
   }
 

@@ -38,7 +38,7 @@ export function describeRegions(member: RegionMember): Region[] {
     name: region.name,
     role: region.id === member.tiers?.lead.leadingRegion ? 'leader' : region.role,
     speaker: member.recentAnnouncement(region)?.regionLeader ?? 0n,
-    commit: member.tiers?.announcements.get(region.id)?.commit ?? 0,
+    commit: member.tiers?.peers.announcements.get(region.id)?.commit ?? 0,
     members: region.members.map(({ row }) => row),
   }))
 }

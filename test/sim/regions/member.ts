@@ -6,9 +6,13 @@ import type { LocalLog } from '../../../src/server/regions/tiers/local-group.ts'
 import type { CommittedLog, LocalWrite, TierPorts } from '../../../src/server/regions/tiers/ports.ts'
 import { Tiers } from '../../../src/server/regions/tiers/tiers.ts'
 import { encodeRoleCommand, regionOf } from './global-log-model.ts'
+import { SnapshotSender } from './snapshot-transfer.ts'
 import type { World } from './world.ts'
 
 export const tickMs = 20
+
+/** The disk of the local log, the disk of the member's own copy and its state machine, or both. */
+export type HungDisk = 'local' | 'state' | 'both'
 
 export class SimMember {
   readonly id: bigint
@@ -18,13 +22,23 @@ export class SimMember {
   frozen = false
   /** Also the index up to which its copy of the global log is durable. */
   applied = 1
+  /** Counts crashes and restarts. */
+  incarnation = 0
+  hungDisk: HungDisk | undefined
+  /** True from the start of a snapshot's transfer until it is installed. */
+  isReceiving = false
+  /** True while the member is down to install a snapshot. Its connections stay open. */
+  isInstalling = false
   readonly #world: World
   #localLog: LocalLog
   #unsynced: LocalWrite[] = []
   #entries: Entry[] = []
   #lastIndex = 1
   #diskFreeMs = 0
-  #incarnation = 0
+  #snapshots: SnapshotSender | undefined
+  /** The completions that a hung disk holds back, in order. */
+  #blocked = { local: [] as (() => void)[], state: [] as (() => void)[] }
+  #stateBlockedTicks = 0
   /** The highest index applied on any member at the start of each read, keyed by context. */
   readonly #reads = new Map<string, number>()
 
@@ -35,10 +49,14 @@ export class SimMember {
   }
 
   start(): void {
-    if (this.tiers !== undefined) return
+    if (this.tiers !== undefined || this.isInstalling) return
+    this.#snapshots = new SnapshotSender(this.#world, this, this.#keepEntries)
     const settings = { ...this.#world.settings, id: this.id, region: regionOf(this.id) }
     this.tiers = new Tiers(settings, this.#ports(), this.#localLog)
     const tick = (tiers: Tiers): void => {
+      this.#resumeDisks()
+      tiers.stalled = this.#stateBlockedTicks >= settings.stallTicks
+      this.#snapshots?.catchUp.releaseFinishedPins()
       if (!this.frozen) tiers.tick()
       this.#after(tickMs, tick)
     }
@@ -46,8 +64,10 @@ export class SimMember {
   }
 
   crash(): void {
-    this.#incarnation++
+    this.incarnation++
     this.tiers = undefined
+    this.isInstalling = false
+    this.#blocked = { local: [], state: [] }
     this.#unsynced = []
     this.#lastIndex = this.applied
     this.#entries = this.#entries.filter(({ index }) => index <= this.applied)
@@ -78,20 +98,54 @@ export class SimMember {
     return () => !this.#reads.has(context)
   }
 
+  needsSnapshot(index: number): boolean {
+    return this.tiers?.fetcher.isBehind === true && index > this.#lastIndex
+  }
+
   /** Installing a snapshot restarts the member, as in the server. */
-  install(index: number): void {
-    if (this.tiers?.fetcher.isBehind !== true || index <= this.#lastIndex) return
+  install(index: number, done: (succeeded: boolean) => void): void {
     this.applied = index
     this.#entries = []
     this.#world.counts.snapshots++
     this.crash()
-    this.start()
+    this.isInstalling = true
+    const { incarnation } = this
+    this.#world.after(this.#world.snapshotMs.install, () => {
+      const succeeded = this.incarnation === incarnation
+      if (succeeded) {
+        this.isInstalling = false
+        this.start()
+      }
+      done(succeeded)
+    })
+  }
+
+  get #keepEntries(): number {
+    return 3 * this.#world.settings.snapshotCount
+  }
+
+  #isHung(disk: 'local' | 'state'): boolean {
+    return this.hungDisk === disk || this.hungDisk === 'both'
+  }
+
+  #completeOn(disk: 'local' | 'state', ms: number, step: () => void): void {
+    this.#after(ms, () => {
+      if (this.#isHung(disk) || this.#blocked[disk].length > 0) this.#blocked[disk].push(step)
+      else step()
+    })
+  }
+
+  #resumeDisks(): void {
+    for (const disk of ['local', 'state'] as const) {
+      if (!this.#isHung(disk)) for (const step of this.#blocked[disk].splice(0)) step()
+    }
+    this.#stateBlockedTicks = this.#blocked.state.length > 0 ? this.#stateBlockedTicks + 1 : 0
   }
 
   #after(ms: number, step: (tiers: Tiers) => void): void {
-    const incarnation = this.#incarnation
+    const incarnation = this.incarnation
     this.#world.after(ms, () => {
-      if (this.#incarnation === incarnation) this.input(step)
+      if (this.incarnation === incarnation) this.input(step)
     })
   }
 
@@ -109,6 +163,7 @@ export class SimMember {
         trim: (snapshot) => this.#onDisk(() => this.#trim(snapshot)),
       },
       send: (to, packet) => world.send(this.id, to, packet),
+      isConnected: (id) => world.isConnected(this.id, id),
       regions: () => world.model.regionsAt(this.applied),
       onLeft: (id) => this.#after(1, (tiers) => tiers.propose([encodeRoleCommand('gone', [id])])),
       onReadState: ({ index, context }) => {
@@ -137,32 +192,31 @@ export class SimMember {
         if (after < this.#lastIndex - this.#entries.length) return undefined
         return this.#entries.filter(({ index }) => index > after && index <= this.applied).slice(0, 20)
       },
-      sendState: (to) => {
-        const { applied } = this
-        world.carry(this.id, to, (member) => member.install(applied))
-      },
+      sendSnapshot: (to) => this.#snapshots?.send(world.member(to)),
+      snapshotReceivers: () => this.#snapshots?.catchUp.receivers ?? [],
     }
   }
 
   #append(entries: readonly Entry[]): void {
-    const { model, settings } = this.#world
+    const { model } = this.#world
     for (const entry of entries) {
       assert.equal(entry.index, ++this.#lastIndex, 'the global log has no gap')
       model.onCommitted(this.id, entry)
       this.#entries.push(entry)
     }
     const last = this.#lastIndex
-    this.#after(this.#world.diskMs(), () => {
+    this.#completeOn('state', this.#world.diskMs(), () => {
       this.applied = Math.max(this.applied, last)
       model.applied = Math.max(model.applied, last)
-      this.#entries = this.#entries.filter(({ index }) => index > last - 3 * settings.snapshotCount)
+      const truncated = Math.min(last - this.#keepEntries, this.#snapshots?.pinnedIndex ?? last)
+      this.#entries = this.#entries.filter(({ index }) => index > truncated)
     })
   }
 
   #onDisk(step: () => void): void {
     const { nowMs } = this.#world
     this.#diskFreeMs = Math.max(this.#diskFreeMs, nowMs + this.#world.diskMs())
-    this.#after(this.#diskFreeMs - nowMs, step)
+    this.#completeOn('local', this.#diskFreeMs - nowMs, step)
   }
 
   #sync(): void {

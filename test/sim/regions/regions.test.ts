@@ -1,34 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { defined } from '../../../src/base/assert.ts'
 import type { ReadState } from '../../../src/consensus/raft/ready.ts'
 import { Confirmations } from '../../../src/server/regions/tiers/confirmations.ts'
 import { DecisiveLeader } from '../../../src/server/regions/tiers/decisive-appends.ts'
 import { Fetcher } from '../../../src/server/regions/tiers/fetcher.ts'
 import { GlobalStore } from '../../../src/server/regions/tiers/global-store.ts'
 import { WriteQueue } from '../../../src/server/regions/tiers/write-queue.ts'
-import { encodeRoleCommand, regionOf } from './global-log-model.ts'
+import { encodeRoleCommand } from './global-log-model.ts'
 import { type SimMember, tickMs } from './member.ts'
 import { isolateFromOwnRegion, runSeed } from './run-seed.ts'
-import { betweenRegionsMs, type Shape, shapes, World } from './world.ts'
-
-const threeByThree: Shape = { regions: 3, members: 3, fast: false }
-const together = (a: { id: bigint }, b: { id: bigint }): boolean => regionOf(a.id) === regionOf(b.id)
-
-/**
- * Starts a working cluster and returns the members by their role in a write at `proposer`. In small clusters one member
- * has several roles.
- */
-function settled(shape: Shape, seed = 1) {
-  const world = new World(seed, shape)
-  world.runUntil('a leader is elected', () => world.leaders.length > 0)
-  world.run(200)
-  const leader = defined(world.leaders[0], 'there is a leader')
-  const [regionLeader = leader, otherRegionLeader = leader] = world.regionLeaders.filter((member) => member !== leader)
-  const proposer =
-    world.members.find((member) => member !== regionLeader && together(member, regionLeader)) ?? regionLeader
-  return { world, leader, regionLeader, otherRegionLeader, proposer }
-}
+import { settled, threeByThree, together } from './settled.ts'
+import { betweenRegionsMs, shapes, type World } from './world.ts'
 
 /** Returns the milliseconds until the member has applied its own write. */
 function timeWrite(world: World, member: SimMember): number {
@@ -39,7 +21,7 @@ function timeWrite(world: World, member: SimMember): number {
 
 test('under random faults and membership changes, all members apply one log, no read is stale and all recover', () => {
   const counts = Array.from({ length: 32 }, (_, seed) => runSeed(seed).counts)
-  for (const name of ['snapshots', 'reads', 'fastVotes'] as const)
+  for (const name of ['snapshots', 'reads', 'fastVotes', 'progressChecks'] as const)
     assert.ok(
       counts.some((each) => each[name] > 0),
       name,

@@ -1,8 +1,12 @@
-/** One random run: clients work in all regions under faults and membership changes, then the cluster must recover. */
+/**
+ * One random run. Clients work in all regions under faults and membership changes, and the cluster must recover. It must
+ * then make progress while further faults last.
+ */
 import { emptyHardState, emptySnapshot } from '../../../src/consensus/raft/storage.ts'
 import { firstLocalLog } from '../../../src/server/regions/tiers/local-group.ts'
 import { encodeRoleCommand, regionOf } from './global-log-model.ts'
 import type { SimMember } from './member.ts'
+import { checkProgressDuringFaults } from './progress.ts'
 import { memberIds, type Shape, shapes, World } from './world.ts'
 
 const inRegionOf = (member: SimMember) => (id: bigint) => regionOf(id) === regionOf(member.id)
@@ -39,6 +43,13 @@ const faults: readonly ((world: World, victim: SimMember) => void)[] = [
   (world, victim) => world.isolate(inRegionOf(victim)),
   (world, victim) => world.cuts.push((_from, to) => to === victim.id),
   isolateFromOwnRegion,
+  (world, victim) => world.cutWideArea(victim.id, { direction: world.random.pick(['in', 'out', 'both']) }),
+  (world, victim) => {
+    const disk = world.random.pick(['local', 'state', 'both'] as const)
+    for (const member of world.membersOf(regionOf(victim.id))) {
+      if (member === victim || world.random.chance(0.5)) member.hungDisk = disk
+    }
+  },
   (world, victim) => world.send(victim.id, world.random.pick(world.members).id, { case: 'takeLead', value: true }),
 ]
 
@@ -59,12 +70,23 @@ function planChanges(world: World, shape: Shape): Buffer[] {
   ]
 }
 
+/** True if this member's configurations of both tiers match the member list, which the progress rule counts by. */
+function isPromoted(world: World, { id, tiers }: SimMember): boolean {
+  const regions = new Set(world.members.map((member) => regionOf(member.id)))
+  return (
+    tiers?.local.confState.voters.length === world.membersOf(regionOf(id)).length &&
+    tiers.local.store.confState.voters.length === regions.size
+  )
+}
+
 export function runSeed(seed: number, trace?: World['trace']): World {
   const shape = shapes[seed % shapes.length] as Shape
   const world = new World(seed, shape)
   const { random, model } = world
   world.trace = trace
   world.faultProbability = random.pick([0, 0.005, 0.05])
+  if (random.chance(0.3))
+    world.snapshotMs = { remote: random.pick([100, 1500]), local: 100, install: random.pick([50, 600]) }
   const changes = random.chance(0.4) ? planChanges(world, shape) : []
   const proposeNextChange = (): boolean => {
     const next = changes.find((change) => !model.commands.includes(change.toString()))
@@ -77,19 +99,16 @@ export function runSeed(seed: number, trace?: World['trace']): World {
     if (random.chance(0.3)) random.pick(world.members).read()
     if (random.chance(0.03)) proposeNextChange()
     if (random.chance(0.015)) world.heal()
-    if (random.chance(0.02)) {
-      const victims = random.pick(
-        [world.members, world.regionLeaders, world.leaders].filter(({ length }) => length > 0),
-      )
-      random.pick(faults)(world, random.pick(victims))
-    }
+    if (random.chance(0.02)) random.pick(faults)(world, world.pickVictim())
     world.run(random.below(20))
   }
   world.faultProbability = 0
   world.heal()
   world.runUntil('all changes are committed', proposeNextChange, 100)
   const stays = ({ id }: SimMember): boolean => ![id, regionOf(id)].some((each) => model.roleOf(each) === 'leaving')
-  world.runUntil('those that leave are gone', () => world.members.every(stays))
+  world.runUntil('the leaving members are removed', () => world.members.every(stays))
   world.serve()
+  world.runUntil('every member and region votes', () => world.members.every((member) => isPromoted(world, member)))
+  checkProgressDuringFaults(world)
   return world
 }

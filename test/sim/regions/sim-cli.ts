@@ -24,13 +24,13 @@ function parseOptions(args: string[]): { from: number; seeds: number; trace: boo
 
 const { from, seeds, trace } = optionsOrExit(usage, parseOptions)
 const print = (value: unknown): void => void process.stdout.write(`${inspect(value, { breakLength: 200 })}\n`)
-const total = { seeds, findings: 0, entries: 0, reads: 0, snapshots: 0, fastVotes: 0 }
+const total = { seeds, findings: 0, entries: 0, reads: 0, snapshots: 0, fastVotes: 0, progressChecks: 0 }
 for (let seed = from; seed < from + seeds; seed++) {
   if (seed > from && (seed - from) % 500 === 0) print({ done: seed - from, findings: total.findings })
   try {
     const { model, counts } = runSeed(seed, trace ? (...parts) => print(parts) : undefined)
     total.entries += model.applied
-    for (const name of ['reads', 'snapshots', 'fastVotes'] as const) total[name] += counts[name]
+    for (const name of ['reads', 'snapshots', 'fastVotes', 'progressChecks'] as const) total[name] += counts[name]
   } catch (error) {
     total.findings++
     print({ seed, finding: seeds === 1 ? error : String(error) })

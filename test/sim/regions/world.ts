@@ -32,7 +32,9 @@ export class World {
   readonly random: Random
   readonly model: GlobalLogModel
   readonly settings: Omit<TierSettings, 'id' | 'region'>
-  readonly counts = { snapshots: 0, reads: 0, fastVotes: 0 }
+  readonly counts = { snapshots: 0, remoteSnapshots: 0, reads: 0, fastVotes: 0, progressChecks: 0 }
+  /** How long a snapshot takes to arrive from another region or from a neighbor, and to be installed. */
+  snapshotMs = { remote: 20, local: 20, install: 1 }
   nowMs = 0
   /** Probability of each fault: a lost, duplicated or delayed message, or a slow disk write. */
   faultProbability = 0
@@ -40,11 +42,12 @@ export class World {
   cuts: ((from: bigint, to: bigint) => boolean)[] = []
   trace: ((...parts: unknown[]) => void) | undefined
   onSend: ((from: bigint, to: bigint, packet: Packet) => void) | undefined
+  isLost: ((packet: Packet) => boolean) | undefined
   readonly #members = new Map<bigint, SimMember>()
   readonly #due = new Map<number, (() => void)[]>()
   #numbers = 0
 
-  constructor(seed: number, { regions, members, fast }: Shape) {
+  constructor(seed: number, { regions, members, fast }: Shape, settings: Partial<TierSettings> = {}) {
     this.random = new Random(seed)
     this.settings = {
       initialTopology: '',
@@ -52,11 +55,13 @@ export class World {
       localElectionTicks: 5,
       globalHeartbeatTicks: 2,
       globalElectionTicks: 25,
+      stallTicks: 10,
       batchEntriesMax: this.random.pick([2, 1024]),
       batchBytesMax: this.random.pick([64, 1 << 20]),
       batchIntervalMs: 2,
       inflightBatchesMax: this.random.pick([4, 256]),
       snapshotCount: this.random.pick([4, 20, 1000]),
+      ...settings,
     }
     const initialMembers = Array.from({ length: regions }, (_, i) => memberIds(i + 1, members))
     this.model = new GlobalLogModel(initialMembers.flat())
@@ -74,6 +79,20 @@ export class World {
   /** The members currently in the member list. */
   get members(): SimMember[] {
     return [...this.#members.values()].filter(({ id }) => (this.model.roleOf(id) ?? 'gone') !== 'gone')
+  }
+
+  member(id: bigint): SimMember {
+    return defined(this.#members.get(id), 'the member exists')
+  }
+
+  membersOf(region: bigint): SimMember[] {
+    return this.members.filter(({ id }) => regionOf(id) === region)
+  }
+
+  /** Picks any member, a region leader or the leader, with equal probability. */
+  pickVictim(): SimMember {
+    const groups = [this.members, this.regionLeaders, this.leaders].filter(({ length }) => length > 0)
+    return this.random.pick(this.random.pick(groups))
   }
 
   get regionLeaders(): SimMember[] {
@@ -112,17 +131,52 @@ export class World {
   send(from: bigint, to: bigint, packet: Packet): void {
     this.onSend?.(from, to, packet)
     if (packet.case === 'global' && packet.value.message.type === 'MsgFastVote') this.counts.fastVotes++
-    this.carry(from, to, (member) => member.input((tiers) => tiers.receive(from, packet)))
-  }
-
-  carry(from: bigint, to: bigint, arrive: (member: SimMember) => void): void {
     const { random, faultProbability } = this
-    if (this.model.roleOf(from) === 'gone' || this.cuts.some((cut) => cut(from, to)) || random.chance(faultProbability))
-      return
-    const member = defined(this.#members.get(to), 'packets go to members')
+    if (this.#isCut(from, to) || this.isLost?.(packet) || random.chance(faultProbability)) return
+    const member = this.member(to)
     for (let copies = random.chance(faultProbability) ? 2 : 1; copies > 0; copies--) {
       const lateMs = random.chance(faultProbability) ? random.below(random.pick([20, 1000])) : 0
-      this.after((regionOf(from) === regionOf(to) ? 1 : betweenRegionsMs) + lateMs, () => arrive(member))
+      this.after((regionOf(from) === regionOf(to) ? 1 : betweenRegionsMs) + lateMs, () =>
+        member.input((tiers) => tiers.receive(from, packet)),
+      )
+    }
+  }
+
+  #isCut(from: bigint, to: bigint): boolean {
+    return this.model.roleOf(from) === 'gone' || this.cuts.some((cut) => cut(from, to))
+  }
+
+  areLinked(a: bigint, b: bigint): boolean {
+    return !this.#isCut(a, b) && !this.#isCut(b, a)
+  }
+
+  isConnected(from: bigint, to: bigint): boolean {
+    const { tiers, isInstalling } = this.member(to)
+    return (tiers !== undefined || isInstalling) && this.areLinked(from, to)
+  }
+
+  /** Cuts the links between one member and another region, or by default all other regions. */
+  cutWideArea(
+    id: bigint,
+    { region, direction = 'both' }: { readonly region?: bigint; readonly direction?: 'in' | 'out' | 'both' } = {},
+  ): void {
+    const isFar = (other: bigint): boolean =>
+      regionOf(other) !== regionOf(id) && (region === undefined || regionOf(other) === region)
+    if (direction !== 'in') this.cuts.push((from, to) => from === id && isFar(to))
+    if (direction !== 'out') this.cuts.push((from, to) => to === id && isFar(from))
+  }
+
+  /** Writes at a random member at this interval, until the returned function is called. */
+  startWrites(intervalMs: number): () => void {
+    let isWriting = true
+    const write = (): void => {
+      if (!isWriting) return
+      this.random.pick(this.members).write()
+      this.after(intervalMs, write)
+    }
+    write()
+    return () => {
+      isWriting = false
     }
   }
 
@@ -135,15 +189,17 @@ export class World {
     this.cuts = []
     for (const member of this.members) {
       member.frozen = false
+      member.hungDisk = undefined
       member.start()
     }
   }
 
-  /** Runs until each of `members` has applied a new write of its own and completed a read. */
-  serve(members: readonly SimMember[] = this.members): void {
+  /** Runs until each of `members` has applied a new write of its own and completed a read, or is exempt. */
+  serve(members: readonly SimMember[] = this.members, isExempt = (_member: SimMember) => false): void {
     const clients = members.map((member) => ({ member, writes: new Set<string>(), reads: [] as (() => boolean)[] }))
     const isServed = ({ member, writes, reads }: (typeof clients)[number]): boolean =>
       this.model.roleOf(member.id) === 'gone' ||
+      isExempt(member) ||
       (reads.some((isComplete) => isComplete()) &&
         this.model.commands.some((command, index) => index <= member.applied && writes.has(command)))
     const retry = (): boolean => {

@@ -37,6 +37,14 @@ export interface DiskPosition {
   readonly progress: number
 }
 
+/** How long a queue of disk operations has been waiting. See the getters of `DiskStallDetector`. */
+export interface DiskWait {
+  readonly silentTicks: number
+  readonly heldTicks: number
+}
+
+const noWait: DiskWait = { silentTicks: 0, heldTicks: 0 }
+
 export class DiskStallDetector {
   readonly #thresholdTicks: number
   /** WAL writes that are being waited for. */
@@ -44,10 +52,16 @@ export class DiskStallDetector {
   /** Committed entries being applied. They may wait for value reads or for space in the write-behind buffer. */
   readonly #state = new PendingDiskWork()
   #progress = 0
+  #otherLog: () => DiskWait = () => noWait
 
   /** @param thresholdTicks ticks without progress after which this member is stalled or held back */
   constructor(thresholdTicks: number) {
     this.#thresholdTicks = thresholdTicks
+  }
+
+  /** Also reports the waits of a log that is written outside the Raft loop, such as the local log of a region. */
+  include(otherLog: () => DiskWait): void {
+    this.#otherLog = otherLog
   }
 
   /** Records the start of a disk operation. `ended` follows unless the disk fails. */
@@ -73,12 +87,12 @@ export class DiskStallDetector {
 
   /** Ticks since the disk last completed an operation, while one is pending. */
   get silentTicks(): number {
-    return Math.max(this.#log.silentTicks, this.#state.silentTicks)
+    return Math.max(this.#log.silentTicks, this.#state.silentTicks, this.#otherLog().silentTicks)
   }
 
   /** The part of `silentTicks` during which committed entries were waiting. */
   get heldTicks(): number {
-    return Math.max(this.#log.heldTicks, this.#state.heldTicks)
+    return Math.max(this.#log.heldTicks, this.#state.heldTicks, this.#otherLog().heldTicks)
   }
 
   get isStalled(): boolean {

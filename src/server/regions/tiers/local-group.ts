@@ -108,6 +108,20 @@ export class LocalGroup {
     return this.#unsyncedChanges === 0
   }
 
+  get isStalled(): boolean {
+    return this.silentTicks >= this.#settings.stallTicks
+  }
+
+  /** Rewrites the hard state, so that a hung disk is detected even while the local group has nothing to write. */
+  probeDisk(): void {
+    if (this.#writesInFlight > 0 || this.#written.term === 0) return
+    this.#writesInFlight++
+    this.#ports.disk.write({ entries: [], hardState: this.#written, snapshot: undefined, mustSync: true }, () => {
+      this.#writesInFlight--
+      this.silentTicks = 0
+    })
+  }
+
   tick(): void {
     if (this.#writesInFlight > 0) this.silentTicks++
     this.node.tick()

@@ -4,7 +4,7 @@ import type { Entry, Index, MemberId } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { RaftConfig, ReadState } from '../../../consensus/raft/ready.ts'
 import type { HardState, Snapshot } from '../../../consensus/raft/storage.ts'
-import type { Announcement } from '../../../generated/keelson/regions.ts'
+import type { Announcement, MemberStatus } from '../../../generated/keelson/regions.ts'
 
 /** A region's id as a member of the global group. */
 export type RegionId = bigint
@@ -23,6 +23,7 @@ export type Packet =
   | { readonly case: 'global'; readonly value: GlobalMessage }
   | { readonly case: 'fetchAfter'; readonly value: Index }
   | { readonly case: 'announcement'; readonly value: Announcement }
+  | { readonly case: 'status'; readonly value: MemberStatus }
   | { readonly case: 'takeLead'; readonly value: boolean }
 
 /** The desired role of a member in its local group, or of a region in the global group. */
@@ -44,8 +45,10 @@ export interface CommittedLog {
   append(entries: readonly Entry[]): void
   /** Returns as many durable entries as fit in a message, or undefined if they have been truncated. */
   entriesAfter(index: Index): readonly Entry[] | undefined
-  /** Sends a snapshot of the state machine. */
-  sendState(to: MemberId): void
+  /** Sends a snapshot of the state machine, and pins the log for the receiver. */
+  sendSnapshot(to: MemberId): void
+  /** The members that the log is pinned for, from the start of the transfer until they have caught up. */
+  snapshotReceivers(): readonly MemberId[]
 }
 
 export interface LocalWrite {
@@ -69,6 +72,8 @@ export interface TierPorts {
   readonly disk: LocalDisk
   /** Best effort. */
   send(to: MemberId, packet: Packet): void
+  /** True if the transport has a connection to the member, which outlasts the installation of a snapshot. */
+  isConnected(id: MemberId): boolean
   /** As of `committed.appliedIndex()`. */
   regions(): readonly DesiredRegion[]
   /** Called when no quorum depends on a leaving member any more. Repeated until `regions` no longer lists it. */
@@ -92,6 +97,8 @@ export interface TierSettings {
   readonly localElectionTicks: number
   readonly globalHeartbeatTicks: number
   readonly globalElectionTicks: number
+  /** A disk, or a region's storage, is stalled when it has completed no pending write for this long. */
+  readonly stallTicks: number
   /** For the global group. The local group does not need it, because only its leader proposes. */
   readonly fastPath: RaftConfig['fastPath']
   readonly batchEntriesMax: number
@@ -110,7 +117,7 @@ export const bounds = {
   uncommittedBytes: 16 * MiB,
   /** Unacknowledged bytes sent to one follower in either tier. */
   inflightBytes: 16 * MiB,
-  /** Proposals queued at a region leader. Further proposals are dropped and resent by their proposers. */
+  /** Proposals queued at a region leader. Beyond this, it rejects its own and drops those that their proposers resend. */
   waitingBytes: 64 * MiB,
   /** Bytes of the local log between snapshots. */
   snapshotBytes: 32 * MiB,

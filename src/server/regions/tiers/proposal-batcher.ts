@@ -24,8 +24,12 @@ export class ProposalBatcher {
     return this.#waiting.length
   }
 
+  get isFull(): boolean {
+    return this.bytes >= bounds.waitingBytes
+  }
+
   add(entries: readonly Entry[], { fast }: { readonly fast: boolean }): void {
-    if (this.bytes >= bounds.waitingBytes) return
+    if (this.isFull) return
     for (const { data } of entries) this.#waiting.push(data)
     if (!fast) this.#classic = this.count
     this.bytes += totalDataBytes(entries)

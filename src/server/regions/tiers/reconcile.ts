@@ -3,7 +3,7 @@
  * stays a learner until it has caught up, even if it is listed as a voter.
  */
 import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
-import { noData } from '../../../consensus/raft/entry.ts'
+import { type MemberId, noData, noMember } from '../../../consensus/raft/entry.ts'
 import { hasShareOfLog } from '../../../consensus/raft/guard.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { Status } from '../../../consensus/raft/ready.ts'
@@ -13,7 +13,7 @@ import type { DesiredRole } from './ports.ts'
 export function reconcileConfiguration<S extends DesiredRole>(leader: RawNode, desired: readonly S[]): S[] {
   const status = leader.status()
   const change = nextChange(status, desired)
-  if (change?.nodeId === status.id) transferToBestVoter(leader)
+  if (change?.nodeId === status.id) transferToFirst(leader, replicatingVoters(leader))
   else if (change !== undefined) leader.proposeConfChange({ ...change, id: 0n, context: noData })
   return desired.filter(({ id, role }) => role === 'leaving' && !status.progress.has(id))
 }
@@ -34,13 +34,18 @@ function nextChange(
   return nodeId === undefined ? undefined : { type: 'removeNode', nodeId }
 }
 
-/** Transfers leadership to the voter with the longest log. Returns false if no other voter is replicating. */
-export function transferToBestVoter(leader: RawNode): boolean {
-  const { id: self, progress, leadTransferee } = leader.status()
-  if (leadTransferee !== 0n) return true
-  const [successor] = [...progress]
+/** The other voters that the leader is replicating to, with the longest log first. */
+export function replicatingVoters(leader: RawNode): MemberId[] {
+  const { id: self, progress } = leader.status()
+  return [...progress]
     .filter(([id, { learner, state }]) => id !== self && !learner && state === 'replicate')
     .sort(([, a], [, b]) => b.match - a.match)
-  if (successor !== undefined) leader.transferLeader(successor[0])
+    .map(([id]) => id)
+}
+
+/** Transfers leadership to the first of `successors`, unless a transfer is in progress. Returns false if there is no successor. */
+export function transferToFirst(leader: RawNode, [successor]: readonly MemberId[]): boolean {
+  if (leader.basicStatus().leadTransferee !== noMember) return true
+  if (successor !== undefined) leader.transferLeader(successor)
   return successor !== undefined
 }

@@ -113,7 +113,26 @@ export class RegionLeader {
     return this.#earlyCommitLeader?.lastIndex ?? 0
   }
 
+  /** True if the region has stored nothing for a long time, although writes are pending. */
+  get isStorageStalled(): boolean {
+    return this.#writes.silentTicks >= this.#settings.stallTicks
+  }
+
+  /**
+   * Gives up the global leadership without waiting for storage, and makes the candidate with the longest log campaign.
+   * An ordinary transfer would first bring the successor up to date, with appends that wait for this region's storage.
+   */
+  stepDown(candidates: readonly RegionId[]): void {
+    const { id, term, progress } = this.node.status()
+    const match = (region: RegionId): number => progress.get(region)?.match ?? 0
+    const [successor] = candidates.toSorted((a, b) => match(b) - match(a))
+    if (successor !== undefined) this.#send(newMessage({ type: 'MsgTimeoutNow', to: successor, from: id, term }))
+    // Entering the next term stops the heartbeats, so the others elect a leader even if the successor does not win.
+    this.node.step(newMessage({ type: 'MsgAppResp', to: id, from: id, term: term + 1, reject: true }))
+  }
+
   tick(): void {
+    this.#writes.tick()
     this.node.tick()
     this.#ticks++
     if (this.#ticks % this.#settings.globalHeartbeatTicks !== 0) return

@@ -5,32 +5,32 @@
 import { unreachable } from '../../../base/assert.ts'
 import { type Entry, type MemberId, noMember } from '../../../consensus/raft/entry.ts'
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
+import type { ProposeResult } from '../../../consensus/raft/ready.ts'
 import type { Announcement } from '../../../generated/keelson/regions.ts'
+import { Failover } from './failover.ts'
+import { FetchServer } from './fetch-server.ts'
 import { Fetcher } from './fetcher.ts'
 import { type Lead, noLead } from './global-store.ts'
 import { LocalGroup, type LocalLog, requiredGlobalIndex } from './local-group.ts'
-import type { Packet, RegionId, TierPorts, TierSettings } from './ports.ts'
-import { transferToBestVoter } from './reconcile.ts'
+import { PeerView } from './peer-view.ts'
+import type { Packet, TierPorts, TierSettings } from './ports.ts'
 import { RegionLeader } from './region-leader.ts'
-
-/** The latest announcement from a region's leader. */
-export interface LastAnnouncement extends Omit<Announcement, 'initialTopology'> {
-  readonly regionLeader: MemberId
-  readonly atMs: number
-}
 
 export class Tiers {
   readonly local: LocalGroup
   readonly fetcher: Fetcher
-  /** The latest announcement from each region. Used for routing and status output. Safety does not depend on it. */
-  readonly announcements = new Map<RegionId, LastAnnouncement>()
+  readonly fetchServer: FetchServer
+  readonly peers: PeerView
+  readonly failover: Failover
   /** Set while this member leads its region. */
   regionLeader: RegionLeader | undefined
   /** True while the state machine's disk is stalled. */
   stalled = false
+  /** The part of `local.silentTicks` during which entries were committed that this member could not apply. */
+  heldTicks = 0
   readonly #settings: TierSettings
   readonly #ports: TierPorts
-  #ticks = 0
+  #wasStorageStalled = false
   /** Until this tick, the member tries to become the leader of the cluster. */
   #wantsLeadUntil = 0
 
@@ -38,7 +38,10 @@ export class Tiers {
     this.#settings = settings
     this.#ports = ports
     this.local = new LocalGroup(settings, ports, log)
-    this.fetcher = new Fetcher(ports, settings.localElectionTicks)
+    this.peers = new PeerView(settings, ports)
+    this.fetcher = new Fetcher(settings, ports, this.local, this.peers)
+    this.fetchServer = new FetchServer(settings, ports, this.peers)
+    this.failover = new Failover(settings, ports, this.local, this.peers)
     const { voters } = this.local.confState
     if (voters.length === 1 && voters[0] === settings.id) this.local.node.campaign()
   }
@@ -52,47 +55,82 @@ export class Tiers {
     return this.regionLeader?.lead ?? (this.local.isCurrent ? this.local.store.lead : noLead)
   }
 
-  tick(): void {
-    const { localElectionTicks, globalHeartbeatTicks } = this.#settings
-    this.#ticks++
-    this.fetcher.tick()
-    const stalled = this.stalled || this.local.silentTicks > 2 * localElectionTicks
-    this.local.node.setStalled(stalled)
-    if (stalled) transferToBestVoter(this.local.node)
-    this.local.tick()
-    this.#dropDeposedRegionLeader()
-    this.regionLeader?.tick()
-    if (this.#ticks % globalHeartbeatTicks === 0) this.#announce()
-    if (this.#ticks < this.#wantsLeadUntil) this.#requestLeadership()
+  get #isDiskStalled(): boolean {
+    return this.stalled || this.local.isStalled
   }
 
-  /** Returns false if the region has no leader. True does not guarantee that the entries commit. */
-  propose(batch: readonly Buffer[], { classic = false } = {}): boolean {
+  get #isRegionStalled(): boolean {
+    return this.regionLeader !== undefined && (this.#isDiskStalled || this.regionLeader.isStorageStalled)
+  }
+
+  tick(): void {
+    const { localElectionTicks, globalHeartbeatTicks } = this.#settings
+    const ticks = ++this.peers.ticks
+    this.fetcher.tick()
+    // Neighbors wait for a member that is fetching, so they must learn if its disk hangs.
+    if (this.fetcher.isBehind && ticks % localElectionTicks === 0) this.local.probeDisk()
+    this.local.node.setStalled(this.#isDiskStalled)
+    this.local.tick()
+    this.#dropDeposedRegionLeader()
+    const { regionLeader } = this
+    regionLeader?.node.setStalled(this.#isRegionStalled)
+    regionLeader?.tick()
+    this.#observeStalls()
+    this.failover.tick({
+      regionLeader,
+      lead: this.lead,
+      isDiskStalled: this.#isDiskStalled,
+      isRegionStalled: this.#isRegionStalled,
+    })
+    if (ticks % globalHeartbeatTicks === 0) {
+      this.#announce()
+      this.#sendStatus()
+    }
+    if (ticks < this.#wantsLeadUntil) this.#requestLeadership()
+  }
+
+  #observeStalls(): void {
+    const lastIndex = this.#ports.committed.lastIndex()
+    if (this.local.silentTicks <= 1) this.heldTicks = 0
+    else if (this.peers.recentAnnouncements().some(({ commit }) => commit > lastIndex)) this.heldTicks++
+    const isStalled = this.regionLeader?.isStorageStalled ?? false
+    if (isStalled && !this.#wasStorageStalled) {
+      const advice = "check its members' logs for a disk that is not responding or a snapshot that is being installed"
+      this.#ports.log('local')('warn', 'this region is not storing writes', { advice })
+    }
+    this.#wasStorageStalled = isStalled
+  }
+
+  /** Success does not guarantee that the entries commit. */
+  propose(batch: readonly Buffer[], { classic = false } = {}): ProposeResult {
+    // The leader of the cluster never resends its own proposals, so they must not be dropped silently.
+    if (this.regionLeader?.batcher.isFull) return { ok: false, dropped: 'tooMuchUncommitted' }
     const entries = batch.map((data): Entry => ({ term: 0, index: 0, type: 'normal', data }))
     return this.#request(newMessage({ type: 'MsgProp', to: noMember, entries, fast: !classic }))
   }
 
   /** Like `RawNode.readIndex`, for the global log. */
-  readIndex(context: string): boolean {
+  readIndex(context: string): ProposeResult {
     return this.#request(newMessage({ type: 'MsgReadIndex', to: noMember, context }))
   }
 
-  #request(message: Message): boolean {
+  #request(message: Message): ProposeResult {
     const { id, leader } = this.local.node.basicStatus()
     if (this.regionLeader !== undefined) this.regionLeader.onRequest(id, message)
-    else if (leader === noMember || leader === id) return false
+    else if (leader === noMember || leader === id) return { ok: false, dropped: 'noLeader' }
     else this.#ports.send(leader, { case: 'request', value: message })
-    return true
+    return { ok: true }
   }
 
   receive(from: MemberId, packet: Packet): void {
     switch (packet.case) {
       case 'local':
-        if (this.fetcher.ensure(requiredGlobalIndex(packet.value), from)) this.local.node.step(packet.value)
+        if (this.fetcher.ensure(requiredGlobalIndex(packet.value), from, { isNeighbor: true }))
+          this.local.node.step(packet.value)
         this.#dropDeposedRegionLeader()
         return
       case 'global':
-        if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from))
+        if (this.fetcher.ensure(packet.value.message.snapshot?.index ?? 0, from, { isNeighbor: false }))
           this.regionLeader?.step(from, packet.value)
         return
       case 'request':
@@ -100,7 +138,7 @@ export class Tiers {
         else this.regionLeader?.onRequest(from, packet.value)
         return
       case 'fetchAfter':
-        this.fetcher.serveFetch(from, packet.value)
+        this.fetchServer.serve(from, packet.value)
         return
       case 'committed':
         this.fetcher.onEntries(from, packet.value.entries)
@@ -108,8 +146,12 @@ export class Tiers {
       case 'announcement':
         this.#onAnnouncement(from, packet.value)
         return
+      case 'status':
+        this.peers.onStatus(from, packet.value)
+        if (packet.value.offersLog) this.fetcher.onOffer(from, packet.value.durableIndex)
+        return
       case 'takeLead':
-        this.#wantsLeadUntil = this.#ticks + this.#settings.globalElectionTicks
+        this.#wantsLeadUntil = this.peers.ticks + this.#settings.globalElectionTicks
         this.#requestLeadership()
         return
       default:
@@ -119,7 +161,7 @@ export class Tiers {
 
   reportUnreachable(id: MemberId): void {
     this.local.node.reportUnreachable(id)
-    for (const { region, regionLeader } of this.announcements.values())
+    for (const { region, regionLeader } of this.peers.announcements.values())
       if (regionLeader === id) this.regionLeader?.node.reportUnreachable(region)
   }
 
@@ -134,7 +176,7 @@ export class Tiers {
           this.#settings,
           this.#ports,
           local,
-          (region) => this.announcements.get(region)?.regionLeader,
+          (region) => this.peers.announcements.get(region)?.regionLeader,
         )
         this.#announce()
       }
@@ -158,26 +200,54 @@ export class Tiers {
   #announce(): void {
     if (this.regionLeader === undefined) return
     const { id: self, region, initialTopology } = this.#settings
-    const value = {
+    const announcement = {
       region,
       localTerm: this.regionLeader.localTerm,
       commit: this.local.store.decided,
       initialTopology,
+      stalled: this.#isRegionStalled,
+      oneWay: false,
     }
-    this.#onAnnouncement(self, value)
+    this.#onAnnouncement(self, announcement)
     const listeners = new Set<MemberId>()
     for (const { members } of this.#ports.regions()) for (const { id } of members) listeners.add(id)
     // A region that was offline may not have the global leader in its member list, yet can get the new list only from
     // that leader.
-    for (const { regionLeader } of this.announcements.values()) listeners.add(regionLeader)
-    for (const id of listeners) if (id !== self) this.#ports.send(id, { case: 'announcement', value })
+    for (const { regionLeader } of this.peers.announcements.values()) listeners.add(regionLeader)
+    listeners.delete(self)
+    for (const id of listeners) {
+      this.#ports.send(id, {
+        case: 'announcement',
+        value: { ...announcement, oneWay: !this.peers.isReceivingFrom(id) },
+      })
+    }
   }
 
-  #onAnnouncement(regionLeader: MemberId, { region, localTerm, commit }: Announcement): void {
-    const before = this.announcements.get(region)?.localTerm ?? 0
-    if (localTerm < before) return
-    this.announcements.set(region, { region, localTerm, commit, regionLeader, atMs: this.#ports.nowMs() })
-    if (localTerm > before && region !== this.#settings.region) this.regionLeader?.node.reportUnreachable(region)
+  #onAnnouncement(from: MemberId, announcement: Announcement): void {
+    const { region } = announcement
+    const isNewLeader = this.peers.onAnnouncement(from, announcement)
+    if (isNewLeader && region !== this.#settings.region) this.regionLeader?.node.reportUnreachable(region)
+  }
+
+  #sendStatus(): void {
+    const { peers, fetcher } = this
+    const { committed } = this.#ports
+    const status = {
+      region: this.#settings.region,
+      reachableRegions: peers.reachableRegions(),
+      stalled: this.#isDiskStalled,
+      durableIndex: committed.durableIndex(),
+      aheadOfRegion: fetcher.isAheadOfRegion,
+      hasRemoteSource: fetcher.hasRemoteSource,
+    }
+    const { voters, learners } = this.local.confState
+    const receivers = committed.snapshotReceivers()
+    const listeners = new Set([...voters, ...learners, ...receivers])
+    for (const { regionLeader } of peers.recentAnnouncements()) listeners.add(regionLeader)
+    for (const { id, offersLog } of peers.recentStatuses()) if (offersLog) listeners.add(id)
+    listeners.delete(this.#settings.id)
+    for (const id of listeners)
+      this.#ports.send(id, { case: 'status', value: { ...status, offersLog: receivers.includes(id) } })
   }
 
   #requestLeadership(): void {

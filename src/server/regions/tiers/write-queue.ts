@@ -14,6 +14,8 @@ interface Write {
  * only one local term.
  */
 export class WriteQueue {
+  /** Ticks since the region last stored a write, while one is pending. */
+  silentTicks = 0
   readonly #local: LocalGroup
   readonly #ports: TierPorts
   /** The local group accepts no proposals during a leadership transfer. */
@@ -34,12 +36,17 @@ export class WriteQueue {
     this.#unproposed.push({ data, done, sinceMs: this.#ports.nowMs() })
   }
 
+  tick(): void {
+    if (!this.isEmpty) this.silentTicks++
+  }
+
   work(): void {
     if (this.isEmpty) return
     if (this.#unproposed.length > 0) this.#propose()
     const { appliedIndex } = this.#local
     for (const { write } of takeWhile(this.#proposed, ({ localIndex }) => localIndex <= appliedIndex)) {
       if (write.data !== undefined) this.#ports.onLocalRound('write', this.#ports.nowMs() - write.sinceMs)
+      this.silentTicks = 0
       write.done()
     }
   }
