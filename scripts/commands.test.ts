@@ -26,8 +26,8 @@ test('every tool that cannot be installed is reported, and the command fails', (
   const empty = testDirectory(t)
   const { status, stderr } = node(['scripts/commands.ts', 'tools'], { PATH: empty, XDG_CACHE_HOME: empty })
   assert.equal(status, 1)
-  const failed = [...stderr.matchAll(/^npm run tools -- (\w+) failed$/gm)].map(([, tool]) => tool)
-  assert.deepEqual(failed, ['etcd', 'helm', 'kubernetes', 'clients', 'consumers'])
+  const failed = [...stderr.matchAll(/^npm run tools -- ([\w-]+) failed$/gm)].map(([, tool]) => tool)
+  assert.deepEqual(failed, ['etcd', 'older-etcd', 'helm', 'kubernetes', 'clients', 'consumers'])
 })
 
 test('a missing etcd is a reason to skip, but an error with CI=true', (t) => {

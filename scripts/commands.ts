@@ -34,6 +34,7 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'all',
     commands: {
       etcd: ['test/conformance/etcd-cli.ts', 'build etcd, etcdctl and etcdutl (needs Go)'],
+      'older-etcd': ['test/conformance/older-etcd-cli.ts', 'build etcd 3.5 and 3.6, for the replica tests (needs Go)'],
       helm: ['scripts/build-helm.ts', 'build Helm (needs Go)'],
       kubernetes: ['test/k8s/main.ts', 'build a Kubernetes control plane (needs Linux, root and Go)', '--build'],
       clients: [

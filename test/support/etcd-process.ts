@@ -28,9 +28,9 @@ export class EtcdProcess implements AsyncDisposable {
     return this.#child.pid ?? -1
   }
 
-  static async start(dataDir: string, args: readonly string[] = []): Promise<EtcdProcess> {
+  static async start(dataDir: string, args: readonly string[] = [], program = etcdProgram()): Promise<EtcdProcess> {
     const child = spawn(
-      etcdProgram(),
+      program,
       [
         `--data-dir=${dataDir}/etcd`,
         '--listen-client-urls=http://127.0.0.1:0',
@@ -41,13 +41,15 @@ export class EtcdProcess implements AsyncDisposable {
       { env: { PATH: process.env['PATH'] ?? '' }, stdio: ['ignore', 'ignore', 'pipe'] },
     )
     const endpoint = await new Promise<string>((resolve, reject) => {
+      let lastError = ''
       child.on('error', reject)
-      child.on('close', (code) => reject(new Error(`etcd ended with code ${code}`)))
+      child.on('close', (code) => reject(new Error(`etcd exited with code ${code}: ${lastError}`)))
       if (child.stderr === null) return reject(new Error('etcd has no output'))
       createInterface({ input: child.stderr }).on('line', (text) => {
         // etcd's gRPC library also writes non-JSON lines.
         if (!text.startsWith('{')) return
-        const line = JSON.parse(text) as { msg: string; address?: string }
+        const line = JSON.parse(text) as { level: string; msg: string; address?: string }
+        if (['error', 'panic', 'fatal'].includes(line.level)) lastError = text
         if (line.msg.startsWith('serving client traffic')) resolve(line.address ?? '')
       })
     })

@@ -6,8 +6,20 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 
+const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson')
+
 /** The output directory of `npm run tools -- etcd`. */
-export const cachedPrograms = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson', 'etcd-3.7.1')
+export const cachedPrograms = join(cache, 'etcd-3.7.1')
+
+/** The output directories of `npm run tools -- older-etcd`. */
+export const olderPrograms = { '3.5': join(cache, 'etcd-3.5.36'), '3.6': join(cache, 'etcd-3.6.17') }
+
+export type EtcdRelease = keyof typeof olderPrograms | '3.7'
+
+export function releaseProgram(release: EtcdRelease, name: 'etcd' | 'etcdutl'): string {
+  if (release !== '3.7') return join(olderPrograms[release], name)
+  return name === 'etcd' ? etcdProgram() : etcdutlProgram()
+}
 
 export function etcdProgram(): string {
   return process.env['ETCD'] ?? cached('etcd')

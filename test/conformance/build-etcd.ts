@@ -1,0 +1,47 @@
+/** Builds the programs of an etcd release from their Go modules into the cache, where the tests find them. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const packages = {
+  etcd: 'go.etcd.io/etcd/server/v3',
+  etcdctl: 'go.etcd.io/etcd/etcdctl/v3',
+  etcdutl: 'go.etcd.io/etcd/etcdutl/v3',
+}
+
+/**
+ * Does nothing if the programs exist already. Exits the process if the build fails.
+ * @param module the Go module next to this file that pins the release
+ */
+export function buildEtcd(module: string, output: string, names: readonly (keyof typeof packages)[]): void {
+  if (names.every((name) => existsSync(join(output, name)))) {
+    console.log(`${output} exists already`)
+    return
+  }
+  if (spawnSync('go', ['version']).error !== undefined) {
+    console.error('cannot build etcd: install Go and put it on the PATH')
+    process.exit(1)
+  }
+  // Build in a temporary directory and rename it atomically, so that concurrent or interrupted runs are harmless.
+  const temporary = `${output}.${process.pid}`
+  mkdirSync(temporary, { recursive: true })
+  for (const name of names) {
+    console.log(`building ${name} for ${basename(output)} (about a minute)`)
+    const args = ['build', '-mod=readonly', '-trimpath', '-o', join(temporary, name), packages[name]]
+    const { status } = spawnSync('go', args, {
+      cwd: fileURLToPath(new URL(module, import.meta.url)),
+      env: { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' },
+      stdio: 'inherit',
+      timeout: 20 * 60_000,
+    })
+    if (status !== 0) {
+      rmSync(temporary, { recursive: true })
+      console.error(`cannot build ${name}: see the output of go build above`)
+      process.exit(1)
+    }
+  }
+  rmSync(output, { recursive: true, force: true })
+  renameSync(temporary, output)
+  console.log(`built into ${output}`)
+}
