@@ -273,9 +273,13 @@ export class TestCluster implements AsyncDisposable {
     )
     const revision = Math.max(...answers.map(({ header }) => header?.revision ?? 0))
     const hashes = await eventually('all members have the newest revision', async () => {
-      return Promise.all(this.running.map(({ client }) => client.call(methods.hashKv, { revision })))
+      const all = await Promise.all(this.running.map(({ client }) => client.call(methods.hashKv, { revision })))
+      // If `revision` has been compacted, a member returns the hash from before the compaction, but only once it has
+      // computed that hash in the background, and until it restarts. Revision 0 always hashes the current rows.
+      if (all.every(({ compactRevision }) => compactRevision === all[0]?.compactRevision)) return all
+      const current = await Promise.all(this.running.map(({ client }) => client.call(methods.hashKv, {})))
+      return current.every(({ hashRevision }) => hashRevision === current[0]?.hashRevision) ? current : undefined
     })
-    // A hash covers the revisions after the compact revision, which is the same on all members by now.
     for (const { hash, compactRevision } of hashes) {
       assert.equal(compactRevision, hashes[0]?.compactRevision)
       assert.equal(hash, hashes[0]?.hash, `members differ at revision ${revision}`)
