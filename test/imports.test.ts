@@ -80,12 +80,18 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...['tools/proxy', commandLine, 'tools/keelsonctl', 'client', api, rpc, http],
     ...[config, 'server/tls-policy', io, tls, telemetry, processSetup],
   ],
+  // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
+  'server/replica': [
+    ...[member, config, 'state/mvcc', 'state/auth', 'state/cluster', engine, api, io, telemetry],
+    ...['client', 'tools/backup', 'tools/proxy'],
+  ],
   // The server's composition root.
   'server/app': [
     ...[
       config,
       member,
       'server/regions',
+      'server/replica',
       'server/tls-policy',
       'kubernetes/managed',
       peer,

@@ -182,6 +182,28 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: earlier versions do not support multi-region clusters: restore a snapshot into a plain cluster, and downgrade that',
   },
+  DowngradeWithRemote: {
+    code: Code.FailedPrecondition,
+    text: "keelson: earlier versions cannot follow, feed or guard another cluster: finish the move and run 'keelsonctl replica forget' first",
+  },
+  /** A write was applied after the cluster had stopped being the primary. It had no effect. */
+  NotPrimary: { code: Code.Unavailable, text: 'keelson: this cluster is no longer the primary: retry the request' },
+  SourceUnavailable: {
+    code: Code.Unavailable,
+    text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status'",
+  },
+  AuthChangeOnReplica: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: this cluster is a replica: change users and roles at its source, from which they are copied',
+  },
+  AuthChangeWhileFeeding: {
+    code: Code.FailedPrecondition,
+    text: "keelson: users and roles cannot change while this cluster feeds another: run 'keelsonctl replica demote' or 'keelsonctl replica forget' first",
+  },
+  ReplicaStateChanged: {
+    code: Code.FailedPrecondition,
+    text: "keelson: the replica's state changed during the request: see 'keelsonctl replica status'",
+  },
   /** The reason is appended to the message. */
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: the region change was rejected' },
   NotAuthorized: {

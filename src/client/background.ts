@@ -38,6 +38,22 @@ export class Scope extends AbortController implements Disposable {
   }
 }
 
+/** Waits for the promise, or rejects with the signal's reason if the signal aborts first. */
+export async function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return promise
+  let stop = () => {}
+  const aborted = new Promise<never>((_, reject) => {
+    stop = () => reject(signal.reason)
+    if (signal.aborted) stop()
+    else signal.addEventListener('abort', stop, { once: true })
+  })
+  try {
+    return await Promise.race([promise, aborted])
+  } finally {
+    signal.removeEventListener('abort', stop)
+  }
+}
+
 export interface BackgroundOptions {
   /**
    * Called with each error in the background, after which the client tries again. By default, errors other than an

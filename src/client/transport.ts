@@ -14,6 +14,7 @@ import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 import { grpcTarget, waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
 import { checkArgument, checkOptions, checkPassword, describeArgument, must, type OptionRules } from './arguments.ts'
+import { abortable } from './background.ts'
 import { CallLimiter } from './call-limiter.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { credentialsFor, parseEndpoint, type TlsOptions } from './endpoint.ts'
@@ -438,7 +439,7 @@ function toDeadline(end: number): number {
   return Date.now() + (end - performance.now())
 }
 
-function isReady(link: Link): boolean {
+export function isReady(link: Link): boolean {
   return link.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.READY
 }
 
@@ -458,20 +459,5 @@ async function waitUntilReady(link: Link, deadline: number): Promise<Link> {
     await new Promise<void>((resolve, reject) => {
       channel.watchConnectivityState(state, deadline, (error) => (error === undefined ? resolve() : reject(error)))
     })
-  }
-}
-
-/** Waits for the promise, or rejects with the signal's reason if the signal aborts first. */
-async function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return promise
-  let stop = () => {}
-  const aborted = new Promise<never>((_, reject) => {
-    stop = () => reject(signal.reason)
-    signal.addEventListener('abort', stop, { once: true })
-  })
-  try {
-    return await Promise.race([promise, aborted])
-  } finally {
-    signal.removeEventListener('abort', stop)
   }
 }

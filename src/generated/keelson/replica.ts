@@ -1702,6 +1702,8 @@ export interface ReplicaState {
   readonly fromFlag: boolean
   /** A lower bound on the time of the last contact with the source. */
   readonly contactTimeMs: number
+  /** True if the cluster was promoted without a fence. */
+  readonly isSourceLost: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1715,6 +1717,7 @@ export interface ReplicaStateInit {
   readonly stopReason?: string | undefined
   readonly fromFlag?: boolean | undefined
   readonly contactTimeMs?: number | undefined
+  readonly isSourceLost?: boolean | undefined
 }
 
 export const ReplicaState: Codec<ReplicaState, ReplicaStateInit> = {
@@ -1778,6 +1781,9 @@ export function sizeReplicaState(m: ReplicaStateInit): number {
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) {
     bytes += 1 + sizeNumber(m.contactTimeMs)
   }
+  if (m.isSourceLost !== undefined && m.isSourceLost) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -1821,6 +1827,10 @@ export function writeReplicaState(m: ReplicaStateInit, buffer: Buffer, start: nu
     buffer[at++] = 72
     at = writeNumber(buffer, at, m.contactTimeMs)
   }
+  if (m.isSourceLost !== undefined && m.isSourceLost) {
+    buffer[at++] = 80
+    at = writeBool(buffer, at, m.isSourceLost)
+  }
   return at
 }
 
@@ -1834,6 +1844,7 @@ const fieldsOfReplicaState: FieldNames = {
   7: 'stop_reason',
   8: 'from_flag',
   9: 'contact_time_ms',
+  10: 'is_source_lost',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -1847,6 +1858,7 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
   let stopReason: string = ''
   let fromFlag: boolean = false
   let contactTimeMs: number = 0
+  let isSourceLost: boolean = false
   if (earlier !== undefined) {
     version = earlier.version
     phase = earlier.phase
@@ -1856,6 +1868,7 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
     stopReason = earlier.stopReason
     fromFlag = earlier.fromFlag
     contactTimeMs = earlier.contactTimeMs
+    isSourceLost = earlier.isSourceLost
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1887,11 +1900,25 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
       case 72:
         contactTimeMs = r.int64Number()
         break
+      case 80:
+        isSourceLost = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaState', fieldsOfReplicaState)
     }
   }
-  return { version, phase, endpoints, remoteClusterId, fenceId, promotedRevision, stopReason, fromFlag, contactTimeMs }
+  return {
+    version,
+    phase,
+    endpoints,
+    remoteClusterId,
+    fenceId,
+    promotedRevision,
+    stopReason,
+    fromFlag,
+    contactTimeMs,
+    isSourceLost,
+  }
 }
 
 export function createReplicaState(init?: ReplicaStateInit): ReplicaState {
@@ -1905,6 +1932,7 @@ export function createReplicaState(init?: ReplicaStateInit): ReplicaState {
     stopReason: init?.stopReason ?? '',
     fromFlag: init?.fromFlag ?? false,
     contactTimeMs: init?.contactTimeMs ?? 0,
+    isSourceLost: init?.isSourceLost ?? false,
   }
 }
 
@@ -1920,6 +1948,7 @@ export function toJsonReplicaState(m: ReplicaStateInit, _lists?: ListsToJson): J
   if (m.stopReason !== undefined && m.stopReason !== '') json['stop_reason'] = m.stopReason
   if (m.fromFlag !== undefined && m.fromFlag) json['from_flag'] = m.fromFlag
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) json['contact_time_ms'] = String(m.contactTimeMs)
+  if (m.isSourceLost !== undefined && m.isSourceLost) json['is_source_lost'] = m.isSourceLost
   return json
 }
 
@@ -1945,13 +1974,14 @@ export function fromJsonReplicaState(json: unknown, depth = 0): ReplicaState {
       pick(from, 'contact_time_ms', 'contactTimeMs'),
       'keelson.replica.ReplicaState.contact_time_ms',
     ),
+    isSourceLost: fromBool(pick(from, 'is_source_lost', 'isSourceLost'), 'keelson.replica.ReplicaState.is_source_lost'),
   }
 }
 
 /** The log command that changes the replica state. */
 export interface ReplicaStateChange {
   readonly state: ReplicaState | undefined
-  /** Skips this many revisions and marks them as compacted. */
+  /** Records the current revision as the promoted revision, then skips this many revisions and marks them as compacted. */
   readonly skipRevisions: number
 }
 

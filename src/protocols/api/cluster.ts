@@ -43,7 +43,7 @@ export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterSer
         )
       }
       if (!request.linearizable) return reply()
-      backend.linearize(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)))
+      backend.linearize(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)), 'cluster')
     },
   }
 }

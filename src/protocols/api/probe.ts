@@ -34,7 +34,7 @@ export function createProbe(backend: MemberPort, timers: Timers): Probe {
   const serializableRead = async (): Promise<void> => {
     // A member that is installing a snapshot cannot read, but must pass the liveness check: restarting the member would
     // only restart the transfer.
-    if (backend.installing === undefined) await backend.keys.range(probeRequest, undefined)
+    if (backend.installing === undefined) await (backend.localKeys ?? backend.keys).range(probeRequest, undefined)
   }
   return {
     alarms: () => (backend.installing === undefined ? backend.maintenance.alarms() : []),
@@ -50,7 +50,7 @@ export function createProbe(backend: MemberPort, timers: Timers): Probe {
         metadata: () => undefined,
       }
       await new Promise<void>((resolve, reject) => {
-        backend.linearize(call, (error) => (error === undefined ? resolve() : reject(error)))
+        backend.linearize(call, (error) => (error === undefined ? resolve() : reject(error)), 'cluster')
       })
       await serializableRead()
     },

@@ -1,13 +1,15 @@
 /** `/debug/vars`: the variables that Go programs publish through expvar, filled with Node's equivalents. */
+
 import { readFileSync } from 'node:fs'
 import { hexId } from '../../base/bytes.ts'
+import { redactArguments } from '../config/secrets.ts'
 import type { Host } from '../member/host.ts'
 
 export function debugVars(host: Host): Record<string, unknown> {
   const { heapTotal, heapUsed, external, arrayBuffers, rss } = process.memoryUsage()
   const { term, leader, role, commit, applied, lastIndex } = host.member.consensus.status()
   return {
-    cmdline: process.argv,
+    cmdline: redactArguments(process.argv),
     file_descriptor_limit: fileDescriptorLimit(),
     memstats: { Alloc: heapUsed, HeapAlloc: heapUsed, HeapSys: heapTotal, Sys: rss, External: external, arrayBuffers },
     'raft.status': {

@@ -1,12 +1,13 @@
 /** Builds the client request handlers: the services, with gRPC and HTTP on top. `Listeners` binds them to ports. */
 
 import type { RequestListener } from 'node:http'
+import { ReplicaService } from '../../generated/keelson/replica.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { authorizeCurrentAdmin } from '../../protocols/api/authorization.ts'
 import { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import { createProbe } from '../../protocols/api/probe.ts'
-import type { Timers } from '../../protocols/api/service.ts'
+import { hostService, type Timers } from '../../protocols/api/service.ts'
 import { createServices, type Services } from '../../protocols/api/services.ts'
 import { createGateway, type GatewayOptions } from '../../protocols/http/gateway.ts'
 import type { PlainApi } from '../../protocols/http/handler.ts'
@@ -24,6 +25,7 @@ import { fieldsPrinter } from '../../tools/command-line/http2-debug.ts'
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
+import { replicaHandlers } from '../replica/service.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
 import { grpcObserver, refreshLabels } from './metrics/connect-metrics.ts'
@@ -58,7 +60,10 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     times,
     timers,
     observer,
-    more: regions && ((gate) => [regions.service(host, gate)]),
+    more: (interceptor) => [
+      hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
+      ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
+    ],
     startSpan: tracer && ((name, about) => tracer.start(name, { kind: 'server', ...about })),
   })
   const hosted = { services: services.hosted, timers, observer }

@@ -5,8 +5,7 @@ import { Archive } from '../../tools/archive/archive.ts'
 import { Replay } from '../../tools/archive/replay.ts'
 import { buildSnapshot } from '../../tools/archive/restore.ts'
 import { defaultStoreFlags, type LocalCopy, localCopy, writeTemporaryCopy } from '../../tools/backup/snapshot-store.ts'
-import { SnapshotFile } from '../member/etcd-files/snapshot-file.ts'
-import type { BackupState } from '../member/start/import-backup.ts'
+import { type BackupState, openSnapshotCopy } from '../member/start/import-backup.ts'
 
 /**
  * @param name a file path or `s3://BUCKET/KEY`
@@ -16,22 +15,7 @@ import type { BackupState } from '../member/start/import-backup.ts'
 export async function openBackup(name: string, toTime = ''): Promise<BackupState> {
   const copy =
     toTime === '' ? await localCopy(name, defaultStoreFlags, process.env) : await restoreArchive(name, toTime)
-  try {
-    const file = await SnapshotFile.open(copy.path)
-    await file.verify()
-    const state = await file.database()
-    return {
-      scan: (range) => state.scan(range),
-      revision: () => state.revision(),
-      async [Symbol.asyncDispose]() {
-        await state[Symbol.asyncDispose]()
-        await copy[Symbol.asyncDispose]()
-      },
-    }
-  } catch (error) {
-    await copy[Symbol.asyncDispose]()
-    throw error
-  }
+  return openSnapshotCopy(copy)
 }
 
 /** Writes a snapshot of the archive into a temporary file. */

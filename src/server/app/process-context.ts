@@ -18,6 +18,7 @@ import { applyObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
 import { openAccess } from './open-access.ts'
 import type { CRaftRuntime } from './regions.ts'
+import { replicaOptions } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
 /** How long a removed member keeps running. */
@@ -66,6 +67,7 @@ export function hostOptions(
 ): HostOptions {
   const { config, logger, tracer, tls, access } = context
   const { discovery } = config
+  const onFatal = (error: unknown): void => shutdown.add({ kind: 'fatal', error })
   return {
     config: {
       ...config,
@@ -87,13 +89,14 @@ export function hostOptions(
     access,
     tracer,
     openRegions: context.regions?.open,
+    ...replicaOptions(config, logger, { interruptStreams: () => services()?.interrupt(), onFatal }),
     ...observers(context),
     // Allow time to send the last client responses and peer messages.
     onRemoved: () => void realClock.setTimer(removedLingerMs, () => shutdown.add({ kind: 'removed' })),
     onReplaced: () => services()?.onSnapshotInstall(),
     onReadOnly: () => services()?.onReadOnly(),
     onDiskRecovered: () => shutdown.add({ kind: 'diskRecovered' }),
-    onFatal: (error) => shutdown.add({ kind: 'fatal', error }),
+    onFatal,
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:
       discovery && (async () => (await import('./discover-cluster.ts')).discoverCluster(config, discovery, logger)),

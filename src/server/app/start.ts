@@ -16,6 +16,7 @@ import {
   type RunningComponent,
   urlStrings,
 } from './process-context.ts'
+import { checkFollowFlag, removeDownloads } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
 export const clientListeners = 'the client listeners'
@@ -56,6 +57,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   }
   const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
   started.push({ name: 'the member', stop: () => host.stop() })
+  checkFollowFlag(host, config, logger)
+  await removeDownloads(options.files, config)
   await defragmentAtStart(host, config, logger)
   logger.info('starting etcd server', {
     'local-member-id': hexId(host.memberId),
@@ -115,7 +118,7 @@ function createManagedPod(
     graceMs: config.terminationGraceMs,
     leaveTimeoutMs: config.leaveTimeoutMs,
     peers: urlStrings(config.join),
-    backup: config.restoreFrom === '' ? undefined : () => loadBackup(config),
+    backup: config.restoreFrom === '' ? rest.host.backup : () => loadBackup(config),
     ...rest,
   })
 }

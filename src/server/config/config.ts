@@ -10,7 +10,9 @@ import type { DeferredLogLine } from './config-error.ts'
 import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
 import { type FlagName, flags, type Values } from './flags.ts'
+import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
+import { redact } from './secrets.ts'
 import { clientTls, peerTls, type SharedTlsSettings, type TlsConfig, tlsLimits } from './tls.ts'
 import type { Url } from './urls.ts'
 import { keelsonVersion, serverVersion } from './version.ts'
@@ -89,6 +91,9 @@ export interface Config {
   readonly featureGates: FeatureGates
   /** Peer URLs of a cluster to join on the first start. May be empty. */
   readonly join: readonly Url[]
+  /** Client URLs of the cluster to follow. Undefined without `--follow`. */
+  readonly follow: readonly string[] | undefined
+  readonly remoteAccess: RemoteAccess
   readonly storageEngine: 'rocksdb' | 'memory'
   readonly valueCacheBytes: number
   readonly writeBehindBytes: number
@@ -202,6 +207,8 @@ function memberSettings(values: Values) {
     tracing: tracing(values),
     traceKeys: values['trace-keys'],
     join: values.join,
+    follow: followedUrls(values),
+    remoteAccess: remoteAccess(values),
     storageEngine: values['storage-engine'],
     valueCacheBytes: values['value-cache-bytes'],
     writeBehindBytes: values['write-behind-bytes'],
@@ -306,11 +313,11 @@ function tracing(values: Values): Config['tracing'] {
 function effective(values: Values, initialCluster: readonly InitialMember[]): Config['effective'] {
   const fields: Record<string, unknown> = { 'etcd-version': serverVersion, 'keelson-version': keelsonVersion }
   for (const name of Object.keys(flags) as FlagName[]) {
-    // Omit the discovery flags, which include passwords.
     if (flags[name].ignored || name.startsWith('discovery-')) continue
     const value: unknown = values[name]
     const kind = flags[name].kind as FlagKind<unknown>
     if (kind.word === 'urls') fields[name] = (value as readonly Url[]).map(({ text }) => text)
+    else if (typeof value === 'string') fields[name] = redact(name, value)
     else fields[name] = kind.word === 'duration' ? kind.show(value) : value
   }
   return {

@@ -9,6 +9,7 @@ import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
 import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
+import { redact } from './secrets.ts'
 
 export interface Variable {
   /** The flag or alias it sets. */
@@ -81,12 +82,6 @@ export function readEnvironment(
     }
   }
   return { variables: [...variables.values()], gates, log }
-}
-
-/** Hides a password from the log output. A user may be given as `NAME:PASSWORD`. */
-function redact(sourceName: string, text: string): string {
-  if (/PASSW/.test(sourceName)) return '[redacted]'
-  return /_USER(NAME)?$/.test(sourceName) ? text.replace(/:.*/s, ':[redacted]') : text
 }
 
 function currentNamesFirst(a: string, b: string): number {

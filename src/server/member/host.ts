@@ -20,7 +20,7 @@ import { supportedLevel } from '../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
 import type { Member } from './member.ts'
-import type { Call, CommandRequest, CommandResults, Done, MemberPort } from './member-port.ts'
+import type { Call, CommandRequest, CommandResults, Done, MemberPort, ReadScope } from './member-port.ts'
 import { type OpenMemberOptions, openMember, openStateEngine } from './open-member.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { type PeerObserver, Peers, type PeersOptions } from './peers/peers.ts'
@@ -427,9 +427,9 @@ export class Host implements MemberPort {
     else this.#member.propose(request, call, done)
   }
 
-  linearize(call: Call, done: Done<void>): void {
+  linearize(call: Call, done: Done<void>, scope?: ReadScope): void {
     if (this.#member === undefined) setImmediate(() => done(new RequestError('Stopped'), undefined))
-    else this.#member.linearize(call, done)
+    else this.#member.linearize(call, done, scope)
   }
 
   linearizeAsWrite(call: Call, done: Done<void>): void {
@@ -438,6 +438,10 @@ export class Host implements MemberPort {
   }
 
   get keys(): MemberPort['keys'] {
+    return this.member.replica?.keys ?? this.member.keys
+  }
+
+  get localKeys(): MemberPort['keys'] {
     return this.member.keys
   }
 

@@ -11,9 +11,11 @@ import type { Consensus } from './loop/consensus.ts'
 import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearReads } from './loop/reads.ts'
+import type { Member } from './member.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import type { RegionsPort } from './regions-port.ts'
+import type { ReplicaPort } from './replica-port.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { TraceKeys } from './tracing/request-attributes.ts'
 
@@ -85,6 +87,8 @@ export interface MemberParts {
   readonly peers: PeerLink
   /** Set only with `--enable-c-raft`. */
   readonly regions?: RegionsPort | undefined
+  /** If undefined, the member cannot follow or feed another cluster. */
+  readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
   readonly access: AccessConfig
   readonly observe?: MemberObserver | undefined
   /** Undefined if tracing is disabled. */

@@ -45,6 +45,9 @@ export interface Call {
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
 export type Done<T> = (error: RequestError | undefined, result: T | undefined) => void
 
+/** On a replica, a read of `keys` also waits for the source, and a read of this `cluster`'s own state does not. */
+export type ReadScope = 'keys' | 'cluster'
+
 export interface MemberInfo {
   readonly id: bigint
   /** Empty until the member has started once. */
@@ -261,7 +264,7 @@ export interface MemberPort {
     done: Done<CommandResults[K]>,
   ): void
   /** Calls `done` once local state includes everything committed at the time of the call (Raft thesis 6.4). */
-  linearize(call: Call, done: Done<void>): void
+  linearize(call: Call, done: Done<void>, scope?: ReadScope): void
   /**
    * Like `linearize`, for reads that etcd implements as Raft proposals. Without a quorum, they fail with the same
    * errors as writes.
@@ -273,6 +276,8 @@ export interface MemberPort {
 
   // Do not cache these. Each getter throws `Stopped` while a snapshot replaces the member.
   readonly keys: KeysPort
+  /** This member's own store, if `keys` may be proxied to another cluster. */
+  readonly localKeys?: KeysPort
   readonly leases: LeasesPort
   readonly auth: AuthPort
   readonly cluster: ClusterPort

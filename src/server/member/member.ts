@@ -5,6 +5,8 @@ import type { Role } from '../../consensus/raft/ready.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import { acceptsWrites, isCopying, isFeeding } from '../../state/cluster/replica-state.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
@@ -16,14 +18,15 @@ import type { LinearReads, ReadOptions } from './loop/reads.ts'
 import type { StalledMember } from './loop/stalled-member.ts'
 import type { Maintenance } from './maintenance.ts'
 import type { MemberConfig, MemberParts } from './member-parts.ts'
-import type { Call, CommandRequest, CommandResults, Done, MemberPort } from './member-port.ts'
+import type { Call, CommandRequest, CommandResults, Done, MemberPort, ReadScope } from './member-port.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
+import type { ReplicaPort } from './replica-port.ts'
 import type { FirstElection } from './start/first-election.ts'
 import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
 import { rejectOlderServer } from './start/startup-error.ts'
-import { checkBlockingAlarm } from './state/alarm-check.ts'
+import { checkBlockingAlarm, isDataWrite } from './state/alarm-check.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import { endReadIndex, endRequest, type RequestSpans } from './tracing/request-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
@@ -65,6 +68,7 @@ export class Member implements MemberPort {
   readonly auth: Access
   readonly cluster: ClusterMembers
   readonly maintenance: Maintenance
+  readonly replica: ReplicaPort | undefined
   readonly #parts: MemberParts
   readonly #services: MemberServices
   readonly #config: MemberConfig
@@ -104,6 +108,7 @@ export class Member implements MemberPort {
     this.published = new Promise((resolve) => {
       this.#published = resolve
     })
+    this.replica = parts.openReplica?.(this)
   }
 
   get stopping(): boolean {
@@ -140,6 +145,7 @@ export class Member implements MemberPort {
     if (this.machine.store.finishedCompactRevision > 0) this.background.space.onCompacted()
     this.#parts.regions?.start()
     this.consensus.start()
+    this.replica?.onChange()
     // A sole voter does not need to wait for an election timeout.
     const { voters } = this.machine.confState
     if (voters.length === 1 && voters[0] === this.memberId) this.consensus.campaign()
@@ -179,6 +185,7 @@ export class Member implements MemberPort {
     this.#services.versions.stop()
     this.#services.firstElection.stop()
     this.cluster.stop()
+    this.replica?.stop()
     await Promise.all([this.#parts.regions?.close(), this.consensus.stop()])
     await this.#parts.truncator.waitUntilIdle()
   }
@@ -197,10 +204,20 @@ export class Member implements MemberPort {
       const elected = `raft.node: ${hexId(this.memberId)} elected leader ${hexId(leader)} at term ${term}`
       this.#logger.info(elected)
     }
-    this.leases.lessor.onLeader(isLeader)
-    this.background.onLeader(isLeader)
+    this.#updateLeaderTasks(isLeader)
     if (isLeader) this.#services.versions.check()
     this.leadership.onChange()
+  }
+
+  onReplicaState(): void {
+    this.#updateLeaderTasks(this.isLeader)
+  }
+
+  /** On a replica, only the source expires leases and compacts. */
+  #updateLeaderTasks(isLeader: boolean): void {
+    this.leases.lessor.onLeader(isLeader && this.acceptsWrites)
+    this.background.onLeader(isLeader && this.acceptsWrites)
+    this.replica?.onChange()
   }
 
   onClusterVersion({ from, to }: { readonly from: string | undefined; readonly to: string }): void {
@@ -285,6 +302,11 @@ export class Member implements MemberPort {
     return this.consensus.role === 'leader'
   }
 
+  /** False on a replica. */
+  get acceptsWrites(): boolean {
+    return acceptsWrites(this.machine.membership.replica)
+  }
+
   isReadOnly(): boolean {
     return this.consensus.failure !== undefined
   }
@@ -298,7 +320,7 @@ export class Member implements MemberPort {
   }
 
   checkQuota(costBytes: number): RequestError | undefined {
-    return this.background.space.check(costBytes)
+    return this.acceptsWrites ? this.background.space.check(costBytes) : undefined
   }
 
   checkAlarms(request: CommandRequest): RequestError | undefined {
@@ -320,12 +342,33 @@ export class Member implements MemberPort {
     const tooLarge = this.background.memory.checkCommand(request)
     if (tooLarge !== undefined) setImmediate(() => finish(tooLarge, undefined))
     else if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
-    else this.consensus.propose(request, finish, undefined, span)
+    else this.submit(request, finish, undefined, span)
   }
 
-  linearize(call: Call, done: Done<void>): void {
+  /** Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary. */
+  submit(request: CommandRequest, finish: Finish, caller: Caller | undefined, span: Span | undefined): void {
+    const state = this.machine.membership.replica
+    if ((acceptsWrites(state) && !isFeeding(state)) || this.replica === undefined || !isDataWrite(request)) {
+      this.consensus.propose(request, finish, caller, span)
+    } else this.#finishWith(this.replica.write(request, caller, span), finish)
+  }
+
+  linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {
     const [finish, options] = this.#prepareRead(call, done)
-    this.consensus.linearize(finish, options)
+    // The phase is checked after the read index, because this member may not have seen a demotion before it.
+    this.consensus.linearize((error) => {
+      const needsSource = error === undefined && scope === 'keys' && isCopying(this.machine.membership.replica)
+      if (needsSource && this.replica !== undefined) this.#finishWith(this.replica.catchUpWithSource(), finish)
+      else finish(error, undefined)
+    }, options)
+  }
+
+  #finishWith(work: Promise<unknown>, finish: Finish): void {
+    const fail = (error: unknown): void => {
+      if (!(error instanceof RequestError)) throw error
+      finish(error, undefined)
+    }
+    work.then((result) => finish(undefined, result), fail).catch(this.#parts.onFatal)
   }
 
   linearizeAsWrite(call: Call, done: Done<void>): void {

@@ -39,6 +39,7 @@ import { VersionMonitor } from './members/version-monitor.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { type RegionsParts, type RegionsPort, rejectRegionMember } from './regions-port.ts'
+import type { ReplicaPort } from './replica-port.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
 import type { DataDirectory } from './start/data-directory.ts'
 import { FirstElection } from './start/first-election.ts'
@@ -75,7 +76,7 @@ export interface StorageConfig {
 export interface OpenMemberOptions
   extends Pick<
     MemberParts,
-    'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly'
+    'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly' | 'openReplica'
   > {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
@@ -239,6 +240,9 @@ async function openMachine(
     onClusterVersion: (change) => running().onClusterVersion(change),
     onDowngrade: () => running().onDowngrade(),
     onAuthApplied: (request, index) => running().auth.onApplied(request, index),
+    onUsersReplaced: (outdatedUsers) => running().auth.onUsersReplaced(outdatedUsers),
+    onReplicaState: () => running().onReplicaState(),
+    onCopied: () => running().replica?.onCopied(),
     onDiskFailure: (error) => running().consensus.onDiskFailure(error),
     onCheckpointFailed: (error) =>
       logger.warn('failed to write an index checkpoint: the next start will read more rows', { error }),
@@ -358,7 +362,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
   const { config, clock, logger, machine, consensus, memberId, peers } = parts
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = createLeadership(parts)
-  const auth = createAccess(parts)
+  const auth = createAccess(parts, running)
   const background = new BackgroundTasks(parts, () => leadership.isLeader)
   const versions = new VersionMonitor({
     clock,
@@ -374,6 +378,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
   })
   const confirmLeader = (): Promise<void> => running().confirmLeader()
   const stopping = (): boolean => running().stopping
+  const source = (): ReplicaPort | undefined => (running().acceptsWrites ? undefined : running().replica)
   return {
     limits: {
       maxRequestBytes: config.maxRequestBytes,
@@ -389,7 +394,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
     background,
     versions,
     keys: new KeyReads(parts, auth, requestSpans, background.memory),
-    leases: new MemberLeases(parts, { auth, leadership, requestSpans, confirmLeader, stopping }),
+    leases: new MemberLeases(parts, { auth, leadership, requestSpans, confirmLeader, stopping, source }),
     cluster: new ClusterMembers(parts, auth, leadership),
     catchUp: createCatchUp(parts, leadership),
     firstElection: new FirstElection({
@@ -428,7 +433,7 @@ function createLeadership(parts: MemberParts): Leadership {
   })
 }
 
-function createAccess(parts: MemberParts): Access {
+function createAccess(parts: MemberParts, running: () => Member): Access {
   const { clock, logger, machine, consensus, access } = parts
   return new Access({
     ...access,
@@ -438,7 +443,7 @@ function createAccess(parts: MemberParts): Access {
     clock,
     logger,
     appliedIndex: () => machine.appliedIndex,
-    propose: (request, finish, who, parent) => consensus.propose(request, finish, who, parent),
+    propose: (request, finish, who, parent) => running().submit(request, finish, who, parent),
     linearize: (finish) => consensus.linearize(finish),
     isTooLarge: (request, who) => consensus.proposer.isTooLarge(request, who),
   })

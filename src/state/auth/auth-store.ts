@@ -17,6 +17,7 @@ import type { Reason } from '../../base/errors.ts'
 import { goSort } from '../../base/go-sort.ts'
 import { type Permission, PermissionType, Role, User } from '../../generated/authpb/auth.ts'
 import type { AuthUserAddRequest, AuthUserChangePasswordRequest } from '../../generated/etcdserverpb/auth.ts'
+import type { SourceAuth } from '../../generated/keelson/replica.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
@@ -152,17 +153,13 @@ export class AuthStore {
     const root = this.#users.get(rootName)
     if (root === undefined) return 'RootUserNotExist'
     if (!root.roles.includes(rootName)) return 'RootRoleNotExist'
-    this.#enabled = true
-    this.#counts.add('authSettings', 1)
-    this.#ops.push({ key: enabledKey, value: Buffer.alloc(0) })
+    this.#setEnabled(true)
     return undefined
   }
 
   disable(): void {
     if (!this.#enabled) return
-    this.#enabled = false
-    this.#counts.add('authSettings', -1)
-    this.#ops.push({ key: enabledKey, value: undefined })
+    this.#setEnabled(false)
     this.#changed()
   }
 
@@ -270,6 +267,29 @@ export class AuthStore {
     return undefined
   }
 
+  /**
+   * Replaces everything with another cluster's users, roles and settings.
+   * @returns the users who were deleted or whose password changed
+   */
+  replace({ enabled, revision, users, roles }: SourceAuth): string[] {
+    const newUsers = new Map(users.map((user) => [user.name.toString(), user]))
+    const outdated = [...this.#users].filter(([name, { password }]) => !newUsers.get(name)?.password.equals(password))
+    for (const [space, rows] of [['users', this.#users] as const, ['roles', this.#roles] as const]) {
+      for (const name of [...rows.keys()]) {
+        rows.delete(name)
+        this.#counts.add(space, -1)
+        this.#ops.push({ key: nameKey(space, name), value: undefined })
+      }
+    }
+    for (const [name, user] of newUsers) this.#putUser(name, user)
+    for (const { name, keyPermission } of roles) this.#putRole(name.toString(), keyPermission)
+    this.#counts.add('users', newUsers.size)
+    this.#counts.add('roles', roles.length)
+    if (enabled !== this.#enabled) this.#setEnabled(enabled)
+    this.#setRevision(revision)
+    return outdated.map(([name]) => name)
+  }
+
   // --- Persistence ---
 
   /** Returns the writes since the last call, for the batch that carries the applied record. */
@@ -325,8 +345,18 @@ export class AuthStore {
     return this.#users.heapBytes + this.#roles.heapBytes
   }
 
+  #setEnabled(enabled: boolean): void {
+    this.#enabled = enabled
+    this.#counts.add('authSettings', enabled ? 1 : -1)
+    this.#ops.push({ key: enabledKey, value: enabled ? Buffer.alloc(0) : undefined })
+  }
+
   #changed(): void {
-    this.#revision++
+    this.#setRevision(this.#revision + 1)
+  }
+
+  #setRevision(revision: number): void {
+    this.#revision = revision
     this.#grants.clear()
     const value = Buffer.allocUnsafe(8)
     value.writeBigUInt64BE(BigInt(this.#revision))

@@ -5,6 +5,7 @@
  *   members          id                         keelson.raft.MemberRow: etcdserverpb.Member plus Keelson's own fields
  *   removedMembers   id                         empty: the id is reserved permanently
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
+ *   cluster          replica                    keelson.replica.ReplicaState, once the cluster has followed or fed another
  *
  * An invalid change (see `conf-changes.ts`) fails on every member and modifies nothing.
  */
@@ -13,12 +14,14 @@ import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { MemberRow } from '../../generated/keelson/raft.ts'
+import { ReplicaState } from '../../generated/keelson/replica.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { computeClusterId, memberId } from './ids.ts'
 import { decodeLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
+import { standaloneState } from './replica-state.ts'
 import { lowestClusterVersion } from './versions.ts'
 
 export type { Member, MemberRow }
@@ -61,6 +64,7 @@ export class Membership implements Members {
   #clusterId = 0n
   #version: string | undefined
   #downgradeTarget = ''
+  #replica = standaloneState
   #ops: WriteOp[] = []
 
   /** @param counts updated whenever a row is added or deleted */
@@ -90,6 +94,10 @@ export class Membership implements Members {
 
   get downgrade(): Downgrade {
     return { enabled: this.#downgradeTarget !== '', targetVersion: this.#downgradeTarget }
+  }
+
+  get replica(): ReplicaState {
+    return this.#replica
   }
 
   /** All members, sorted by unsigned id in ascending order. */
@@ -217,6 +225,8 @@ export class Membership implements Members {
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)
+    // Older releases cannot read the replica row. A downgrade starts only while there is no remote cluster.
+    if (this.downgrade.enabled && decodeLevel(version) < ProtocolLevel.Replica) this.setReplica(standaloneState)
     this.#version = version
     this.#ops.push({ key: versionKey, value: Buffer.from(version) })
     return { from, to: stripLevel(version) }
@@ -227,6 +237,15 @@ export class Membership implements Members {
     this.#counts.add('cluster', rows(targetVersion) - rows(this.#downgradeTarget))
     this.#downgradeTarget = targetVersion
     this.#ops.push({ key: downgradeKey, value: targetVersion === '' ? undefined : Buffer.from(targetVersion) })
+  }
+
+  setReplica(state: ReplicaState): void {
+    const isStored = state !== standaloneState
+    const wasStored = this.#replica !== standaloneState
+    if (!isStored && !wasStored) return
+    this.#counts.add('cluster', Number(isStored) - Number(wasStored))
+    this.#replica = state
+    this.#ops.push({ key: replicaKey, value: isStored ? ReplicaState.encode(state) : undefined })
   }
 
   /** Returns the writes made since the last call. They belong in the batch that carries the applied record. */
@@ -263,6 +282,7 @@ export class Membership implements Members {
     if (name === 'id') this.#clusterId = value.readBigUInt64BE(0)
     else if (name === 'version') this.#version = value.toString()
     else if (name === 'downgrade') this.#downgradeTarget = value.toString()
+    else if (name === 'replica') this.#replica = ReplicaState.decode(value)
     else assert(false, 'the cluster setting is known to this version', name)
   }
 
@@ -292,6 +312,7 @@ export class Membership implements Members {
 }
 
 const clusterIdKey = spaceKey('cluster', 'id')
+const replicaKey = spaceKey('cluster', 'replica')
 const versionKey = spaceKey('cluster', 'version')
 const downgradeKey = spaceKey('cluster', 'downgrade')
 

@@ -80,6 +80,17 @@ export class Leases {
     return { ok: lease }
   }
 
+  /** Creates a lease that another cluster granted, or sets the TTL of an existing one and clears its checkpoint. */
+  set(id: bigint, ttlSeconds: number): void {
+    const entry = this.#entriesById.get(id)
+    if (entry === undefined) {
+      this.grant({ id, ttlSeconds })
+      return
+    }
+    entry.lease = { id, ttlSeconds, remainingTtlSeconds: 0 }
+    this.#write(entry.lease)
+  }
+
   /** Removes a lease. The caller must delete its keys first (see `keysOf`). Fails with `LeaseNotFound`. */
   revoke(id: bigint): Outcome<Lease> {
     const entry = this.#entriesById.get(id)
@@ -135,6 +146,11 @@ export class Leases {
     if (!(keys instanceof LeaseKeys)) return
     this.#keySetBytes += sign * (keySetHeapBytes + keys.size * setEntryHeapBytes)
     this.keysOfLargeLeases += sign * Math.max(0, keys.size - largeLeaseKeys)
+  }
+
+  hasKeys(id: bigint): boolean {
+    const keys = this.#entriesById.get(id)?.keys
+    return keys instanceof LeaseKeys ? keys.size > 0 : keys !== undefined
   }
 
   /** A live, unordered view of the keys attached to a lease. Empty for an unknown lease. */

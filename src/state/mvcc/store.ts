@@ -10,9 +10,11 @@
  */
 import { defined } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
+import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
+import { copyEvents } from './copy-events.ts'
 import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
 import { hashRows, type KvHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
@@ -262,6 +264,18 @@ export class Store {
     return run.trySync() ?? this.#runStep(run.steps())
   }
 
+  /** Applies another cluster's revisions. See `copyEvents`. */
+  applyEvents(events: readonly Event[]): Outcome<string | undefined> {
+    return this.#runStep(this.#copyEvents(events))
+  }
+
+  /** Raises the revision by `count` without changing a key, and compacts everything before the new revision. */
+  applySkip(count: number): void {
+    this.#state.revision += count
+    this.#state.indexRevision = this.#state.revision
+    this.applyCompaction(this.#state.revision)
+  }
+
   /** The new compact revision takes effect before this method returns. */
   applyCompaction(revision: number): Outcome<Compacted> {
     const state = this.#state
@@ -415,6 +429,10 @@ export class Store {
     this.#state.stats.deletes += deleted
     if (writer.hasManyLeases) yield* writer.settleLeases()
     return { ok: { revision: writer.commit(), deleted, prevKvs: [] } }
+  }
+
+  *#copyEvents(events: readonly Event[]): Steps<Outcome<string | undefined>> {
+    return { ok: yield* copyEvents(this.#newContext(), this.#writer, events) }
   }
 
   #newContext(loaded = this.#loaded): OperationContext {

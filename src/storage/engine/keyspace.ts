@@ -36,7 +36,11 @@ export const keyspace: { readonly [name in SpaceName]: Space } = {
     doc: 'Member-local markers: the one written by `sync`, and the one that ties a log to the state.',
   },
   applied: { prefix: byte('A'), replicated: false, doc: 'The applied record: one row, written with every batch.' },
-  cluster: { prefix: byte('C'), replicated: true, doc: 'Cluster-wide settings: cluster version, downgrade.' },
+  cluster: {
+    prefix: byte('C'),
+    replicated: true,
+    doc: 'Cluster-wide settings: cluster version, downgrade, replica state.',
+  },
   history: { prefix: byte('H'), replicated: true, doc: 'Compaction markers: the scheduled and finished revisions.' },
   leases: { prefix: byte('L'), replicated: true, doc: 'Leases by id: TTL and remaining TTL.' },
   members: { prefix: byte('M'), replicated: true, doc: 'Members by id: name, peer and client URLs, learner or voter.' },

@@ -126,8 +126,8 @@ export async function localCopy(
 }
 
 /** Writes a snapshot to a private temporary file, which is deleted on disposal or if writing fails. */
-export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>): Promise<LocalCopy> {
-  const directory = await mkdtemp(join(tmpdir(), 'keelson-snapshot-'))
+export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>, parent = tmpdir()): Promise<LocalCopy> {
+  const directory = await mkdtemp(join(parent, 'keelson-snapshot-'))
   const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
   try {
     await writeFile(copy.path, chunks, { flag: 'wx', mode: 0o600 })

@@ -62,7 +62,7 @@ export async function memberMetrics(endpoints: readonly string[], tls: TlsOption
   let lastError: unknown
   for (const endpoint of endpoints) {
     try {
-      return await scrape(endpoint, tls)
+      return await scrapeMetrics(endpoint, tls)
     } catch (error) {
       lastError = error
     }
@@ -70,7 +70,8 @@ export async function memberMetrics(endpoints: readonly string[], tls: TlsOption
   throw lastError
 }
 
-async function scrape(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
+/** Returns one member's `/metrics`. */
+export async function scrapeMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
   const { target, secure } = parseEndpoint(endpoint, tls)
   const options = { path: '/metrics', timeout: scrapeTimeoutMs, agent: false }
   const socketPath = target.startsWith('unix:') ? { socketPath: target.slice('unix:'.length) } : {}

@@ -444,6 +444,15 @@ export class Access implements AuthPort {
     }
   }
 
+  /** Called on every member after the users and roles of a replica's source are applied. */
+  onUsersReplaced(outdatedUsers: readonly string[]): void {
+    const { tokens, logger } = this.#options
+    const { enabled, revision } = this.#auth
+    logger.info("copied the source's users and roles", { 'auth-enabled': enabled, 'auth-revision': revision })
+    if (!enabled) tokens.invalidateAll()
+    for (const name of outdatedUsers) tokens.invalidateUser(name)
+  }
+
   /** Removes expired tokens. Call about once a second. */
   expire(): void {
     if (this.#auth.enabled) this.#options.tokens.expire(this.#now())

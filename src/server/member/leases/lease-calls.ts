@@ -39,6 +39,7 @@ export interface LeaseCallsOptions {
   readonly confirmLeader: () => Promise<void>
   readonly mayLag: LessorOptions['mayLag']
   readonly stopping: () => boolean
+  readonly source?: LessorOptions['source']
 }
 
 export class LeaseCalls {
@@ -101,6 +102,8 @@ export class LeaseCalls {
     const { leases, lessor, leasesSettled, confirmLeader, mayLag } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
     if (!leases.exists(id) || lessor.hasRunOut(id) || mayLag?.()) await confirmLeader()
+    const source = this.#options.source?.()
+    if (source !== undefined) return source.timeToLive(id, withKeys)
     await leasesSettled()
     const lease = leases.get(id)
     if (lease === undefined) return undefined

@@ -17,7 +17,11 @@ import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
 import type { CommandRequest } from '../member-port.ts'
+import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
+
+/** Returns the way to the source while another cluster owns the leases, and otherwise undefined. */
+export type LeaseSource = () => Pick<ReplicaPort, 'renew' | 'timeToLive'> | undefined
 
 export interface LessorOptions {
   readonly clock: Clock
@@ -36,6 +40,7 @@ export interface LessorOptions {
   /** Whether the entry being applied was proposed in an earlier term. */
   readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
+  readonly source?: LeaseSource | undefined
   readonly tracer?: Pick<Tracer, 'start'> | undefined
 }
 
@@ -164,6 +169,8 @@ export class Lessor {
     const { clock, leases } = this.#options
     const requestedMs = clock.monotonicMs()
     for (let confirmed = false; ; ) {
+      const source = this.#options.source?.()
+      if (source !== undefined) return source.renew(id)
       if (!this.#expiry.primary) throw new Failure('NoLeader')
       const proposed = this.#checkpointing.get(id)
       if (proposed !== undefined || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {

@@ -4,7 +4,7 @@ import type { Call, LeasesPort } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import { LeaseCalls } from './lease-calls.ts'
-import { Lessor } from './lessor.ts'
+import { type LeaseSource, Lessor } from './lessor.ts'
 
 export interface MemberLeasesOptions {
   readonly auth: Access
@@ -12,6 +12,7 @@ export interface MemberLeasesOptions {
   readonly requestSpans: RequestSpans
   readonly confirmLeader: () => Promise<void>
   readonly stopping: () => boolean
+  readonly source: LeaseSource
 }
 
 export class MemberLeases implements LeasesPort {
@@ -23,7 +24,10 @@ export class MemberLeases implements LeasesPort {
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
 
-  constructor(parts: MemberParts, { auth, leadership, requestSpans, confirmLeader, stopping }: MemberLeasesOptions) {
+  constructor(
+    parts: MemberParts,
+    { auth, leadership, requestSpans, confirmLeader, stopping, source }: MemberLeasesOptions,
+  ) {
     const { config, clock, machine, consensus } = parts
     this.#parts = parts
     this.#auth = auth
@@ -43,6 +47,7 @@ export class MemberLeases implements LeasesPort {
         this.expired++
       },
       tracer: parts.tracer,
+      source,
     })
     this.calls = new LeaseCalls({
       clock,
@@ -54,6 +59,7 @@ export class MemberLeases implements LeasesPort {
       confirmLeader,
       mayLag,
       stopping,
+      source,
     })
   }
 

@@ -116,8 +116,8 @@ export class Leadership {
    * Calls the current leader, and fails if the leader changes meanwhile. An unreachable leader is treated as no leader.
    * @throws RequestError NoLeader, LeaderChanged, or the leader's error
    */
-  async callLeader(name: PeerCall, body: Buffer): Promise<Buffer> {
-    const { consensus, memberId, peers, requestTimeoutMs } = this.#options
+  async callLeader(name: PeerCall, body: Buffer, timeoutMs = this.#options.requestTimeoutMs): Promise<Buffer> {
+    const { consensus, memberId, peers } = this.#options
     const { leader } = consensus
     if (leader === 0n || leader === memberId) throw new RequestError('NoLeader')
     let onLeaderChange: () => void = () => undefined
@@ -129,7 +129,7 @@ export class Leadership {
       this.#waiters.add(onLeaderChange)
     })
     try {
-      return await Promise.race([peers.call(leader, name, body, requestTimeoutMs), deposed])
+      return await Promise.race([peers.call(leader, name, body, timeoutMs), deposed])
     } catch (error) {
       if (error instanceof RequestError) throw error
       throw new RequestError('NoLeader', { cause: error })

@@ -43,6 +43,8 @@ export const peerCalls = [
   'memberChange',
   /** HashKVRequest -> HashKVResponse. */
   'hashKv',
+  /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
+  'replica',
 ] as const
 export type PeerCall = (typeof peerCalls)[number]
 

@@ -278,6 +278,14 @@ export class Peers implements PeerLink {
           return MemberListResponse.encode({ header: { clusterId, memberId }, members: member().cluster.members() })
         },
       },
+      replica: {
+        from: 'members',
+        handle: async (_from, body) => {
+          const { replica } = member()
+          if (replica === undefined) throw new RequestError('NotCapable')
+          return replica.serveLeaderRequest(body)
+        },
+      },
       hashKv: {
         from: 'members',
         handle: async (_from, body) => {

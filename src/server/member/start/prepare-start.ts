@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import type { Files } from '../../../platform/io/files.ts'
+import { Membership } from '../../../state/cluster/membership.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
@@ -44,6 +45,8 @@ export interface StartConfig {
   /** Peer URLs of a cluster to join as a learner. If empty, `initialCluster` is used. */
   readonly join: readonly string[]
   readonly advertisePeerUrls: readonly string[]
+  /** The value of `--follow`, if it is given. */
+  readonly follow?: readonly string[] | undefined
   /**
    * The membership that a cluster granted to this volume. If set, the first start uses it instead of the settings
    * above.
@@ -76,6 +79,11 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
     const hasEtcdLog = etcd !== undefined && etcd.log.length > 0
     await rejectMissingWal(files, directory, { rebuilt: hasEtcdLog || backup !== undefined })
     const toImport = await requireCompleteEtcdData(files, directory, etcd)
+    if (toImport !== undefined && options.config.follow !== undefined) {
+      throw new Error(
+        `--follow needs an empty data directory, but ${directory.path} holds etcd's data: choose another --data-dir`,
+      )
+    }
     return toImport === undefined ? bootstrap(options) : importFromEtcd(options, toImport)
   }
   if (etcd !== undefined) {
@@ -169,8 +177,18 @@ async function fillFromBackup({ backup, logger }: PrepareOptions, engine: Engine
   const counts = new RowCounter()
   if (backup === undefined) return counts
   await using state = await backup()
-  const imported = await importBackup(state, { engine, counts, bumpRevision: defaultRevisionBump })
-  logger.info('bootstrapping a new cluster from a backup', imported)
+  const { replica } = state
+  const bumpRevision = replica === undefined ? defaultRevisionBump : 0
+  const imported = await importBackup(state, { engine, counts, bumpRevision })
+  if (replica !== undefined) {
+    const membership = new Membership(counts)
+    membership.setReplica(replica)
+    await engine.write(membership.takeOps())
+  }
+  logger.info(
+    `bootstrapping a new cluster from ${replica === undefined ? 'a backup' : "its source's snapshot"}`,
+    imported,
+  )
   return counts
 }
 

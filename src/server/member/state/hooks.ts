@@ -32,6 +32,12 @@ export interface StateMachineHooks {
   onDowngrade(): void
   /** Called after a command about users, roles or tokens is applied. `index` is its entry's index. */
   onAuthApplied(request: CommandRequest, index: number): void
+  /** Called after the source's users and roles are copied, with the users whose tokens are no longer valid. */
+  onUsersReplaced(outdatedUsers: readonly string[]): void
+  /** Called after the replica state has changed. */
+  onReplicaState(): void
+  /** Called after changes from the source are applied. */
+  onCopied(): void
   /** Called once a compaction's rows are deleted from this member. */
   onCompacted(): void
   /** Called when the engine's disk fails. Nothing more is written to it, and the log must not be truncated. */

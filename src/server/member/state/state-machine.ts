@@ -25,6 +25,7 @@ import { checkCommandPermission } from '../../../state/auth/permission-checks.ts
 import { type AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import { hasRemote } from '../../../state/cluster/replica-state.ts'
 import { Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome, type PausedApply } from '../../../state/mvcc/requests.ts'
 import { Store, type StoreOptions } from '../../../state/mvcc/store.ts'
@@ -42,6 +43,7 @@ import { decodeConfState, encodeConfState, readEmbeddedProposals } from './conf-
 import type { StateMachineHooks } from './hooks.ts'
 import { applyMemberChange } from './member-commands.ts'
 import { leaseGrantCost, putCost, txnPutCost } from './quota.ts'
+import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
 export interface StateMachineOptions {
   readonly engine: Engine
@@ -459,7 +461,9 @@ export class StateMachine {
     // An unknown command, written by a newer release. The cluster version in the log decides when such commands may be
     // proposed.
     if (request === undefined) return { ok: undefined }
-    const rejection = checkBlockingAlarm(this.alarms, request)
+    const { replica } = this.membership
+    const rejection =
+      (hasRemote(replica) ? checkReplicaPhase(replica, request) : undefined) ?? checkBlockingAlarm(this.alarms, request)
     if (rejection !== undefined) return { failed: rejection }
     switch (request.case) {
       case 'put':
@@ -513,6 +517,13 @@ export class StateMachine {
         if ('failed' in updated) return updated
         return { ok: undefined }
       }
+      case 'replicaStateChange':
+        return mapOutcome(applyStateChange(this, request.value), () => this.#hooks.onReplicaState())
+      case 'sourceChanges':
+        return mapOutcome(applySourceChanges(this, request.value, this.#hooks), (result) => {
+          this.#hooks.onCopied()
+          return result
+        })
       case 'authenticate':
         return this.#applyAuthenticate(request, index)
       default: {

@@ -1,0 +1,70 @@
+/** Connects `src/server/replica` to the process: its flags, its network, and the first start with `--follow`. */
+import { join } from 'node:path'
+import { realClock } from '../../platform/io/clock.ts'
+import { realEntropy } from '../../platform/io/entropy.ts'
+import type { Files } from '../../platform/io/files.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { bootstrapMembers } from '../../state/cluster/membership.ts'
+import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
+import type { Config } from '../config/config.ts'
+import { checkSingleFounder } from '../config/follow.ts'
+import type { Host, HostOptions } from '../member/host.ts'
+import { openBase } from '../replica/follow/base.ts'
+import type { Network } from '../replica/remote/connection.ts'
+import { Replica, type ReplicaOptions } from '../replica/replica.ts'
+
+export function replicaOptions(
+  config: Config,
+  parentLogger: Logger,
+  callbacks: Pick<ReplicaOptions, 'interruptStreams' | 'onFatal'>,
+): Pick<HostOptions, 'openReplica' | 'backup'> {
+  const { follow } = config
+  const logger = parentLogger.child('server/replica/replica.ts')
+  const common = { network: lazyNetwork(config), clock: realClock, entropy: realEntropy, logger }
+  const loadBase = async (endpoints: readonly string[]) => {
+    const { managed, initialCluster, initialClusterToken, discovery } = config
+    const problem = managed ? undefined : checkSingleFounder(initialCluster, discovery !== undefined)
+    if (problem !== undefined) throw new Error(problem)
+    const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
+    return openBase({ ...common, endpoints, ownClusterId })
+  }
+  return {
+    openReplica: (member) => new Replica(member, { ...common, ...callbacks, follow }),
+    backup: follow && (() => loadBase(follow)),
+  }
+}
+
+/** Deletes the snapshots that a crash left behind. Call it once the data directory is locked. */
+export function removeDownloads(files: Files, config: Config): Promise<void> {
+  return files.remove(downloadDirectory(config))
+}
+
+/** @throws Error if `--follow` is given for data that was never a replica */
+export function checkFollowFlag({ member }: Host, { follow, dataDir }: Config, logger: Logger): void {
+  const { membership, appliedIndex } = member.machine
+  // A member that has just joined has no state yet.
+  if (follow === undefined || appliedIndex === 0) return
+  if (membership.replica === standaloneState) {
+    throw new Error(
+      `--follow ${follow.join(',')} needs an empty data directory, but ${dataDir} belongs to a cluster that is not a replica: remove --follow, or choose another --data-dir`,
+    )
+  }
+  if (!hasSource(membership.replica)) logger.info('ignoring --follow, because this cluster has been promoted')
+}
+
+/** In the data directory, because a snapshot can be larger than a container's temporary directory. */
+function downloadDirectory({ dataDir }: Config): string {
+  return join(dataDir, 'member', 'downloads')
+}
+
+/** Loads the gRPC client on first use, because most clusters never connect to another. */
+function lazyNetwork(config: Config): Network {
+  const load = async (): Promise<Network> => {
+    const { GrpcNetwork } = await import('../replica/remote/grpc-network.ts')
+    return new GrpcNetwork(config.remoteAccess, downloadDirectory(config))
+  }
+  return {
+    connect: async (endpoint) => (await load()).connect(endpoint),
+    readMetrics: async (endpoint) => (await load()).readMetrics(endpoint),
+  }
+}

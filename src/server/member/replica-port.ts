@@ -1,0 +1,36 @@
+/**
+ * The interface through which a member uses `src/server/replica`, which depends on the member and not the reverse. The
+ * member calls it only while the cluster follows or feeds another cluster.
+ */
+import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
+import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import type { KeysPort, LeasesPort } from './member-port.ts'
+import type { DataWrite } from './state/alarm-check.ts'
+
+export interface ReplicaPort {
+  /** Set while reads and watches are proxied to the source. */
+  readonly keys: KeysPort | undefined
+  /** Called at the start, and after the member's role or the replica state has changed. */
+  onChange(): void
+  /** Called after changes from the source have been applied. */
+  onCopied(): void
+  stop(): void
+  /** Performs a write on whichever cluster is the primary. Resolves with the same result as applying it here. */
+  write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown>
+  /** Resolves once reads see everything that the source had committed at the time of the call. */
+  catchUpWithSource(): Promise<void>
+  /**
+   * Renews a lease at the source, and returns its TTL in seconds. Only the leader does so.
+   * @throws RequestError NoLeader or LeaderChanged if the call should be repeated
+   */
+  renew(id: bigint): Promise<number>
+  /** Like `renew`, for a TTL query. */
+  timeToLive(id: bigint, withKeys: boolean): ReturnType<LeasesPort['timeToLive']>
+  /** This member's view. Only the leader knows about the remote cluster. */
+  status(): ReplicaStatus
+  /** Has the leader perform a call of the Replica service. */
+  request(request: NonNullable<ReplicaLeaderRequest['request']>): Promise<ReplicaStatus>
+  /** Handles a call that another member passed on: an encoded ReplicaLeaderRequest. */
+  serveLeaderRequest(body: Buffer): Promise<Buffer>
+}

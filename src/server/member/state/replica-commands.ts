@@ -1,0 +1,83 @@
+/** Applies the commands of a cluster that follows or feeds another, and rejects the commands that its phase forbids. */
+import type { Reason } from '../../../base/errors.ts'
+import type { ReplicaState, ReplicaStateChange, SourceChanges } from '../../../generated/keelson/replica.ts'
+import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import {
+  acceptsWrites,
+  hasSource,
+  isCopying,
+  isFeeding,
+  unknownTtlSeconds,
+} from '../../../state/cluster/replica-state.ts'
+import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
+import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
+import type { CommandRequest } from '../member-port.ts'
+import { isDataWrite } from './alarm-check.ts'
+import type { StateMachineHooks } from './hooks.ts'
+import type { StateMachine } from './state-machine.ts'
+
+type ReplicatedState = Pick<StateMachine, 'store' | 'leases' | 'auth' | 'membership'>
+
+/** The result of a `sourceChanges` command. */
+export interface CopyResult {
+  /** Set if a revision does not follow from this cluster's keys. The rest of the command was then not applied. */
+  readonly mismatch: string | undefined
+}
+
+/**
+ * Returns the error if the phase forbids a command. Checking this at apply time puts every write either before or after
+ * a change of phase, even if a member that had not yet seen the change proposed the write.
+ */
+export function checkReplicaPhase(state: ReplicaState, request: CommandRequest): Reason | undefined {
+  if (isDataWrite(request)) return acceptsWrites(state) ? undefined : 'NotPrimary'
+  if (request.case === 'downgradeInfoSet') return request.value.enabled ? 'DowngradeWithRemote' : undefined
+  if (!request.case.startsWith('auth') || request.case === 'authenticate') return undefined
+  if (isFeeding(state)) return state.remoteClusterId === 0n ? undefined : 'AuthChangeWhileFeeding'
+  return acceptsWrites(state) ? undefined : 'AuthChangeOnReplica'
+}
+
+export function applyStateChange(
+  { store, leases, membership }: ReplicatedState,
+  { state, skipRevisions }: ReplicaStateChange,
+): Outcome<undefined> {
+  const before = membership.replica
+  if (state === undefined || state.version !== before.version + 1) return { failed: 'ReplicaStateChanged' }
+  if (membership.protocolLevel < ProtocolLevel.Replica) return { failed: 'NotCapable' }
+  if (membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
+  membership.setReplica(skipRevisions > 0 ? { ...state, promotedRevision: store.revision } : state)
+  if (hasSource(before) && acceptsWrites(state)) {
+    // The source may have renewed any lease since its checkpoint, so every lease restarts with its full TTL.
+    for (const { id, ttlSeconds, remainingTtlSeconds } of leases.list()) {
+      if (ttlSeconds === 0 || remainingTtlSeconds > 0) leases.set(id, ttlSeconds || unknownTtlSeconds)
+    }
+  }
+  if (skipRevisions > 0) store.applySkip(skipRevisions)
+  return { ok: undefined }
+}
+
+export function applySourceChanges(
+  replicated: ReplicatedState,
+  changes: SourceChanges,
+  hooks: Pick<StateMachineHooks, 'onUsersReplaced'>,
+): Outcome<CopyResult> {
+  const { store, leases, auth, membership } = replicated
+  const { stateVersion, events, revokedLeases, compactRevision, contactTimeMs } = changes
+  const state = membership.replica
+  const isOtherState = stateVersion !== 0 && stateVersion !== state.version
+  const isOutOfOrder = events[0] !== undefined && eventKeyValue(events[0]).modRevision !== store.revision + 1
+  if (!isCopying(state) || isOtherState || isOutOfOrder) return { failed: 'ReplicaStateChanged' }
+  for (const { id, ttlSeconds } of changes.leases) leases.set(id, ttlSeconds)
+  for (const event of events) {
+    const { lease } = eventKeyValue(event)
+    if (lease !== 0n && !leases.exists(lease)) leases.set(lease, 0)
+  }
+  return mapOutcome(store.applyEvents(events), (mismatch) => {
+    if (mismatch !== undefined) return { mismatch }
+    for (const id of revokedLeases) if (!leases.hasKeys(id)) leases.revoke(id)
+    // The store rejects a revision that is already compacted, and so a repeated compaction has no effect.
+    if (compactRevision > 0) store.applyCompaction(compactRevision)
+    if (changes.auth !== undefined) hooks.onUsersReplaced(auth.replace(changes.auth))
+    if (contactTimeMs > 0) membership.setReplica({ ...state, contactTimeMs })
+    return { mismatch }
+  })
+}

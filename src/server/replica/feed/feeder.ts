@@ -1,0 +1,169 @@
+/** The leader's work while the cluster feeds a target: accepting the target, sending, and the demotion. */
+import { Scope } from '../../../client/background.ts'
+import {
+  type HashComparison,
+  type ReplicaDemoteRequest,
+  ReplicaPhase,
+  type ReplicaState,
+} from '../../../generated/keelson/replica.ts'
+import { isFeeding } from '../../../state/cluster/replica-state.ts'
+import { HistoryMismatch, ReplicaError } from '../errors.ts'
+import { describeAlarm, newFenceId } from '../follow/fence.ts'
+import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
+import type { LeaderContext } from '../leader-context.ts'
+import type { LocalCluster } from '../local-cluster.ts'
+import { type Pauses, requireSmallLag } from '../pause.ts'
+import { checkEndpoints, requirePrimary } from '../remote/check-remote.ts'
+import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
+import { Sender } from './sender.ts'
+
+/** The change that ends a feed or a guard. */
+export const withoutRemote = { phase: ReplicaPhase.PRIMARY, endpoints: [], remoteClusterId: 0n } as const
+
+export const restoreAdvice =
+  "run 'keelsonctl replica feed', then restore a new etcd from a new snapshot of this cluster"
+
+/** How long a command waits for a connection to the target. */
+const connectMs = 5_000
+
+/**
+ * Checks that the target's history is a prefix of this cluster's, and returns its revision.
+ * @throws HistoryMismatch
+ */
+export async function checkTarget(local: LocalCluster, target: RemoteMember): Promise<number> {
+  const revision = await target.readRevision()
+  await local.linearize()
+  if (revision > local.revision) {
+    throw new HistoryMismatch(`${target.endpoint} is at revision ${revision}, above this cluster's ${local.revision}`)
+  }
+  await checkSameHistory(local, target, revision)
+  if (!isSameAuth(await target.readAuthStatus(), local.member.machine.auth)) {
+    throw new HistoryMismatch(`the users or roles of ${target.endpoint} differ from this cluster's`)
+  }
+  return revision
+}
+
+/**
+ * The checks for a cluster that is not the target yet. They reject the former source, whose leases ran out behind the
+ * fence and would expire as soon as it is lifted.
+ * @throws HistoryMismatch
+ */
+export async function checkNewTarget(local: LocalCluster, target: RemoteMember): Promise<number> {
+  const [alarm] = await target.listAlarms()
+  if (alarm !== undefined) {
+    throw new HistoryMismatch(
+      `${target.endpoint} has the alarm ${describeAlarm(alarm)}, as a fenced former source does`,
+    )
+  }
+  await requirePrimary(target)
+  return checkTarget(local, target)
+}
+
+export class Feeder {
+  readonly #context: LeaderContext
+  /** Set while a connection whose history has been checked is sending. */
+  #sender: Sender | undefined
+
+  constructor(context: LeaderContext) {
+    this.#context = context
+  }
+
+  /** Feeds over one connection, until it fails. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { local, remote, logger } = this.#context
+    await local.linearize()
+    const target = await remote.member()
+    try {
+      const isNew = local.state.remoteClusterId === 0n
+      if (isNew) await checkEndpoints(remote, local.member.clusterId, logger)
+      const sender = new Sender(this.#context, target, await (isNew ? checkNewTarget : checkTarget)(local, target))
+      if (isNew) await this.#accept(sender, signal)
+      await sender.run(signal, () => {
+        this.#sender = sender
+        local.notify()
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!(error instanceof HistoryMismatch)) throw error
+      await this.#stop(error.message)
+    } finally {
+      this.#sender = undefined
+    }
+  }
+
+  /** If the hashes differ, the feed stops. */
+  async verify(signal: AbortSignal): Promise<HashComparison> {
+    const sender = await this.#getSender(signal)
+    const hashes = await this.#compareHashes(sender, signal)
+    if (hashes.hash !== hashes.remoteHash) await this.#stop(describeHashMismatch(hashes))
+    return hashes
+  }
+
+  async demote({ timeoutMs }: ReplicaDemoteRequest, pauses: Pauses, signal: AbortSignal) {
+    const { local } = this.#context
+    const hashes = await this.verify(signal)
+    if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(local.state.stopReason)
+    const sender = await this.#getSender(signal)
+    const { revision } = local
+    await requireSmallLag(local, () => sender.revision >= revision, signal)
+    const from = local.state
+    if (from.phase !== ReplicaPhase.FEEDING) throw new ReplicaError(from.stopReason)
+    const prepare = (_: ReplicaState, scope: AbortSignal) => this.#drain(scope)
+    const begin = { phase: ReplicaPhase.DEMOTING }
+    return { hashes, pauseMs: await pauses.run(from, { begin, prepare, timeoutMs }, signal) }
+  }
+
+  async #drain(signal: AbortSignal): Promise<Partial<ReplicaState>> {
+    const { local, entropy } = this.#context
+    await local.waitUntil(() => this.#sender?.revision === local.revision, { signal })
+    const sender = await this.#getSender(signal)
+    await sender.reconcile(signal)
+    // Every renewal that this cluster acknowledged came before the pause, so this one outlasts them all.
+    await sender.leases.renewAll()
+    sender.leases.checkComplete()
+    const [[alarm], revision] = await Promise.all([sender.target.listAlarms(), checkTarget(local, sender.target)])
+    if (alarm !== undefined) throw new ReplicaError(`the target has the alarm ${describeAlarm(alarm)}`)
+    if (revision !== local.revision)
+      throw new ReplicaError(`the target is at revision ${revision} instead of ${local.revision}`)
+    const source = { fenceId: newFenceId(entropy), fromFlag: false, isSourceLost: false, promotedRevision: 0 }
+    return { phase: ReplicaPhase.FOLLOWING, ...source }
+  }
+
+  /** Compares hashes before the first revision is sent, and then records the target's ID, which freezes users and roles. */
+  async #accept(sender: Sender, signal: AbortSignal): Promise<void> {
+    const { local } = this.#context
+    await sender.leases.load()
+    using scope = new Scope(signal)
+    const hashes = await Promise.race([this.#compareHashes(sender, signal), sender.leases.renewForever(scope.signal)])
+    if (hashes.hash !== hashes.remoteHash) throw new HistoryMismatch(describeHashMismatch(hashes))
+    signal.throwIfAborted()
+    await local.changeState(local.state, { remoteClusterId: sender.target.clusterId })
+    await checkTarget(local, sender.target)
+  }
+
+  #compareHashes(sender: Sender, signal: AbortSignal): Promise<HashComparison> {
+    const { local, remote } = this.#context
+    const align = async (_revision: number, compactRevision: number): Promise<void> => {
+      if (compactRevision > local.compactRevision) {
+        throw new ReplicaError(
+          `the target has compacted to revision ${compactRevision} by itself: turn off its auto-compaction, and compact this cluster to the same revision`,
+        )
+      }
+      await sender.sendCompaction()
+    }
+    return compareHashes(local, remote, align, signal)
+  }
+
+  async #getSender(signal: AbortSignal): Promise<Sender> {
+    const { local, progress } = this.#context
+    await local.waitUntil(() => this.#sender?.target.connection.isReady === true, { signal, timeoutMs: connectMs })
+    if (this.#sender !== undefined) return this.#sender
+    throw new ReplicaError(`the target is not receiving revisions: ${progress.error || 'it is still being checked'}`)
+  }
+
+  async #stop(reason: string): Promise<void> {
+    const { local } = this.#context
+    const stopReason = `the feed stopped: ${reason}. To start again, ${restoreAdvice}`
+    if (isFeeding(local.state)) await local.changeState(local.state, { ...withoutRemote, stopReason })
+  }
+}

@@ -1,0 +1,90 @@
+/** Builds the transaction that makes etcd produce a given revision. */
+import { defined } from '../../../base/assert.ts'
+import {
+  type CompareInit,
+  CompareResult,
+  CompareTarget,
+  type RequestOpInit,
+  type TxnRequestInit,
+} from '../../../generated/etcdserverpb/kv.ts'
+import type { Event } from '../../../state/mvcc/key-value.ts'
+import { HistoryMismatch } from '../errors.ts'
+
+/** etcd's default `--max-txn-ops`. A nested transaction may have only the operations that its ancestors leave. */
+const txnOpsMax = 128
+/** Four levels of 32 stay within that limit, and hold more operations than fit into a request. */
+const fanOut = 32
+
+/**
+ * @param events all changes of one revision
+ * @param isWholeRange true if they delete every key from the first to the last
+ * @throws HistoryMismatch if etcd accepts no transaction with these changes
+ */
+export function buildRevisionTxn(events: readonly Event[], isWholeRange: boolean): TxnRequestInit {
+  const first = defined(events[0], 'a revision has a change')
+  const compare = buildGuard(first)
+  if (isWholeRange) {
+    const value = { key: first.kv.key, rangeEnd: `${events.at(-1)?.kv.key}\0` }
+    return { compare, success: [{ request: { case: 'requestDeleteRange', value } }] }
+  }
+  const groups = splitAtRepeatedKeys(events)
+  const [only] = groups
+  if (only !== undefined && groups.length === 1 && only.length <= txnOpsMax) return { compare, success: only }
+  let level = groups.flatMap(nest)
+  while (level.length > fanOut) level = nest(level)
+  return { compare, success: level }
+}
+
+/** True if the events could be one range deletion: several deletes in ascending key order. */
+export function areAscendingDeletes(events: readonly Event[]): boolean {
+  const isNext = ({ type, kv }: Event, i: number): boolean =>
+    type === 'delete' && kv.key > (events[i - 1]?.kv.key ?? '')
+  return events.length > txnOpsMax && events.every(isNext)
+}
+
+/** Holds only while the first key is as it was before the revision, so that a repeated transaction has no effect. */
+function buildGuard({ type, kv }: Event): CompareInit[] {
+  const { key, version, modRevision } = kv
+  const hasPreviousVersion =
+    type === 'delete'
+      ? { result: CompareResult.GREATER, targetUnion: { case: 'version' as const, value: 0 } }
+      : { result: CompareResult.EQUAL, targetUnion: { case: 'version' as const, value: version - 1 } }
+  return [
+    { key, target: CompareTarget.VERSION, ...hasPreviousVersion },
+    {
+      key,
+      target: CompareTarget.MOD,
+      result: CompareResult.LESS,
+      targetUnion: { case: 'modRevision', value: modRevision },
+    },
+  ]
+}
+
+/** etcd accepts a put and a later delete of the same key only in separate nested transactions. */
+function splitAtRepeatedKeys(events: readonly Event[]): RequestOpInit[][] {
+  const groups: RequestOpInit[][] = [[]]
+  const groupOfKey = new Map<string, number>()
+  for (const { type, kv } of events) {
+    const { key, value, lease, modRevision } = kv
+    const earlierGroup = groupOfKey.get(key)
+    if (earlierGroup !== undefined && type === 'put') {
+      throw new HistoryMismatch(
+        `revision ${modRevision} puts a key that it has already changed, which etcd does not accept`,
+      )
+    }
+    if (earlierGroup === groups.length) groups.push([])
+    groupOfKey.set(key, groups.length)
+    const request =
+      type === 'put'
+        ? { case: 'requestPut' as const, value: { key, value, lease } }
+        : { case: 'requestDeleteRange' as const, value: { key } }
+    groups.at(-1)?.push({ request })
+  }
+  return groups
+}
+
+function nest(ops: readonly RequestOpInit[]): RequestOpInit[] {
+  return Array.from({ length: Math.ceil(ops.length / fanOut) }, (_, i) => ({
+    request: { case: 'requestTxn', value: { success: ops.slice(i * fanOut, (i + 1) * fanOut) } },
+  }))
+}

@@ -1,0 +1,190 @@
+/**
+ * Sends this cluster's revisions to the target over one connection, each as one transaction.
+ *
+ * Only one transaction is in flight, because etcd may reorder concurrent ones. The feed therefore sustains at most one
+ * revision per commit of the target.
+ */
+import { openEnd } from '../../../base/bytes.ts'
+import { Code } from '../../../base/errors.ts'
+import { codeOf } from '../../../client/errors.ts'
+import { KvService } from '../../../generated/etcdserverpb/kv.ts'
+import { splitRevisions } from '../../../state/mvcc/copy-events.ts'
+import { type Event, keyValueBytes } from '../../../state/mvcc/key-value.ts'
+import type { WatchMessage, WatchStream } from '../../../state/mvcc/watch-stream.ts'
+import { HistoryMismatch, hasReason, ReplicaError } from '../errors.ts'
+import type { LeaderContext } from '../leader-context.ts'
+import { surveyIntervalMs } from '../progress.ts'
+import type { RemoteMember } from '../remote/remote-member.ts'
+import { runUntilFailure, SerialQueue } from '../tasks.ts'
+import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
+import { TargetLeases } from './target-leases.ts'
+
+/** Above this, the local watch falls behind and later reads the revisions from the store. */
+const queueBytesMax = 8 * 1024 * 1024
+
+export class Sender {
+  readonly target: RemoteMember
+  readonly leases: TargetLeases
+  readonly #context: LeaderContext
+  /** Revoking a lease or reading the target's revision must not overlap a transaction. */
+  readonly #steps = new SerialQueue()
+  #queue: Event[][] = []
+  #queueBytes = 0
+  #compactedPastQueue = false
+  #targetCompactRevision = 0
+  /** The last revision that the target is known to have. */
+  revision: number
+
+  /** @param revision the target's revision, up to which its history has been checked */
+  constructor(context: LeaderContext, target: RemoteMember, revision: number) {
+    this.#context = context
+    this.target = target
+    this.revision = revision
+    this.leases = new TargetLeases(context.local, target)
+  }
+
+  /**
+   * Sends until the signal aborts or a request fails.
+   * @throws HistoryMismatch if no later attempt can succeed
+   */
+  async run(signal: AbortSignal, onStarted: () => void): Promise<never> {
+    const { local } = this.#context
+    const watch = local.member.keys.openWatch({ send: (message) => this.#onMessage(message) })
+    try {
+      const options = {
+        watchId: 0,
+        prevKv: false,
+        noPut: false,
+        noDelete: false,
+        fragment: false,
+        progressNotify: false,
+      }
+      watch.create({ ...options, key: '\0', rangeEnd: openEnd, startRevision: this.revision + 1 })
+      await this.leases.load()
+      signal.throwIfAborted()
+      onStarted()
+      return await runUntilFailure(signal, [
+        (scope) => this.#sendForever(watch, scope),
+        (scope) => this.leases.renewForever(scope),
+        (scope) => this.#reconcileForever(scope),
+        (scope) => this.#measureLag(scope),
+      ])
+    } finally {
+      watch.close()
+    }
+  }
+
+  /** Sends the leases and the compaction that produce no events, and checks that nobody else has written to the target. */
+  reconcile(signal: AbortSignal): Promise<void> {
+    return this.#steps.run(async () => {
+      signal.throwIfAborted()
+      await this.leases.reconcile(this.revision, signal)
+      await this.sendCompaction()
+      const revision = await this.target.readRevision()
+      this.#context.progress.onContact(revision)
+      // The cause may be an earlier leader's delayed transaction. The next connection compares the histories.
+      if (revision !== this.revision)
+        throw new ReplicaError(`the target is at revision ${revision} instead of ${this.revision}`)
+    })
+  }
+
+  #onMessage({ events, compactRevision }: WatchMessage): boolean {
+    this.#compactedPastQueue ||= compactRevision > 0
+    for (const changes of splitRevisions(events)) this.#queue.push(changes)
+    this.#queueBytes += sizeOf(events)
+    this.#context.local.notify()
+    return this.#queueBytes < queueBytesMax
+  }
+
+  async #sendForever(watch: WatchStream, signal: AbortSignal): Promise<never> {
+    const { local } = this.#context
+    for (;;) {
+      await local.waitUntil(() => this.#queue.length > 0 || this.#compactedPastQueue, { signal })
+      if (this.#queue.length === 0) {
+        throw new HistoryMismatch(`this cluster compacted revision ${this.revision + 1} before the target received it`)
+      }
+      const revisions = this.#queue
+      this.#queue = []
+      for (const changes of revisions) {
+        await this.#steps.run(() => this.#send(changes, signal))
+        this.#queueBytes -= sizeOf(changes)
+      }
+      if (this.#queueBytes < queueBytesMax) watch.drained()
+    }
+  }
+
+  async #send(changes: readonly Event[], signal: AbortSignal): Promise<void> {
+    const { local, progress } = this.#context
+    const revision = this.revision + 1
+    if (changes[0]?.kv.modRevision !== revision) throw new HistoryMismatch(`this cluster skipped revision ${revision}`)
+    for (const { kv } of changes) if (kv.lease !== 0n) await this.leases.prepareAttach(kv.lease)
+    const txn = buildRevisionTxn(changes, areAscendingDeletes(changes) && (await this.#isWholeRange(changes, revision)))
+    signal.throwIfAborted()
+    const response = await this.target.call(KvService.methods.txn, txn).catch((error: unknown) => {
+      const isTooLarge =
+        hasReason(error, 'RequestTooLarge', 'TooManyOps') ||
+        (codeOf(error) === Code.ResourceExhausted && !hasReason(error, 'NoSpace'))
+      if (!isTooLarge) throw error
+      throw new HistoryMismatch(`revision ${revision} exceeds the target's --max-request-bytes or --max-txn-ops`, {
+        cause: error,
+      })
+    })
+    const targetRevision = response.header?.revision ?? 0
+    progress.onContact(targetRevision)
+    if (!response.succeeded && targetRevision >= revision) {
+      throw new ReplicaError(`the target already has a revision ${revision}; comparing it with this cluster's`)
+    }
+    if (!response.succeeded || targetRevision !== revision) {
+      throw new HistoryMismatch(
+        `the target changed before revision ${revision}: a client wrote to it, or a lease expired there`,
+      )
+    }
+    this.revision = revision
+    local.notify()
+  }
+
+  /** A range deletion can remove more keys than a transaction can list. */
+  async #isWholeRange(deletes: readonly Event[], revision: number): Promise<boolean> {
+    const range = { key: deletes[0]?.kv.key ?? '', rangeEnd: `${deletes.at(-1)?.kv.key}\0`, countOnly: true }
+    try {
+      return (await this.#context.local.range({ ...range, revision })).count === 0
+    } catch (error) {
+      if (hasReason(error, 'Compacted')) return false
+      throw error
+    }
+  }
+
+  async sendCompaction(): Promise<void> {
+    const revision = this.#context.local.compactRevision
+    if (revision <= this.#targetCompactRevision || revision > this.revision) return
+    try {
+      await this.target.call(KvService.methods.compact, { revision })
+    } catch (error) {
+      if (!hasReason(error, 'Compacted')) throw error
+    }
+    this.#targetCompactRevision = revision
+  }
+
+  async #reconcileForever(signal: AbortSignal): Promise<never> {
+    for (;;) {
+      await this.reconcile(signal)
+      this.#context.onHealthy()
+      await this.#context.local.sleep(surveyIntervalMs, signal)
+    }
+  }
+
+  async #measureLag(signal: AbortSignal): Promise<never> {
+    const { local, progress } = this.#context
+    for (;;) {
+      const { revision } = local
+      const sampleMs = local.clock.monotonicMs()
+      await local.waitUntil(() => this.revision >= revision, { signal })
+      progress.onReached(sampleMs)
+      await local.sleep(surveyIntervalMs, signal)
+    }
+  }
+}
+
+function sizeOf(events: readonly Event[]): number {
+  return events.reduce((sum, { kv }) => sum + keyValueBytes(kv), 0)
+}

@@ -1,0 +1,128 @@
+/**
+ * Keeps the target's leases alive. An expiry there would delete keys in a revision of its own, so the feed deletes the
+ * keys itself, and revokes a lease only once it is empty.
+ */
+import { hexId } from '../../../base/bytes.ts'
+import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
+import { hasReason, ReplicaError } from '../errors.ts'
+import type { LocalCluster } from '../local-cluster.ts'
+import type { RemoteMember } from '../remote/remote-member.ts'
+import { forEachLimited } from '../tasks.ts'
+
+interface TargetLease {
+  ttlSeconds: number
+  renewAtMs: number
+  /** Set once the lease is gone in this cluster. The target's lease has no keys from this revision on. */
+  emptyFromRevision: number | undefined
+}
+
+const renewalScanMs = 200
+const renewalsPerTtl = 3
+
+export class TargetLeases {
+  readonly #local: LocalCluster
+  readonly #target: RemoteMember
+  readonly #leases = new Map<bigint, TargetLease>()
+
+  constructor(local: LocalCluster, target: RemoteMember) {
+    this.#local = local
+    this.#target = target
+  }
+
+  /** Finds and renews the leases that the target already has. Call it after a linearizable read there. */
+  async load(): Promise<void> {
+    for (const id of await this.#target.listLeases()) this.#track(id)
+    await this.renewAll()
+  }
+
+  async renewForever(signal: AbortSignal): Promise<never> {
+    for (;;) {
+      await this.#local.sleep(renewalScanMs, signal)
+      await this.#renewDue(this.#local.clock.monotonicMs())
+    }
+  }
+
+  renewAll(): Promise<void> {
+    return this.#renewDue(Number.POSITIVE_INFINITY)
+  }
+
+  /** Call before sending a put that attaches a key to the lease. */
+  async prepareAttach(id: bigint): Promise<void> {
+    const lease = this.#leases.get(id)
+    if (lease === undefined) await this.#grant(id)
+    else lease.emptyFromRevision = undefined
+  }
+
+  /** Grants and revokes leases to match this cluster. No transaction may be in flight. */
+  async reconcile(targetRevision: number, signal: AbortSignal): Promise<void> {
+    const { leases } = this.#local.member.machine
+    const toRevoke: bigint[] = []
+    for (const [id, lease] of this.#leases) {
+      if (leases.exists(id)) lease.emptyFromRevision = undefined
+      else lease.emptyFromRevision ??= this.#local.revision
+      if (targetRevision >= (lease.emptyFromRevision ?? Number.POSITIVE_INFINITY)) toRevoke.push(id)
+    }
+    for (const id of this.#findTooShort()) {
+      const { keys } = await this.#target.call(LeaseService.methods.leaseTimeToLive, { id, keys: true })
+      if (keys.length === 0) toRevoke.push(id)
+    }
+    await forEachLimited(toRevoke, signal, (id) => this.#revoke(id))
+    const missing = Array.from(leases.list(), ({ id }) => id).filter((id) => !this.#leases.has(id))
+    await forEachLimited(missing, signal, (id) => this.#grant(id))
+  }
+
+  /** @throws ReplicaError unless each lease of this cluster exists at the target, with at least its TTL */
+  checkComplete(): void {
+    const missing = [...this.#local.member.machine.leases.list()].find(({ id }) => !this.#leases.has(id))
+    const id = missing?.id ?? this.#findTooShort()[0]
+    if (id === undefined) return
+    throw new ReplicaError(`lease ${hexId(id)} is missing at the target, or has a shorter TTL: revoke it, or try again`)
+  }
+
+  /** A client may revoke a lease and grant the same ID again with a longer TTL. */
+  #findTooShort(): bigint[] {
+    const { leases } = this.#local.member.machine
+    return [...this.#leases].flatMap(([id, { ttlSeconds }]) =>
+      ttlSeconds < (leases.get(id)?.ttlSeconds ?? 0) ? [id] : [],
+    )
+  }
+
+  async #grant(id: bigint): Promise<void> {
+    const ttl = this.#local.member.machine.leases.get(id)?.ttlSeconds ?? unknownTtlSeconds
+    const granted = await this.#target.call(LeaseService.methods.leaseGrant, { id, ttl })
+    this.#onRenewed(this.#track(id), granted.ttl)
+  }
+
+  async #revoke(id: bigint): Promise<void> {
+    this.#leases.delete(id)
+    try {
+      await this.#target.call(LeaseService.methods.leaseRevoke, { id })
+    } catch (error) {
+      if (!hasReason(error, 'LeaseNotFound')) throw error
+    }
+  }
+
+  async #renewDue(nowMs: number): Promise<void> {
+    const due = [...this.#leases].filter(([, { renewAtMs }]) => renewAtMs <= nowMs)
+    await Promise.all(
+      due.map(async ([id, lease]) => {
+        const ttlSeconds = await this.#target.renew(id)
+        if (ttlSeconds > 0) this.#onRenewed(lease, ttlSeconds)
+        // The lease has expired. If it had keys, the target's revision shows that.
+        else if (this.#leases.get(id) === lease) this.#leases.delete(id)
+      }),
+    )
+  }
+
+  #track(id: bigint): TargetLease {
+    const lease = { ttlSeconds: 0, renewAtMs: 0, emptyFromRevision: undefined }
+    this.#leases.set(id, lease)
+    return lease
+  }
+
+  #onRenewed(lease: TargetLease, ttlSeconds: number): void {
+    lease.ttlSeconds = ttlSeconds
+    lease.renewAtMs = this.#local.clock.monotonicMs() + (1000 * ttlSeconds) / renewalsPerTtl
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * Loads a new replica's initial state, the base, from a snapshot of the source. Only a snapshot has the key history and
+ * the password hashes.
+ */
+import { hexId } from '../../../base/bytes.ts'
+import { Code } from '../../../base/errors.ts'
+import { formatByteSize } from '../../../base/format-size.ts'
+import { codeOf } from '../../../client/errors.ts'
+import { ReplicaPhase, ReplicaState } from '../../../generated/keelson/replica.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
+import type { Entropy } from '../../../platform/io/entropy.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import { spaceOf } from '../../../storage/engine/keyspace.ts'
+import type { BackupState } from '../../member/start/import-backup.ts'
+import { checkEndpoints } from '../remote/check-remote.ts'
+import type { Network } from '../remote/connection.ts'
+import { RemoteCluster } from '../remote/remote-cluster.ts'
+import { explainRemoteError } from '../remote/remote-member.ts'
+import { newFenceId } from './fence.ts'
+
+export interface BaseOptions {
+  readonly endpoints: readonly string[]
+  /** The ID that the new cluster will have, or 0n if it is random. */
+  readonly ownClusterId: bigint
+  readonly network: Network
+  readonly clock: Clock
+  readonly entropy: Entropy
+  readonly logger: Logger
+}
+
+const progressIntervalMs = 2_000
+
+/** @throws Error that names the source, the problem and the remedy */
+export async function openBase(options: BaseOptions): Promise<BackupState> {
+  try {
+    return await downloadBase(options)
+  } catch (cause) {
+    const problem =
+      codeOf(cause) === Code.Unimplemented
+        ? 'it does not serve snapshots: copy its keys with keelsonctl make-mirror instead'
+        : explainRemoteError(cause)
+    throw new Error(`cannot follow ${options.endpoints.join(',')}: ${problem}`, { cause })
+  }
+}
+
+async function downloadBase(options: BaseOptions): Promise<BackupState> {
+  const { endpoints, ownClusterId, network, clock, entropy, logger } = options
+  using remote = new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock })
+  const errors = await checkEndpoints(remote, ownClusterId, logger)
+  if (errors.length === endpoints.length) throw new Error(errors.join('; '))
+  for (const error of errors) logger.warn('an endpoint of the source is unavailable', { error })
+  const source = await remote.member()
+  logger.info("downloading the source's snapshot", {
+    endpoint: source.endpoint,
+    'source-cluster-id': hexId(source.clusterId),
+  })
+  const logProgress = createProgressLogger(options)
+  let totalBytes = 0
+  const snapshot = await source.connection.readSnapshot({
+    onProgress: (bytes, total) => {
+      totalBytes = total
+      logProgress("downloading the source's snapshot", bytes, total)
+    },
+  })
+  const replica = ReplicaState.create({
+    version: 1,
+    phase: ReplicaPhase.FOLLOWING,
+    endpoints,
+    remoteClusterId: source.clusterId,
+    fenceId: newFenceId(entropy),
+    fromFlag: true,
+    contactTimeMs: clock.wallMs(),
+  })
+  return {
+    replica,
+    revision: () => snapshot.revision(),
+    async *scan(range) {
+      let bytes = 0
+      for await (const rows of snapshot.scan(range)) {
+        bytes += rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
+        // The file's size includes its free pages, so the import finishes below 100%.
+        logProgress("importing the source's snapshot", bytes, totalBytes)
+        // The source's alarms concern its own members.
+        yield rows.filter(({ key }) => spaceOf(key) !== 'alarms')
+      }
+    },
+    [Symbol.asyncDispose]: () => snapshot[Symbol.asyncDispose](),
+  }
+}
+
+function createProgressLogger({ clock, logger }: BaseOptions): (message: string, bytes: number, total: number) => void {
+  let lastMs = clock.monotonicMs()
+  return (message, bytes, total) => {
+    if (clock.monotonicMs() - lastMs < progressIntervalMs) return
+    lastMs = clock.monotonicMs()
+    const percent = Math.min(100, Math.floor((100 * bytes) / total))
+    logger.info(message, { done: formatByteSize(bytes), total: formatByteSize(total), percent })
+  }
+}

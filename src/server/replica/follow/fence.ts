@@ -1,0 +1,106 @@
+/**
+ * The fence is a CORRUPT alarm on the source. It passes through the source's log, and from then on the source rejects
+ * all writes and expires no leases. It survives restarts of the source, and it can be lifted.
+ *
+ * The alarm's member ID identifies one promotion attempt: | random u40, fixed for a replica | attempt u24 |
+ *
+ * Invariants:
+ *  1. A fence is lifted only if the replica's log has recorded that its attempt was aborted.
+ *  2. No two attempts share an ID, so a delayed request to lift one fence cannot lift a later one.
+ *
+ * The cluster ID cannot replace the random part, because replicas that were created with the same flags share it.
+ */
+import { hexId } from '../../../base/bytes.ts'
+import { type AlarmMember, AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
+import { ReplicaPhase, type ReplicaState } from '../../../generated/keelson/replica.ts'
+import type { Entropy } from '../../../platform/io/entropy.ts'
+import { isCopying, isGuarding } from '../../../state/cluster/replica-state.ts'
+import type { LeaderContext } from '../leader-context.ts'
+import { surveyIntervalMs } from '../progress.ts'
+import type { RemoteMember } from '../remote/remote-member.ts'
+
+const attemptBits = 24n
+
+/** The fence ID of a cluster that starts to follow a source, before its first attempt. */
+export function newFenceId(entropy: Entropy): bigint {
+  return BigInt(1 + entropy.below(2 ** 40 - 1)) << attemptBits
+}
+
+export function nextFenceId({ fenceId }: ReplicaState): bigint {
+  return fenceId + 1n
+}
+
+/** True if both IDs belong to one period of following one source. */
+export function isSameReplica(a: bigint, b: bigint): boolean {
+  return a >> attemptBits === b >> attemptBits
+}
+
+export function isOwnFence({ alarm, memberId }: AlarmMember, state: ReplicaState): boolean {
+  return alarm === AlarmType.CORRUPT && isSameReplica(memberId, state.fenceId)
+}
+
+/** Describes the alarms other than this replica's fences. */
+export function describeOtherAlarms(alarms: readonly AlarmMember[], state: ReplicaState): string[] {
+  return alarms.filter((alarm) => !isOwnFence(alarm, state)).map(describeAlarm)
+}
+
+export function describeAlarm({ alarm, memberId }: AlarmMember): string {
+  return `${AlarmTypeName[alarm]} (member ${hexId(memberId)})`
+}
+
+/** Lifts the fences of aborted attempts. An outdated `state` is safe, because an aborted attempt stays aborted. */
+export async function liftAbortedFences(
+  { local, progress, logger }: LeaderContext,
+  source: RemoteMember,
+): Promise<void> {
+  const { state } = local
+  const alarms = await source.listAlarms()
+  progress.remoteAlarms = describeOtherAlarms(alarms, state)
+  if (!isCopying(state) && state.phase !== ReplicaPhase.DIVERGED) return
+  const lastAborted = state.phase === ReplicaPhase.FENCING ? state.fenceId - 1n : state.fenceId
+  for (const alarm of alarms) {
+    if (!isOwnFence(alarm, state) || alarm.memberId > lastAborted) continue
+    await source.setFence(alarm.memberId, false)
+    logger.info('lifted the fence of an aborted promotion', { 'fence-id': hexId(alarm.memberId) })
+  }
+}
+
+/** A diverged replica copies nothing, but an aborted promotion may still have left a fence. */
+export async function liftFencesForever(context: LeaderContext, signal: AbortSignal): Promise<never> {
+  for (;;) {
+    const source = await context.remote.member()
+    await liftAbortedFences(context, source)
+    context.progress.onContact(await source.readRevision())
+    context.onHealthy()
+    await context.local.sleep(surveyIntervalMs, signal)
+  }
+}
+
+/**
+ * Keeps the former source fenced. `etcdctl alarm disarm` lifts every alarm, and a source that was lost at the promotion
+ * comes back without one.
+ */
+export async function guardFence(context: LeaderContext, signal: AbortSignal): Promise<never> {
+  const { local, remote, progress, logger } = context
+  for (;;) {
+    const source = await remote.member()
+    const { fenceId, promotedRevision } = local.state
+    if (!(await source.listAlarms()).some((alarm) => isOwnFence(alarm, local.state))) {
+      // A deposed leader may not know that the guard has ended.
+      await local.linearize()
+      signal.throwIfAborted()
+      if (isGuarding(local.state)) await source.setFence(fenceId, true)
+      logger.warn('the former source had no fence; raised it', { endpoint: source.endpoint })
+    }
+    const revision = await source.readRevision()
+    if (revision > Math.max(promotedRevision, progress.remoteRevision)) {
+      logger.error('the former source has revisions that this cluster does not have', {
+        'promoted-revision': promotedRevision,
+        'source-revision': revision,
+      })
+    }
+    progress.onContact(revision)
+    context.onHealthy()
+    await local.sleep(surveyIntervalMs, signal)
+  }
+}

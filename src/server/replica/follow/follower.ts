@@ -1,0 +1,190 @@
+/** The leader's work while the cluster follows its source: copying, comparing, and the promotion. */
+import { BrokenInvariant } from '../../../base/assert.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { formatByteSize } from '../../../base/format-size.ts'
+import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
+import {
+  type HashComparison,
+  ReplicaPhase,
+  type ReplicaPromoteRequest,
+  type ReplicaState,
+} from '../../../generated/keelson/replica.ts'
+import { isCopying } from '../../../state/cluster/replica-state.ts'
+import { HistoryMismatch, ReplicaError } from '../errors.ts'
+import { compareHashes, describeHashMismatch } from '../history.ts'
+import type { LeaderContext } from '../leader-context.ts'
+import { type Pauses, requireSmallLag } from '../pause.ts'
+import { requirePrimary } from '../remote/check-remote.ts'
+import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
+import { Copier } from './copier.ts'
+import { describeAlarm, describeOtherAlarms, liftAbortedFences, nextFenceId } from './fence.ts'
+import { hasClients, SourceClientCounter } from './source-clients.ts'
+
+/** How long a command waits for a connection to the source. */
+const connectMs = 5_000
+const fenceRetryMs = 20
+
+export class Follower {
+  readonly clients: SourceClientCounter
+  readonly #context: LeaderContext
+  /** Set while a connection whose history has been checked is copying. */
+  #copier: Copier | undefined
+
+  constructor(context: LeaderContext) {
+    this.#context = context
+    this.clients = new SourceClientCounter(context)
+  }
+
+  /** Copies over one connection, until it fails. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { local, remote } = this.#context
+    await local.linearize()
+    const copier = new Copier(this.#context, await remote.member())
+    try {
+      await copier.run(signal, () => {
+        this.#copier = copier
+        local.notify()
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      if (!(error instanceof HistoryMismatch)) throw error
+      await this.#diverge(error.message)
+    } finally {
+      this.#copier = undefined
+    }
+  }
+
+  /** If the hashes differ, the cluster becomes diverged. */
+  async verify(signal: AbortSignal): Promise<HashComparison> {
+    const { local, remote } = this.#context
+    const { survey } = await this.#getCopier(signal)
+    const align = async (revision: number, compactRevision: number): Promise<void> => {
+      await requireSmallLag(local, () => local.revision >= revision, signal, 30_000)
+      await survey.compactTo(compactRevision, signal)
+    }
+    const hashes = await compareHashes(local, remote, align, signal)
+    if (hashes.hash !== hashes.remoteHash) await this.#diverge(describeHashMismatch(hashes))
+    return hashes
+  }
+
+  async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: Pauses, signal: AbortSignal) {
+    const { local, remote, logger } = this.#context
+    const { source, survey } = await this.#getCopier(signal)
+    await requirePrimary(source)
+    await this.#checkSource(source)
+    this.#checkOwnCluster()
+    if (!ignoreClients) await this.#requireNoClients(signal)
+    const hashes = await this.verify(signal)
+    if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(describeHashMismatch(hashes))
+    await survey.copyLeases({ signal, rereadTtls: true })
+    const revision = await source.readRevision()
+    await requireSmallLag(local, () => local.revision >= revision, signal)
+    const from = local.state
+    if (from.phase !== ReplicaPhase.FOLLOWING) throw new ReplicaError(from.stopReason)
+    const begin = { phase: ReplicaPhase.FENCING, fenceId: nextFenceId(from) }
+    const prepare = (paused: ReplicaState, scope: AbortSignal) => this.#fenceUntilDrained(paused, scope)
+    try {
+      return { hashes, pauseMs: await pauses.run(from, { begin, prepare, timeoutMs }, signal) }
+    } catch (error) {
+      signal.throwIfAborted()
+      await remote
+        .member()
+        .then((member) => liftAbortedFences(this.#context, member))
+        .catch((cause: unknown) => logger.warn('cannot lift the fence yet; retrying every second', { error: cause }))
+      throw error
+    }
+  }
+
+  /** Every step can be repeated, so a leader change or a lost connection at the source only delays the promotion. */
+  async #fenceUntilDrained(paused: ReplicaState, signal: AbortSignal): Promise<Partial<ReplicaState>> {
+    const { local, logger } = this.#context
+    for (;;) {
+      const copier = await this.#getCopier(signal)
+      try {
+        return { phase: ReplicaPhase.PRIMARY, promotedRevision: await this.#fenceAndDrain(copier, paused, signal) }
+      } catch (error) {
+        signal.throwIfAborted()
+        if (error instanceof SourceNotReady || error instanceof BrokenInvariant) throw error
+        logger.warn('a step of the promotion failed; repeating it', { error: errorMessage(error) })
+        await local.sleep(fenceRetryMs, signal)
+      }
+    }
+  }
+
+  /** Returns the source's last revision. */
+  async #fenceAndDrain({ source, survey }: Copier, { fenceId }: ReplicaState, signal: AbortSignal): Promise<number> {
+    const { local } = this.#context
+    signal.throwIfAborted()
+    await source.setFence(fenceId, true)
+    const revision = await source.readRevision()
+    await Promise.all([survey.copyLeases({ signal }), survey.copyCompaction(signal)])
+    // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
+    const alarms = await this.#checkSource(source)
+    const isFenced = alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)
+    if (!isFenced || (await source.readRevision()) !== revision || local.revision !== revision) {
+      throw new SourceNotReady(
+        "the source's alarms were disarmed during the promotion: find out by whom, and try again",
+      )
+    }
+    return revision
+  }
+
+  /** Returns the source's alarms, which are all fences of this replica. */
+  async #checkSource(source: RemoteMember) {
+    const { local } = this.#context
+    const [alarms, auth] = await Promise.all([source.listAlarms(), source.readAuthStatus()])
+    const others = describeOtherAlarms(alarms, local.state)
+    if (others.length > 0) {
+      throw new SourceNotReady(
+        `the source has the alarm ${others.join(', ')}. CORRUPT may be the fence of another replica that is now the primary. Otherwise remove the cause and disarm the alarm`,
+      )
+    }
+    if (!isSameAuth(auth, local.member.machine.auth)) {
+      throw new SourceNotReady("the source's users or roles have changed and are not copied yet: try again")
+    }
+    return alarms
+  }
+
+  /** Copying ignores this cluster's alarms and quota, but they would reject the first write after the promotion. */
+  #checkOwnCluster(): void {
+    const { maintenance } = this.#context.local.member
+    const [alarm] = maintenance.alarms()
+    if (alarm !== undefined) {
+      const name = describeAlarm({ ...alarm, alarm: alarm.alarm as AlarmType })
+      throw new ReplicaError(`this cluster has the alarm ${name}: remove the cause and disarm the alarm`)
+    }
+    const { dbSizeInUse, dbSizeQuota } = maintenance.status()
+    if (dbSizeQuota <= 0 || dbSizeInUse < dbSizeQuota) return
+    throw new ReplicaError(
+      `the copy takes ${formatByteSize(dbSizeInUse)}, above this cluster's quota of ${formatByteSize(dbSizeQuota)}: raise --quota-backend-bytes`,
+    )
+  }
+
+  async #requireNoClients(signal: AbortSignal): Promise<void> {
+    const clients = await this.clients.count(signal)
+    const { watchStreams, keepAliveStreams, ranges, errors } = clients
+    if (hasClients(clients)) {
+      throw new ReplicaError(
+        `the source still has clients (watch streams: ${watchStreams}, keep-alive streams: ${keepAliveStreams}, range requests in one second: ${ranges}). They would read old data after the promotion: move them to this cluster, or pass --ignore-clients`,
+      )
+    }
+    if (errors.length === 0) return
+    throw new ReplicaError(`${errors.join('; ')}. Make sure that no client uses the source, and pass --ignore-clients`)
+  }
+
+  async #getCopier(signal: AbortSignal): Promise<Copier> {
+    const { local, progress } = this.#context
+    const isUsable = (): boolean => this.#copier?.source.connection.isReady === true
+    await local.waitUntil(isUsable, { signal, timeoutMs: connectMs })
+    if (this.#copier !== undefined) return this.#copier
+    throw new ReplicaError(`the source is unavailable: ${progress.error || 'still connecting'}`)
+  }
+
+  async #diverge(stopReason: string): Promise<void> {
+    const { local } = this.#context
+    if (isCopying(local.state)) await local.changeState(local.state, { phase: ReplicaPhase.DIVERGED, stopReason })
+  }
+}
+
+/** A condition that repeating the steps of the promotion does not change. */
+class SourceNotReady extends ReplicaError {}

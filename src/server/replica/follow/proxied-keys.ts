@@ -1,0 +1,133 @@
+/**
+ * Serves reads and watches of a diverged replica from its source, so that the clients that have already moved keep
+ * working. Permissions are still checked here.
+ */
+
+import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
+import { KvService } from '../../../generated/etcdserverpb/kv.ts'
+import { FilterType, type WatchRequestInit, type WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
+import { EventType } from '../../../generated/mvccpb/kv.ts'
+import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
+import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
+import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/requests.ts'
+import type { WatchMessage, WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
+import type { WatchRequest } from '../../../state/mvcc/watcher.ts'
+import type { Call, KeysPort } from '../../member/member-port.ts'
+import type { LocalCluster } from '../local-cluster.ts'
+import type { RemoteCluster } from '../remote/remote-cluster.ts'
+import type { WatchStream as SourceWatch } from '../remote/remote-member.ts'
+import { revisionOf, toRangeResult, toTxnResult } from './results.ts'
+import { readFromSource } from './source-calls.ts'
+
+export class ProxiedKeys implements KeysPort {
+  readonly #local: LocalCluster
+  readonly #remote: () => RemoteCluster
+  readonly #onWatchFailed: (error: unknown) => void
+
+  /** @param onWatchFailed must close the clients' streams, so that they reconnect */
+  constructor(local: LocalCluster, remote: () => RemoteCluster, onWatchFailed: (error: unknown) => void) {
+    this.#local = local
+    this.#remote = remote
+    this.#onWatchFailed = onWatchFailed
+  }
+
+  range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
+    const { auth } = this.#local.member
+    const read = async (): Promise<RangeResult> =>
+      toRangeResult(await readFromSource(this.#local, this.#remote(), (member) => member.range(request as never)))
+    return auth.enabled && call !== undefined ? auth.range(call, request, read) : read()
+  }
+
+  readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
+    const { auth } = this.#local.member
+    const read = async (): Promise<TxnResult> =>
+      toTxnResult(
+        await readFromSource(this.#local, this.#remote(), (member) => member.call(KvService.methods.txn, request)),
+      )
+    return auth.enabled ? auth.readTxn(call, request, read) : read()
+  }
+
+  /** etcd 3.5 and 3.6 cannot stream a range, so the result is one chunk. */
+  async *rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult> {
+    yield await this.range(request, call)
+  }
+
+  /** The console explores the local copy, which helps to find out how it differs. */
+  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader {
+    return this.#local.member.keys.survey(call, throwIfCancelled)
+  }
+
+  openWatch(sink: WatchSink): WatchStream {
+    const opening = readFromSource(this.#local, this.#remote(), (member) => member.watch())
+    return new ProxiedWatch(opening, sink, this.#onWatchFailed)
+  }
+}
+
+/** Relays one client's watch stream over a stream of its own. */
+class ProxiedWatch implements WatchStream {
+  readonly #sink: WatchSink
+  #source: SourceWatch | undefined
+  /** Requests that arrived before the source's stream was open. */
+  readonly #unsent: WatchRequestInit[] = []
+  #onDrained: (() => void) | undefined
+  #closed = false
+
+  constructor(opening: Promise<SourceWatch>, sink: WatchSink, onFailed: (error: unknown) => void) {
+    this.#sink = sink
+    this.#relay(opening).catch((error: unknown) => {
+      if (!this.#closed) onFailed(error)
+    })
+  }
+
+  create({ noPut, noDelete, ...request }: WatchRequest): void {
+    const filters = [...(noPut ? [FilterType.NOPUT] : []), ...(noDelete ? [FilterType.NODELETE] : [])]
+    this.#write({ requestUnion: { case: 'createRequest', value: { ...request, filters } } })
+  }
+
+  cancel(watchId: number): void {
+    this.#write({ requestUnion: { case: 'cancelRequest', value: { watchId } } })
+  }
+
+  requestProgress(): void {
+    this.#write({ requestUnion: { case: 'progressRequest', value: {} } })
+  }
+
+  /** The source sends periodic progress notifications itself. */
+  tickProgress(): void {}
+
+  drained(): void {
+    this.#onDrained?.()
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#source?.[Symbol.dispose]()
+    this.drained()
+  }
+
+  #write(request: WatchRequestInit): void {
+    if (this.#source === undefined) this.#unsent.push(request)
+    else if (!this.#closed) this.#source.write(request)
+  }
+
+  async #relay(opening: Promise<SourceWatch>): Promise<void> {
+    using source = await opening
+    this.#source = source
+    for (const request of this.#unsent.splice(0)) this.#write(request)
+    while (!this.#closed) {
+      if (this.#sink.send(toWatchMessage(await source.read())) || this.#closed) continue
+      await new Promise<void>((resolve) => {
+        this.#onDrained = resolve
+      })
+    }
+  }
+}
+
+function toWatchMessage(response: WatchResponse): WatchMessage {
+  const events = response.events.map((event) => ({
+    type: event.type === EventType.DELETE ? ('delete' as const) : ('put' as const),
+    kv: eventKeyValue(event),
+    prevKv: event.prevKv,
+  }))
+  return { ...response, revision: revisionOf(response), events }
+}

@@ -1,0 +1,67 @@
+/**
+ * Renews leases at the source. Followers forward renewals to their leader as usual, so the source sees one keep-alive
+ * stream.
+ */
+import { RequestError } from '../../../base/errors.ts'
+import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import type { ReplicaState } from '../../../generated/keelson/replica.ts'
+import { hasSource, isPaused } from '../../../state/cluster/replica-state.ts'
+import type { LeasesPort } from '../../member/member-port.ts'
+import type { LocalCluster } from '../local-cluster.ts'
+import type { RemoteCluster } from '../remote/remote-cluster.ts'
+import type { RemoteMember } from '../remote/remote-member.ts'
+import { isSameReplica } from './fence.ts'
+import { readFromSource } from './source-calls.ts'
+
+export class SourceLeases {
+  readonly #local: LocalCluster
+  readonly #remote: () => RemoteCluster
+
+  constructor(local: LocalCluster, remote: () => RemoteCluster) {
+    this.#local = local
+    this.#remote = remote
+  }
+
+  /**
+   * A fenced source still renews leases. Its response is passed on only if a ReadIndex afterwards shows that the cluster
+   * still follows: a promotion then comes later, and restarts the lease with its full TTL. Otherwise a deposed leader
+   * would promise time that the promoted cluster does not count.
+   */
+  async renew(id: bigint): Promise<number> {
+    const local = this.#local
+    const { state } = local
+    const ttlSeconds = await this.#callSource((member) => member.renew(id))
+    await local.linearize()
+    if (!followsSameSource(state, local.state)) throw new RequestError('LeaderChanged')
+    return ttlSeconds
+  }
+
+  async timeToLive(id: bigint, withKeys: boolean): ReturnType<LeasesPort['timeToLive']> {
+    const { ttl, grantedTtl, keys } = await this.#callSource((member) =>
+      member.call(LeaseService.methods.leaseTimeToLive, { id, keys: withKeys }),
+    )
+    return ttl < 0 ? undefined : { remainingSeconds: ttl, grantedSeconds: grantedTtl, keys }
+  }
+
+  /** @throws RequestError `LeaderChanged` once the owner of the leases may have changed, which makes the caller retry */
+  async #callSource<T>(call: (member: RemoteMember) => Promise<T>): Promise<T> {
+    const local = this.#local
+    const { state } = local
+    if (!local.member.isLeader) throw new RequestError('NoLeader')
+    if (!hasSource(state)) {
+      // A demotion is in progress, and its last renewal at the target must come after every renewal here.
+      await local.waitBefore(local.newDeadlineMs(), () => !isPaused(local.state))
+      throw new RequestError('LeaderChanged')
+    }
+    const result = await local.whileState(
+      (now) => followsSameSource(state, now) && local.member.isLeader,
+      readFromSource(local, this.#remote(), call),
+    )
+    if (result === undefined) throw new RequestError('LeaderChanged')
+    return result
+  }
+}
+
+function followsSameSource(before: ReplicaState, now: ReplicaState): boolean {
+  return hasSource(now) && isSameReplica(before.fenceId, now.fenceId)
+}

@@ -1,0 +1,49 @@
+/**
+ * Makes reads at a replica linearizable with respect to the source: after its ReadIndex, a read waits until the copy has
+ * the revision that the source had when the read arrived. Reads that arrive during one request for that revision share
+ * the next.
+ */
+import { isCopying } from '../../../state/cluster/replica-state.ts'
+import type { LocalCluster } from '../local-cluster.ts'
+import type { RemoteCluster } from '../remote/remote-cluster.ts'
+import { readFromSource } from './source-calls.ts'
+
+export class SourceReads {
+  readonly #local: LocalCluster
+  readonly #remote: () => RemoteCluster
+  #requestInFlight: Promise<unknown> = Promise.resolve()
+  #nextGroup: Promise<void> | undefined
+
+  constructor(local: LocalCluster, remote: () => RemoteCluster) {
+    this.#local = local
+    this.#remote = remote
+  }
+
+  /** Also resolves once copying ends. After a promotion this cluster has everything, and a diverged one proxies reads. */
+  catchUp(): Promise<void> {
+    this.#nextGroup ??= this.#requestInFlight.then(() => {
+      this.#nextGroup = undefined
+      return this.#catchUpGroup()
+    })
+    return this.#nextGroup
+  }
+
+  async #catchUpGroup(): Promise<void> {
+    const local = this.#local
+    if (!isCopying(local.state)) return
+    const deadlineMs = local.newDeadlineMs()
+    const held = local.revision
+    const request = local.whileState(
+      isCopying,
+      readFromSource(local, this.#remote(), (member) => member.readRevision()),
+    )
+    this.#requestInFlight = Promise.allSettled([request])
+    const revision = await request
+    if (revision === undefined) return
+    // A source that is behind its copy has been restored. The leader will notice, and the copy must not serve the read.
+    await local.waitBefore(
+      deadlineMs,
+      () => !isCopying(local.state) || (revision >= held && local.revision >= revision),
+    )
+  }
+}

@@ -1,0 +1,134 @@
+/** Copies the source's state that produces no watch events: leases, the compact revision, users and roles. */
+import { Role, User } from '../../../generated/authpb/auth.ts'
+import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import type { SourceAuth, SourceChangesInit, SourceLease } from '../../../generated/keelson/replica.ts'
+import { AuthStore } from '../../../state/auth/auth-store.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
+import { spaceRange } from '../../../storage/engine/keyspace.ts'
+import type { BackupState } from '../../member/start/import-backup.ts'
+import type { LeaderContext } from '../leader-context.ts'
+import { surveyIntervalMs } from '../progress.ts'
+import { type AuthStatus, isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
+import { forEachLimited, SerialQueue } from '../tasks.ts'
+import { liftAbortedFences } from './fence.ts'
+
+/** The largest share of the time that listing leases may take, because a long list is expensive for the source. */
+const leaseListShare = 0.1
+const leasesPerEntry = 5_000
+/** How often the time of the last contact is stored, for a later leader to report. */
+const contactIntervalMs = 10_000
+
+export class Survey {
+  readonly #context: LeaderContext
+  readonly #source: RemoteMember
+  /** An older lease list must not be applied after a newer one. */
+  readonly #leaseCopies = new SerialQueue()
+  #nextLeaseListMs = 0
+  /** The auth status for which a snapshot was last downloaded. */
+  #downloadedAuth: AuthStatus | undefined
+
+  constructor(context: LeaderContext, source: RemoteMember) {
+    this.#context = context
+    this.#source = source
+  }
+
+  async repeat(signal: AbortSignal): Promise<never> {
+    const { local, onHealthy } = this.#context
+    for (;;) {
+      await liftAbortedFences(this.#context, this.#source)
+      if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases({ signal })
+      await this.copyCompaction(signal)
+      await this.#copyAuth(signal)
+      const contactTimeMs = local.clock.wallMs()
+      if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
+      onHealthy()
+      await local.sleep(surveyIntervalMs, signal)
+    }
+  }
+
+  /**
+   * Makes this cluster's leases match the source's. If the source is fenced, they match exactly afterwards.
+   * @param options `rereadTtls` also detects a lease that was revoked and granted again with another TTL
+   */
+  copyLeases({ signal, rereadTtls = false }: { signal: AbortSignal; rereadTtls?: boolean }): Promise<void> {
+    const { local } = this.#context
+    const { leases } = local.member.machine
+    return this.#leaseCopies.run(async () => {
+      signal.throwIfAborted()
+      // Only a lease that was known before the list was made can be missing from it because it was revoked.
+      const known = Array.from(leases.list(), ({ id }) => id)
+      const revision = await this.#source.readRevision()
+      const startMs = local.clock.monotonicMs()
+      const listed = await this.#source.listLeases()
+      this.#nextLeaseListMs = startMs + (local.clock.monotonicMs() - startMs) / leaseListShare
+      const changed = await this.#readTtls(
+        rereadTtls ? listed : listed.filter((id) => !leases.get(id)?.ttlSeconds),
+        signal,
+      )
+      await local.waitUntil(() => local.revision >= revision, { signal })
+      const existing = new Set(listed)
+      const revoked = known.filter((id) => !existing.has(id))
+      await this.#copyInChunks(changed, (chunk) => ({ leases: chunk }), signal)
+      await this.#copyInChunks(revoked, (chunk) => ({ revokedLeases: chunk }), signal)
+    })
+  }
+
+  async copyCompaction(signal: AbortSignal): Promise<void> {
+    const { local } = this.#context
+    await this.compactTo(await this.#source.readCompactRevision(local.compactRevision), signal)
+  }
+
+  async compactTo(compactRevision: number, signal: AbortSignal): Promise<void> {
+    const { local } = this.#context
+    await local.waitUntil(() => local.revision >= compactRevision, { signal })
+    if (compactRevision > local.compactRevision) await local.copy({ compactRevision })
+  }
+
+  /** Returns the leases that still exist and whose TTL differs from the copy's. */
+  async #readTtls(ids: readonly bigint[], signal: AbortSignal): Promise<SourceLease[]> {
+    const { leases } = this.#context.local.member.machine
+    const changed: SourceLease[] = []
+    await forEachLimited(ids, signal, async (id) => {
+      const { grantedTtl } = await this.#source.call(LeaseService.methods.leaseTimeToLive, { id })
+      if (grantedTtl > 0 && grantedTtl !== leases.get(id)?.ttlSeconds) changed.push({ id, ttlSeconds: grantedTtl })
+    })
+    return changed
+  }
+
+  async #copyInChunks<T>(items: readonly T[], toChanges: (chunk: T[]) => SourceChangesInit, signal: AbortSignal) {
+    for (let start = 0; start < items.length; start += leasesPerEntry) {
+      signal.throwIfAborted()
+      await this.#context.local.copy(toChanges(items.slice(start, start + leasesPerEntry)))
+    }
+  }
+
+  /** Only a snapshot contains the password hashes. */
+  async #copyAuth(signal: AbortSignal): Promise<void> {
+    const { local, logger } = this.#context
+    const status = await this.#source.readAuthStatus()
+    if (isSameAuth(status, local.member.machine.auth)) return
+    if (this.#downloadedAuth !== undefined && isSameAuth(status, this.#downloadedAuth)) return
+    logger.info('users or roles have changed at the source; downloading a snapshot to copy them')
+    await using snapshot = await this.#source.connection.readSnapshot({ signal })
+    const auth = await readAuth(snapshot)
+    signal.throwIfAborted()
+    await local.copy({ auth })
+    this.#downloadedAuth = status
+  }
+}
+
+async function readAuth(snapshot: BackupState): Promise<SourceAuth> {
+  const store = new AuthStore(new RowCounter())
+  await store.restore(snapshot)
+  const readRows = async (space: 'users' | 'roles'): Promise<Buffer[]> => {
+    const values: Buffer[] = []
+    for await (const rows of snapshot.scan(spaceRange(space))) values.push(...rows.map(({ value }) => value))
+    return values
+  }
+  return {
+    enabled: store.enabled,
+    revision: store.revision,
+    users: (await readRows('users')).map((row) => User.decode(row)),
+    roles: (await readRows('roles')).map((row) => Role.decode(row)),
+  }
+}

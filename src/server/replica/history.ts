@@ -1,0 +1,88 @@
+/** Checks that two clusters have the same history: cheaply for each new connection, and by hash on request. */
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
+import type { HashComparison } from '../../generated/keelson/replica.ts'
+import type { KeyValue } from '../../state/mvcc/key-value.ts'
+import { HistoryMismatch, hasReason, ReplicaError } from './errors.ts'
+import type { LocalCluster } from './local-cluster.ts'
+import type { RemoteCluster } from './remote/remote-cluster.ts'
+import type { RemoteMember } from './remote/remote-member.ts'
+
+/**
+ * Compares the last key that `revision` changed, as of that revision and the one before. The cluster ID and the revision
+ * number are not enough, because a cluster that was restored from a backup keeps both and continues differently.
+ * @throws HistoryMismatch, also if either cluster has compacted `revision`
+ */
+export async function checkSameHistory(local: LocalCluster, remote: RemoteMember, revision: number): Promise<void> {
+  const key = (await local.readLastChangedKey(revision)) ?? '\0'
+  for (const at of revision > 1 ? [revision, revision - 1] : [revision]) {
+    const results = await Promise.allSettled([local.range({ key, revision: at }), remote.range({ key, revision: at })])
+    const [own, other] = results
+    if (own.status === 'fulfilled' && other.status === 'fulfilled') {
+      if (isSameKeyValue(own.value.kvs[0], other.value.kvs[0])) continue
+      throw new HistoryMismatch(`revision ${revision} at ${remote.endpoint} differs from this cluster's`)
+    }
+    for (const result of results) {
+      if (result.status === 'rejected' && !hasReason(result.reason, 'Compacted')) throw result.reason
+    }
+    if (at < revision) return
+    const cluster = own.status === 'rejected' ? 'this cluster' : remote.endpoint
+    throw new HistoryMismatch(`copying must resume at revision ${revision}, but ${cluster} has compacted it`)
+  }
+}
+
+function isSameKeyValue(a: KeyValue | undefined, b: KeyValue | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  const hasSameRevisions = a.modRevision === b.modRevision && a.createRevision === b.createRevision
+  return hasSameRevisions && a.version === b.version && a.lease === b.lease && a.value.equals(b.value)
+}
+
+const hashTimeoutMs = 20 * 60_000
+const hashAttempts = 5
+/** Gives the copy time to repeat a compaction. */
+const hashRetryMs = 300
+
+/**
+ * Compares HashKV at the remote cluster's current revision. etcd applies no writes on a member while it hashes, so a
+ * member other than the leader is used if there is one.
+ * @param align brings the copy to the remote hash's revision and compact revision, as far as it can
+ */
+export async function compareHashes(
+  local: LocalCluster,
+  remote: RemoteCluster,
+  align: (revision: number, compactRevision: number) => Promise<void>,
+  signal: AbortSignal,
+): Promise<HashComparison> {
+  const follower = (await remote.locateMembers()).find((each) => each.endpoint && !each.isLeader && !each.isLearner)
+  using member = await remote.connect(follower?.endpoint ?? (await remote.member()).endpoint)
+  let mismatches = 0
+  for (let attempt = 1; attempt <= hashAttempts; attempt++) {
+    const other = await member.call(MaintenanceService.methods.hashKv, {}, hashTimeoutMs)
+    // etcd 3.5 reports the revision only in the header.
+    const revision = other.hashRevision || (other.header?.revision ?? 0)
+    const compactRevision = Math.max(0, other.compactRevision)
+    await align(revision, compactRevision)
+    const hash = await readOwnHash(local, revision, compactRevision)
+    // A mismatch ends the copy for good, so it has to be seen twice.
+    if (hash === other.hash || (hash !== undefined && ++mismatches === 2)) {
+      return { revision, hash, remoteHash: other.hash }
+    }
+    await local.sleep(hashRetryMs, signal)
+  }
+  throw new ReplicaError('cannot compare hashes, because the clusters kept compacting at different times: try again')
+}
+
+/** Returns undefined unless this cluster has the same compact revision, on which the hash depends. */
+async function readOwnHash(local: LocalCluster, revision: number, compactRevision: number) {
+  try {
+    // For a revision that was compacted, HashKV returns the hash from before that compaction.
+    const own = await local.member.maintenance.hashKv(revision === compactRevision ? 0 : revision)
+    return own.hashRevision === revision && Math.max(0, own.compactRevision) === compactRevision ? own.hash : undefined
+  } catch (error) {
+    if (hasReason(error, 'Compacted')) return undefined
+    throw error
+  }
+}
+
+export function describeHashMismatch({ revision, hash, remoteHash }: HashComparison): string {
+  return `HashKV at revision ${revision} is ${hash} in this cluster, but ${remoteHash} in the other`
+}

@@ -1,0 +1,263 @@
+/**
+ * The replica's work on the leader, for one term: the task that the phase calls for, and the operator's commands.
+ *
+ * Every decision is a change of the replicated state, and every change names the version that it is based on. A deposed
+ * leader may keep running for a while, but it cannot change the state.
+ */
+import { errorMessage } from '../../base/error-message.ts'
+import { RequestError } from '../../base/errors.ts'
+import { abortable, Scope } from '../../client/background.ts'
+import {
+  type ReplicaLeaderRequest,
+  ReplicaPhase,
+  ReplicaPhaseName,
+  type ReplicaPromoteRequest,
+  type ReplicaState,
+  type ReplicaStatusInit,
+  type ReplicaStatusRequest,
+} from '../../generated/keelson/replica.ts'
+import { sleep } from '../../platform/io/clock.ts'
+import type { Entropy } from '../../platform/io/entropy.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
+import { hasRemote, hasSource, isCopying, isFeeding, isGuarding } from '../../state/cluster/replica-state.ts'
+import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
+import { checkNewTarget, Feeder, restoreAdvice, withoutRemote } from './feed/feeder.ts'
+import { guardFence, liftFencesForever } from './follow/fence.ts'
+import { Follower } from './follow/follower.ts'
+import { promoteWithoutSource } from './follow/source-lost.ts'
+import type { LeaderContext } from './leader-context.ts'
+import type { LocalCluster } from './local-cluster.ts'
+import { Pauses } from './pause.ts'
+import { Progress } from './progress.ts'
+import { checkEndpoints } from './remote/check-remote.ts'
+import type { RemoteCluster } from './remote/remote-cluster.ts'
+import { explainRemoteError } from './remote/remote-member.ts'
+import { supervise } from './supervisor.ts'
+
+export type LeaderRequest = NonNullable<ReplicaLeaderRequest['request']>
+
+export interface LeaderOptions {
+  readonly local: LocalCluster
+  /** Returns the remote cluster of the current state. */
+  readonly remote: () => RemoteCluster
+  /** Returns a cluster that is not in the state yet. The caller disposes of it. */
+  readonly openRemote: (endpoints: readonly string[]) => RemoteCluster
+  readonly logger: Logger
+  readonly entropy: Entropy
+  readonly onFatal: (error: unknown) => void
+}
+
+/** The task for one kind of phase and one remote cluster. */
+interface Task {
+  readonly kind: TaskKind
+  readonly context: LeaderContext
+  readonly scope: Scope
+  readonly follower: Follower
+  readonly feeder: Feeder
+}
+
+type TaskKind = 'follow' | 'feed' | 'guard' | 'proxy'
+
+const clientCountIntervalMs = 15_000
+
+export class ReplicaLeader implements Disposable {
+  readonly #options: LeaderOptions
+  readonly #term = new Scope()
+  readonly #pauses: Pauses
+  #task: Task | undefined
+  /** The name of the command in progress. */
+  #command: string | undefined
+
+  constructor(options: LeaderOptions) {
+    const { local, logger } = options
+    this.#options = options
+    this.#pauses = new Pauses(local)
+    const { signal } = this.#term
+    const onFailure = (error: unknown): void => logger.warn('failed to end a pause of writes; retrying', { error })
+    supervise(local.clock, signal, () => this.#pauses.abortUnowned(signal), onFailure).catch(options.onFatal)
+  }
+
+  [Symbol.dispose](): void {
+    this.#term.abort(new RequestError('LeaderChanged'))
+  }
+
+  /** Starts and stops tasks to match the state. */
+  onStateChange(): void {
+    const { local, remote } = this.#options
+    const kind = findTaskKind(local.state)
+    if (this.#task?.kind === kind && (kind === undefined || this.#task?.context.remote === remote())) return
+    this.#task?.scope.abort(new RequestError('ReplicaStateChanged'))
+    this.#task = kind && this.#startTask(kind)
+  }
+
+  /** The part of the status that only the leader knows. */
+  status(): ReplicaStatusInit {
+    if (this.#task === undefined) return {}
+    const { kind, context, follower } = this.#task
+    const { remoteRevision, lagMs, error, remoteAlarms } = context.progress
+    const contactTimeMs = Math.max(context.progress.contactTimeMs, context.local.state.contactTimeMs)
+    const isCopyExpected = kind === 'follow' || (kind === 'feed' && context.local.state.remoteClusterId !== 0n)
+    const clients = follower.clients.latest
+    return { remoteRevision, lagMs: isCopyExpected ? lagMs : 0, contactTimeMs, error, remoteAlarms, clients }
+  }
+
+  /** Returns the results that belong in the response, in addition to the status. */
+  async handle(request: LeaderRequest): Promise<ReplicaStatusInit> {
+    const { signal } = this.#term
+    await abortable(this.#options.local.linearize(), signal)
+    if (request.case === 'status') return abortable(this.#readStatus(request.value), signal)
+    if (this.#command !== undefined) throw new ReplicaError(`'replica ${this.#command}' is still running: wait for it`)
+    this.#command = request.case
+    try {
+      return await abortable(this.#runCommand(request), signal)
+    } finally {
+      this.#command = undefined
+    }
+  }
+
+  async #readStatus({ verify, countClients }: ReplicaStatusRequest): Promise<ReplicaStatusInit> {
+    const task = this.#task
+    const { signal } = this.#term
+    if (countClients && task?.kind === 'follow' && task.context.progress.error === '') await this.#countClients(task)
+    if (!verify || task?.kind === 'proxy') return {}
+    if (task?.kind === 'follow') return { hashes: await task.follower.verify(signal) }
+    if (task?.kind === 'feed') return { hashes: await task.feeder.verify(signal) }
+    throw new ReplicaError('--verify needs a source or a target to compare with, but this cluster is primary')
+  }
+
+  async #runCommand(request: Exclude<LeaderRequest, { readonly case: 'status' }>): Promise<ReplicaStatusInit> {
+    const { local } = this.#options
+    const { state } = local
+    const task = this.#task
+    switch (request.case) {
+      case 'promote':
+        if (task === undefined || !hasSource(state))
+          throw wrongPhase('promote', state, 'only a replica can be promoted')
+        return this.#promote(task, request.value)
+      case 'feed':
+        if (state.phase !== ReplicaPhase.PRIMARY) {
+          throw wrongPhase('feed', state, `run 'keelsonctl replica ${isFeeding(state) ? 'forget' : 'promote'}' first`)
+        }
+        await this.#startFeed(state, request.value.endpoints)
+        return {}
+      case 'demote':
+        if (task?.kind !== 'feed')
+          throw wrongPhase(
+            'demote',
+            state,
+            "only a cluster that feeds another can be demoted: see 'keelsonctl replica feed'",
+          )
+        return task.feeder.demote(request.value, this.#pauses, this.#term.signal)
+      case 'forget':
+        if (hasSource(state)) throw wrongPhase('forget', state, 'a replica needs its source until it is promoted')
+        if (hasRemote(state) || state.stopReason !== '')
+          await local.changeState(state, { ...withoutRemote, stopReason: '' })
+        return {}
+    }
+  }
+
+  async #promote({ kind, context, follower }: Task, request: ReplicaPromoteRequest): Promise<ReplicaStatusInit> {
+    const { signal } = this.#term
+    if (request.sourceLost) {
+      await promoteWithoutSource(context, signal)
+      return {}
+    }
+    if (kind === 'follow') return follower.promote(request, this.#pauses, signal)
+    throw wrongPhase('promote', context.local.state, 'rebuild it from empty data directories')
+  }
+
+  /** The target normally does not exist yet. If it does, a wrong one is rejected before anything changes. */
+  async #startFeed(state: ReplicaState, endpoints: readonly string[]): Promise<void> {
+    const { local, logger, openRemote } = this.#options
+    const { member } = local
+    if (member.machine.membership.protocolLevel < ProtocolLevel.Replica) {
+      throw new ReplicaError('not all members run a release that can feed another cluster: finish the upgrade first')
+    }
+    using remote = openRemote(endpoints)
+    try {
+      const errors = await checkEndpoints(remote, member.clusterId, logger)
+      if (errors.length < endpoints.length) await checkNewTarget(local, await remote.member())
+    } catch (error) {
+      if (!(error instanceof HistoryMismatch)) throw error
+      throw new ReplicaError(`${error.message}: stop that cluster, ${restoreAdvice}`, { cause: error })
+    }
+    await local.changeState(state, {
+      phase: ReplicaPhase.FEEDING,
+      endpoints,
+      remoteClusterId: 0n,
+      fromFlag: false,
+      stopReason: '',
+    })
+  }
+
+  #startTask(kind: TaskKind): Task {
+    const { local, remote, logger, entropy, onFatal } = this.#options
+    const scope = new Scope(this.#term.signal)
+    const progress = new Progress(local.clock)
+    const onHealthy = (): void => {
+      if (progress.error !== '') logger.info('the remote cluster is available')
+      progress.error = ''
+    }
+    const onFailure = (error: unknown): void => {
+      const message = explainRemoteError(error)
+      // Messages about unreachable endpoints vary from one attempt to the next.
+      if (progress.error === '' || (message !== progress.error && !(error instanceof NotSent))) {
+        logger.warn(`cannot ${taskDescriptions[kind]}; retrying`, { error: message })
+      }
+      progress.error = message
+    }
+    const context = { local, remote: remote(), progress, logger, entropy, onHealthy }
+    const task = { kind, context, scope, follower: new Follower(context), feeder: new Feeder(context) }
+    supervise(local.clock, scope.signal, () => this.#runTask(task), onFailure).catch(onFatal)
+    if (kind === 'follow') this.#countClientsPeriodically(task).catch(onFatal)
+    return task
+  }
+
+  async #runTask({ kind, context, scope: { signal }, follower, feeder }: Task): Promise<void> {
+    // A new cluster agrees on its protocol level only after its first election.
+    while (context.local.member.machine.membership.protocolLevel < ProtocolLevel.Replica)
+      await context.local.sleep(50, signal)
+    if (kind === 'follow') await follower.run(signal)
+    else if (kind === 'feed') await feeder.run(signal)
+    else if (kind === 'guard') await guardFence(context, signal)
+    else await liftFencesForever(context, signal)
+  }
+
+  async #countClientsPeriodically(task: Task): Promise<void> {
+    const { signal } = task.scope
+    while (!signal.aborted) {
+      await this.#countClients(task)
+      await sleep(task.context.local.clock, clientCountIntervalMs, signal)
+    }
+  }
+
+  /** A failure becomes part of the count. */
+  async #countClients({ follower: { clients }, scope }: Task): Promise<void> {
+    try {
+      await clients.count(scope.signal)
+    } catch (error) {
+      clients.latest = { watchStreams: 0, keepAliveStreams: 0, ranges: 0, errors: [errorMessage(error)] }
+    }
+  }
+}
+
+const taskDescriptions: Readonly<Record<TaskKind, string>> = {
+  follow: 'copy from the source',
+  feed: 'feed the target',
+  guard: "check the former source's fence",
+  proxy: 'reach the source',
+}
+
+function findTaskKind(state: ReplicaState): TaskKind | undefined {
+  if (isCopying(state)) return 'follow'
+  if (isFeeding(state)) return 'feed'
+  if (isGuarding(state)) return 'guard'
+  return hasRemote(state) ? 'proxy' : undefined
+}
+
+function wrongPhase(command: string, { phase }: ReplicaState, remedy: string): ReplicaError {
+  return new ReplicaError(
+    `cannot ${command}, because this cluster is ${ReplicaPhaseName[phase]?.toLowerCase()}: ${remedy}`,
+  )
+}

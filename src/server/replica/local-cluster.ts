@@ -1,0 +1,157 @@
+/** This cluster as the replica's tasks use it: its state, its log, and waiting for either to change. */
+import { RequestError } from '../../base/errors.ts'
+import { Scope } from '../../client/background.ts'
+import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
+import { type ReplicaState, SourceChanges, type SourceChangesInit } from '../../generated/keelson/replica.ts'
+import { type Clock, sleep } from '../../platform/io/clock.ts'
+import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import type { RangeResult } from '../../state/mvcc/requests.ts'
+import { decodeRow } from '../../state/mvcc/row.ts'
+import { revisionRange } from '../../storage/engine/keyspace.ts'
+import type { Finish } from '../member/loop/proposals.ts'
+import type { Member } from '../member/member.ts'
+import type { CommandRequest } from '../member/member-port.ts'
+import type { CopyResult } from '../member/state/replica-commands.ts'
+
+export interface WaitOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly timeoutMs?: number | undefined
+}
+
+interface Waiter {
+  readonly isDone: () => boolean
+  readonly settle: (error: unknown) => void
+}
+
+export class LocalCluster {
+  readonly member: Member
+  readonly clock: Clock
+  readonly #waiters = new Set<Waiter>()
+  #stopped = false
+
+  constructor(member: Member, clock: Clock) {
+    this.member = member
+    this.clock = clock
+  }
+
+  get state(): ReplicaState {
+    return this.member.machine.membership.replica
+  }
+
+  get revision(): number {
+    return this.member.machine.store.revision
+  }
+
+  /** 0 if the store was never compacted. */
+  get compactRevision(): number {
+    return Math.max(0, this.member.machine.store.compactRevision)
+  }
+
+  /** Reevaluates the conditions of all waiters. */
+  notify(): void {
+    for (const waiter of this.#waiters) if (waiter.isDone()) waiter.settle(undefined)
+  }
+
+  stop(): void {
+    this.#stopped = true
+    for (const waiter of this.#waiters) waiter.settle(new RequestError('Stopped'))
+  }
+
+  /**
+   * Waits for a condition that is checked on each `notify`.
+   * @returns false after the timeout
+   * @throws the signal's reason, or RequestError `Stopped`
+   */
+  async waitUntil(isDone: () => boolean, { signal, timeoutMs }: WaitOptions = {}): Promise<boolean> {
+    signal?.throwIfAborted()
+    if (this.#stopped) throw new RequestError('Stopped')
+    if (isDone()) return true
+    return new Promise((resolve, reject) => {
+      const settle = (error: unknown, isInTime = true): void => {
+        this.#waiters.delete(waiter)
+        timer?.cancel()
+        signal?.removeEventListener('abort', onAbort)
+        if (error === undefined) resolve(isInTime)
+        else reject(error)
+      }
+      const waiter = { isDone, settle }
+      const onAbort = (): void => settle(signal?.reason)
+      const timer = timeoutMs === undefined ? undefined : this.clock.setTimer(timeoutMs, () => settle(undefined, false))
+      signal?.addEventListener('abort', onAbort)
+      this.#waiters.add(waiter)
+    })
+  }
+
+  /** Like `waitUntil`, for a client's request. @throws RequestError `Timeout` at the deadline */
+  async waitBefore(deadlineMs: number, isDone: () => boolean): Promise<void> {
+    const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs())
+    if (!(await this.waitUntil(isDone, { timeoutMs }))) throw new RequestError('Timeout')
+  }
+
+  /** Resolves with the result of `work`, or with undefined as soon as the state no longer satisfies `isRelevant`. */
+  async whileState<T>(isRelevant: (state: ReplicaState) => boolean, work: Promise<T>): Promise<T | undefined> {
+    using scope = new Scope()
+    const changed = this.waitUntil(() => !isRelevant(this.state), scope).then(() => undefined)
+    return await Promise.race([work, changed])
+  }
+
+  /** @throws the signal's reason */
+  async sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    await sleep(this.clock, ms, signal)
+    signal?.throwIfAborted()
+  }
+
+  /** The deadline of a client's request that starts now. */
+  newDeadlineMs(): number {
+    return this.clock.monotonicMs() + this.member.limits.requestTimeoutMs
+  }
+
+  /** A ReadIndex: resolves once everything that was committed before the call is applied here. */
+  linearize(): Promise<void> {
+    return this.member.confirmLeader()
+  }
+
+  propose(request: CommandRequest, caller?: Caller, span?: Span): Promise<unknown> {
+    return toPromise((finish) => this.member.consensus.propose(request, finish, caller, span))
+  }
+
+  /**
+   * Commits a change of the state `from`. Only the leader may call it.
+   * @throws RequestError `ReplicaStateChanged` if another change came first. After other errors, the change may still
+   * take effect.
+   */
+  async changeState(from: ReplicaState, change: Partial<ReplicaState>, skipRevisions = 0): Promise<ReplicaState> {
+    const state = { ...from, ...change, version: from.version + 1 }
+    await this.#proposeAsLeader({ case: 'replicaStateChange', value: { state, skipRevisions } })
+    return state
+  }
+
+  /** Commits changes from the source. Only the leader may call it. */
+  async copy(changes: SourceChangesInit): Promise<CopyResult> {
+    return (await this.#proposeAsLeader({ case: 'sourceChanges', value: SourceChanges.create(changes) })) as CopyResult
+  }
+
+  /** Unlike a client's write, this is not limited by `--max-request-bytes`, and a later leader never resends it. */
+  #proposeAsLeader(request: CommandRequest): Promise<unknown> {
+    return toPromise((finish) => this.member.consensus.proposer.proposeInTerm(request, finish))
+  }
+
+  /** @throws RequestError Compacted */
+  async range(request: Partial<RangeRequest>): Promise<RangeResult> {
+    return this.member.machine.store.range(RangeRequest.create(request))
+  }
+
+  /** Returns the last key that `revision` changed, or undefined if the revision has no rows. */
+  async readLastChangedKey(revision: number): Promise<string | undefined> {
+    const { machine } = this.member
+    await machine.drain()
+    const scan = { ...revisionRange(revision, revision + 1), reverse: true, chunkEntries: 1 }
+    for await (const [row] of machine.engine.scan(scan)) return row && decodeRow(row.value).key
+    return undefined
+  }
+}
+
+function toPromise(start: (finish: Finish) => void): Promise<unknown> {
+  return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result))))
+}

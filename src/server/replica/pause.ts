@@ -1,0 +1,107 @@
+/**
+ * Runs the part of a promotion or a demotion during which writes wait.
+ *
+ * A pause starts with one log entry and ends with one: either the commit or the abort. Both are based on the version
+ * that the first entry created, so exactly one of them takes effect. A pause that no running command owns, because the
+ * command failed or an earlier leader started it, is aborted.
+ */
+import { errorMessage } from '../../base/error-message.ts'
+import { abortable, Scope } from '../../client/background.ts'
+import { ReplicaPhase, type ReplicaState } from '../../generated/keelson/replica.ts'
+import { isPaused } from '../../state/cluster/replica-state.ts'
+import { ReplicaError } from './errors.ts'
+import type { LocalCluster } from './local-cluster.ts'
+
+export interface PauseSteps {
+  /** The change that starts the pause. */
+  readonly begin: Partial<ReplicaState>
+  /** Prepares the commit, and returns its change. */
+  readonly prepare: (paused: ReplicaState, signal: AbortSignal) => Promise<Partial<ReplicaState>>
+  /** 0 means the default. */
+  readonly timeoutMs: number
+}
+
+/** Below the request timeout, so that waiting writes survive an abort. */
+const defaultTimeoutMs = 5_000
+
+/**
+ * Writes wait until the copy has caught up, so a pause starts only if that takes a short time.
+ * @throws ReplicaError unless the copy catches up within `limitMs`
+ */
+export async function requireSmallLag(
+  local: LocalCluster,
+  hasCaughtUp: () => boolean,
+  signal: AbortSignal,
+  limitMs = 1_000,
+): Promise<void> {
+  if (await local.waitUntil(hasCaughtUp, { signal, timeoutMs: limitMs })) return
+  throw new ReplicaError(
+    `the copy is more than ${limitMs / 1000} s behind: wait until it has caught up, or reduce the write rate`,
+  )
+}
+
+export class Pauses {
+  readonly #local: LocalCluster
+  /** The state version of the pause that a running command owns. */
+  #ownedVersion: number | undefined
+  #failure: { readonly version: number; readonly reason: string } | undefined
+
+  constructor(local: LocalCluster) {
+    this.#local = local
+  }
+
+  /**
+   * Resolves with the length of the pause in milliseconds once it is committed.
+   * @throws ReplicaError once it is aborted; the signal's reason if the outcome is unknown
+   */
+  async run(from: ReplicaState, { begin, prepare, timeoutMs }: PauseSteps, signal: AbortSignal): Promise<number> {
+    const local = this.#local
+    const version = from.version + 1
+    const limitMs = timeoutMs || defaultTimeoutMs
+    const startMs = local.clock.monotonicMs()
+    using scope = new Scope(signal)
+    const timeout = new ReplicaError(`it did not finish within ${limitMs} ms: try again, or raise --timeout`)
+    const timer = local.clock.setTimer(limitMs, () => scope.abort(timeout))
+    const steps = async (): Promise<void> => {
+      const paused = await local.changeState(from, { ...begin, stopReason: '' })
+      scope.signal.throwIfAborted()
+      const commit = await prepare(paused, scope.signal)
+      scope.signal.throwIfAborted()
+      await local.changeState(paused, commit)
+    }
+    this.#ownedVersion = version
+    try {
+      signal.throwIfAborted()
+      await abortable(steps(), scope.signal)
+    } catch (cause) {
+      this.#failure = { version, reason: errorMessage(cause) }
+      this.#ownedVersion = undefined
+      local.notify()
+      // The commit may have been proposed already. Then the log decides.
+      await local.waitUntil(() => local.state.version !== version, { signal })
+      const isCommitted = local.state.version === version + 1 && local.state.stopReason === ''
+      if (!isCommitted) throw new ReplicaError(describeAbort(begin.phase, errorMessage(cause)), { cause })
+    } finally {
+      timer.cancel()
+      this.#ownedVersion = undefined
+    }
+    return Math.round(local.clock.monotonicMs() - startMs)
+  }
+
+  /** Aborts each pause that has no owner. */
+  async abortUnowned(signal: AbortSignal): Promise<never> {
+    const local = this.#local
+    for (;;) {
+      await local.waitUntil(() => isPaused(local.state) && local.state.version !== this.#ownedVersion, { signal })
+      const { state } = local
+      if (!isPaused(state)) continue
+      const reason = this.#failure?.version === state.version ? this.#failure.reason : 'the leader changed'
+      const phase = state.phase === ReplicaPhase.FENCING ? ReplicaPhase.FOLLOWING : ReplicaPhase.FEEDING
+      await local.changeState(state, { phase, stopReason: describeAbort(state.phase, reason) })
+    }
+  }
+}
+
+function describeAbort(phase: ReplicaPhase | undefined, reason: string): string {
+  return `the ${phase === ReplicaPhase.FENCING ? 'promotion' : 'demotion'} was aborted: ${reason}`
+}

@@ -1,0 +1,129 @@
+/** Chooses the member of the remote cluster that requests go to, and finds the addresses of all its members. */
+import { hexId } from '../../../base/bytes.ts'
+import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
+import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
+import { NotSent } from '../errors.ts'
+import type { Network } from './connection.ts'
+import { explainRemoteError, type OwnStreams, RemoteMember } from './remote-member.ts'
+
+export interface RemoteClusterOptions {
+  readonly endpoints: readonly string[]
+  /** The ID that the cluster must have, or 0n for any. */
+  readonly clusterId: () => bigint
+  readonly network: Network
+  readonly clock: Clock
+}
+
+export interface MemberAddress {
+  readonly id: bigint
+  readonly name: string
+  /** Undefined if no URL leads to this member. */
+  readonly endpoint: string | undefined
+  readonly isLeader: boolean
+  readonly isLearner: boolean
+}
+
+/** After all endpoints have failed, requests fail for this long without another attempt. */
+const failureCacheMs = 100
+
+export class RemoteCluster implements Disposable {
+  readonly endpoints: readonly string[]
+  readonly network: Network
+  readonly ownStreams: OwnStreams = { watches: 0, keepAlives: 0, keepAlivesStarted: 0 }
+  readonly #options: RemoteClusterOptions
+  #current: RemoteMember | undefined
+  #choosing: Promise<RemoteMember> | undefined
+  #failure: { readonly error: NotSent; readonly untilMs: number } | undefined
+  #closed = false
+
+  constructor(options: RemoteClusterOptions) {
+    this.#options = options
+    this.endpoints = options.endpoints
+    this.network = options.network
+  }
+
+  [Symbol.dispose](): void {
+    this.#closed = true
+    this.#current?.[Symbol.dispose]()
+  }
+
+  /**
+   * Returns the shared member, which belongs to the expected cluster and had a quorum when it was chosen.
+   * @throws NotSent with the failure of each endpoint
+   */
+  async member(): Promise<RemoteMember> {
+    if (this.#current?.connection.isReady) return this.#current
+    const failure = this.#failure
+    if (failure !== undefined && this.#options.clock.monotonicMs() < failure.untilMs) throw failure.error
+    this.#choosing ??= this.#choose().finally(() => {
+      this.#choosing = undefined
+    })
+    return this.#choosing
+  }
+
+  /**
+   * Opens a separate connection to one endpoint, and checks it with a linearizable read. The caller disposes of it.
+   * @throws NotSent
+   */
+  async connect(endpoint: string): Promise<RemoteMember> {
+    const member = new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams)
+    try {
+      await member.readRevision()
+      const expected = this.#options.clusterId()
+      if (expected !== 0n && member.clusterId !== expected) {
+        throw new Error(`it belongs to cluster ${hexId(member.clusterId)} instead of ${hexId(expected)}`)
+      }
+      if (this.#closed) throw new Error('the connection is no longer needed')
+      return member
+    } catch (cause) {
+      member[Symbol.dispose]()
+      throw new NotSent(`${endpoint}: ${explainRemoteError(cause)}`, { cause })
+    }
+  }
+
+  /**
+   * Finds a working URL for each started member. Advertised URLs are preferred, because a given endpoint may be a load
+   * balancer. Given endpoints are needed where the advertised URLs are private to the remote cluster's network.
+   */
+  async locateMembers(): Promise<MemberAddress[]> {
+    const shared = await this.member()
+    const { members } = await shared.call(ClusterService.methods.memberList, {})
+    const urls = [...new Set([...members.flatMap(({ clientUrls }) => clientUrls), ...this.endpoints])]
+    const results = await Promise.allSettled(urls.map((url) => this.#identify(url)))
+    const found = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+    return members
+      .filter(({ clientUrls }) => clientUrls.length > 0)
+      .map(({ id, name, isLearner }) => {
+        const own = found.find(({ header }) => header?.clusterId === shared.clusterId && header.memberId === id)
+        return { id, name, isLearner, endpoint: own?.endpoint, isLeader: own?.leader === id }
+      })
+  }
+
+  async #identify(endpoint: string) {
+    using member = new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams)
+    return { endpoint, ...(await member.call(MaintenanceService.methods.status, {})) }
+  }
+
+  /** Tries all endpoints at once, and keeps the first that works. */
+  async #choose(): Promise<RemoteMember> {
+    this.#current?.[Symbol.dispose]()
+    let chosen: RemoteMember | undefined
+    const attempts = this.endpoints.map(async (endpoint) => {
+      const member = await this.connect(endpoint)
+      chosen ??= member
+      if (member !== chosen) member[Symbol.dispose]()
+      return chosen
+    })
+    try {
+      this.#current = await Promise.any(attempts)
+      if (this.#closed) this.#current[Symbol.dispose]()
+      return this.#current
+    } catch (cause) {
+      const errors: unknown[] = cause instanceof AggregateError ? cause.errors : [cause]
+      const error = new NotSent(errors.map(explainRemoteError).join('; '), { cause })
+      this.#failure = { error, untilMs: this.#options.clock.monotonicMs() + failureCacheMs }
+      throw error
+    }
+  }
+}

@@ -1,0 +1,187 @@
+/**
+ * The requests that a replica sends to one member of the remote cluster.
+ *
+ * Reads are sent as transactions and never as `Range`, so that the source's count of `Range` calls shows only its other
+ * clients.
+ */
+import { hexId } from '../../../base/bytes.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { isTransient } from '../../../client/errors.ts'
+import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
+import { KvService, type RangeRequestInit, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import {
+  AlarmAction,
+  type AlarmMember,
+  AlarmType,
+  MaintenanceService,
+} from '../../../generated/etcdserverpb/maintenance.ts'
+import { type WatchCreateRequestInit, WatchService } from '../../../generated/etcdserverpb/watch.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
+import { hasReason, NotSent, ReplicaError } from '../errors.ts'
+import type { Connection, Stream } from './connection.ts'
+import { KeepAliveStream } from './keep-alive-stream.ts'
+
+export type WatchStream = Stream<typeof WatchService.methods.watch>
+
+/** The streams that this member has opened at the remote cluster, which do not count as the source's clients. */
+export interface OwnStreams {
+  watches: number
+  keepAlives: number
+  keepAlivesStarted: number
+}
+
+/** As long as etcd's own request timeout with its default settings. */
+const callTimeoutMs = 7_000
+/** Any key will do for reading the revision. */
+const probeKey = '\0'
+
+export class RemoteMember implements Disposable {
+  readonly endpoint: string
+  readonly connection: Connection
+  readonly #ownStreams: OwnStreams
+  #keepAlive: KeepAliveStream | undefined
+  /** Known after `readRevision`. */
+  clusterId = 0n
+  memberId = 0n
+
+  constructor(endpoint: string, connection: Connection, ownStreams: OwnStreams) {
+    this.endpoint = endpoint
+    this.connection = connection
+    this.#ownStreams = ownStreams
+  }
+
+  [Symbol.dispose](): void {
+    this.connection.close()
+  }
+
+  /** An outage closes the connection, so that the next request chooses a member again. */
+  async call<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    timeoutMs = callTimeoutMs,
+  ): Promise<ResponseOf<M>> {
+    try {
+      return await this.connection.call(method, request, timeoutMs)
+    } catch (error) {
+      if (isTransient(error) || error instanceof NotSent) this.connection.close()
+      throw error
+    }
+  }
+
+  async range(value: RangeRequestInit): Promise<RangeResponse> {
+    const success = [{ request: { case: 'requestRange' as const, value } }]
+    const { header, responses } = await this.call(KvService.methods.txn, { success })
+    const response = responses[0]?.response
+    if (header === undefined || response?.case !== 'responseRange') {
+      throw new ReplicaError(`${this.endpoint} does not support transactions as etcd does`)
+    }
+    if (this.clusterId !== 0n && header.clusterId !== this.clusterId) {
+      throw new ReplicaError(`${this.endpoint} now belongs to cluster ${hexId(header.clusterId)}`)
+    }
+    this.clusterId = header.clusterId
+    this.memberId = header.memberId
+    return { ...response.value, header }
+  }
+
+  /** A linearizable read. Afterwards this member's lease list is current too. */
+  async readRevision(): Promise<number> {
+    return (await this.range({ key: probeKey, countOnly: true })).header?.revision ?? 0
+  }
+
+  /**
+   * Returns the compact revision if it is above `known`, and otherwise `known`. No request returns it directly, but the
+   * server reports it when it cancels a watch that starts at a compacted revision.
+   */
+  async readCompactRevision(known: number): Promise<number> {
+    const revision = Math.max(1, known)
+    try {
+      await this.range({ key: probeKey, revision, countOnly: true, serializable: true })
+      return known
+    } catch (error) {
+      if (!hasReason(error, 'Compacted')) throw error
+    }
+    using watch = await this.watch({ key: probeKey, startRevision: revision })
+    for (;;) {
+      const { compactRevision, canceled, cancelReason } = await watch.read()
+      if (compactRevision > 0) return compactRevision
+      if (canceled) throw new ReplicaError(`${this.endpoint} canceled a watch: ${cancelReason}`)
+    }
+  }
+
+  /** Opens a watch stream, and requests one watch on it if `create` is given. */
+  async watch(create?: WatchCreateRequestInit): Promise<WatchStream> {
+    const stream = await this.#openCounted(WatchService.methods.watch, 'watches')
+    if (create !== undefined) stream.write({ requestUnion: { case: 'createRequest', value: create } })
+    return stream
+  }
+
+  /** Returns the lease's TTL in seconds, or 0 if the lease does not exist. */
+  renew(id: bigint): Promise<number> {
+    if (this.#keepAlive?.isOpen !== true) {
+      this.#ownStreams.keepAlivesStarted++
+      this.#keepAlive = new KeepAliveStream(this.#openCounted(LeaseService.methods.leaseKeepAlive, 'keepAlives'))
+    }
+    return this.#keepAlive.renew(id)
+  }
+
+  async listLeases(): Promise<bigint[]> {
+    return (await this.call(LeaseService.methods.leaseLeases, {})).leases.map(({ id }) => id)
+  }
+
+  async listAlarms(): Promise<readonly AlarmMember[]> {
+    return (await this.call(MaintenanceService.methods.alarm, { action: AlarmAction.GET })).alarms
+  }
+
+  async setFence(fenceId: bigint, isRaised: boolean): Promise<void> {
+    const action = isRaised ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE
+    await this.call(MaintenanceService.methods.alarm, { action, memberId: fenceId, alarm: AlarmType.CORRUPT })
+  }
+
+  async readAuthStatus(): Promise<AuthStatus> {
+    const { enabled, authRevision } = await this.call(AuthService.methods.authStatus, {})
+    return { enabled, revision: authRevision }
+  }
+
+  async #openCounted<M extends MethodDefinition>(method: M, kind: 'watches' | 'keepAlives'): Promise<Stream<M>> {
+    const stream = await this.connection.openStream(method)
+    this.#ownStreams[kind]++
+    let isOpen = true
+    const close = (): void => {
+      if (isOpen) this.#ownStreams[kind]--
+      isOpen = false
+      stream[Symbol.dispose]()
+    }
+    return { write: (request) => stream.write(request), read: () => stream.read(), [Symbol.dispose]: close }
+  }
+}
+
+/** Enabling authentication does not raise the auth revision, so both are compared. */
+export interface AuthStatus {
+  readonly enabled: boolean
+  readonly revision: number
+}
+
+export function isSameAuth(a: AuthStatus, b: AuthStatus): boolean {
+  return a.enabled === b.enabled && a.revision === b.revision
+}
+
+/** True if the remote cluster rejected the replica's own user. */
+export function isAccessDenied(error: unknown): boolean {
+  return hasReason(
+    error,
+    'UserEmpty',
+    'UserNotFound',
+    'AuthFailed',
+    'NoPasswordUser',
+    'PermissionDenied',
+    'InvalidAuthToken',
+    'AuthOldRevision',
+  )
+}
+
+/** The error's message, with the remedy if the cause is the replica's user. */
+export function explainRemoteError(error: unknown): string {
+  const remedy = ': set --follow-user and --follow-password to a user of the other cluster who has the root role'
+  return errorMessage(error) + (isAccessDenied(error) ? remedy : '')
+}

@@ -1,0 +1,223 @@
+/**
+ * One member's part in following or feeding another cluster. It routes clients' requests, and runs the leader's tasks
+ * while this member leads. On a cluster that does neither, it has no connection and no timer.
+ */
+import { BrokenInvariant } from '../../base/assert.ts'
+import { RequestError } from '../../base/errors.ts'
+import {
+  ReplicaLeaderRequest,
+  ReplicaLeaderResponse,
+  ReplicaPhase,
+  ReplicaPhaseName,
+  type ReplicaState,
+  ReplicaStatus,
+  type ReplicaStatusInit,
+} from '../../generated/keelson/replica.ts'
+import type { Clock } from '../../platform/io/clock.ts'
+import type { Entropy } from '../../platform/io/entropy.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import { acceptsWrites, hasRemote, hasSource, isGuarding } from '../../state/cluster/replica-state.ts'
+import type { Member } from '../member/member.ts'
+import type { KeysPort } from '../member/member-port.ts'
+import type { ReplicaPort } from '../member/replica-port.ts'
+import type { DataWrite } from '../member/state/alarm-check.ts'
+import { hasReason, ReplicaError } from './errors.ts'
+import { ProxiedKeys } from './follow/proxied-keys.ts'
+import { SourceLeases } from './follow/source-leases.ts'
+import { SourceReads } from './follow/source-reads.ts'
+import { type LeaderRequest, ReplicaLeader } from './leader.ts'
+import { LocalCluster } from './local-cluster.ts'
+import type { Network } from './remote/connection.ts'
+import { RemoteCluster } from './remote/remote-cluster.ts'
+import { explainRemoteError } from './remote/remote-member.ts'
+import { WriteRouter } from './write-router.ts'
+
+export interface ReplicaOptions {
+  /** The value of `--follow`, if it is given. */
+  readonly follow: readonly string[] | undefined
+  readonly network: Network
+  readonly clock: Clock
+  readonly entropy: Entropy
+  readonly logger: Logger
+  /** Closes the clients' long-lived streams, so that they reconnect. */
+  readonly interruptStreams: () => void
+  readonly onFatal: (error: unknown) => void
+}
+
+/** A command compares hashes, which reads all data of both clusters. */
+const commandTimeoutMs = 60 * 60_000
+
+export class Replica implements ReplicaPort {
+  readonly #options: ReplicaOptions
+  readonly #local: LocalCluster
+  readonly #writes: WriteRouter
+  readonly #reads: SourceReads
+  readonly #leases: SourceLeases
+  readonly #proxiedKeys: ProxiedKeys
+  #remote: RemoteCluster | undefined
+  #leader: { readonly term: number; readonly tasks: ReplicaLeader } | undefined
+  #lastState: ReplicaState
+
+  constructor(member: Member, options: ReplicaOptions) {
+    const local = new LocalCluster(member, options.clock)
+    const remote = (): RemoteCluster => this.#getRemote()
+    this.#options = options
+    this.#local = local
+    this.#lastState = local.state
+    this.#writes = new WriteRouter(local, remote)
+    this.#reads = new SourceReads(local, remote)
+    this.#leases = new SourceLeases(local, remote)
+    this.#proxiedKeys = new ProxiedKeys(local, remote, (error) => {
+      options.logger.warn('a proxied watch failed; closing the streams of all clients', { error })
+      options.interruptStreams()
+    })
+  }
+
+  get keys(): KeysPort | undefined {
+    return this.#local.state.phase === ReplicaPhase.DIVERGED ? this.#proxiedKeys : undefined
+  }
+
+  onChange(): void {
+    const { state, member } = this.#local
+    if (member.stopping) return
+    if (state.version !== this.#lastState.version) this.#onNewState(this.#lastState, state)
+    this.#lastState = state
+    if (this.#leader !== undefined && (!member.isLeader || this.#leader.term !== member.raftTerm)) this.#stopLeading()
+    if (member.isLeader && (hasRemote(state) || this.#leader !== undefined)) this.#getLeader().onStateChange()
+    if (!hasRemote(state)) this.#closeRemote()
+    this.#local.notify()
+  }
+
+  onCopied(): void {
+    this.#local.notify()
+  }
+
+  stop(): void {
+    this.#stopLeading()
+    this.#closeRemote()
+    this.#local.stop()
+    // A snapshot may replace this member, and proxied watches cannot move to its successor.
+    if (this.keys !== undefined) this.#options.interruptStreams()
+  }
+
+  write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown> {
+    return this.#writes.write(request, caller, span)
+  }
+
+  catchUpWithSource(): Promise<void> {
+    return this.#reads.catchUp()
+  }
+
+  renew(id: bigint): Promise<number> {
+    return this.#leases.renew(id)
+  }
+
+  timeToLive(id: bigint, withKeys: boolean): ReturnType<ReplicaPort['timeToLive']> {
+    return this.#leases.timeToLive(id, withKeys)
+  }
+
+  status(results: ReplicaStatusInit = {}): ReplicaStatus {
+    const { state, revision } = this.#local
+    const own = { ...state, endpoints: this.#endpoints(), revision, guarding: isGuarding(state) }
+    return ReplicaStatus.create({ ...own, ...this.#leader?.tasks.status(), ...results })
+  }
+
+  /** @throws ReplicaError if the leader rejects the request; RequestError if there is no leader, or it changes */
+  async request(request: LeaderRequest): Promise<ReplicaStatus> {
+    const { member } = this.#local
+    if (request.case === 'status' && !request.value.verify && !hasRemote(this.#local.state)) {
+      // The leader knows nothing more, and it may run a release without this call.
+      if (member.hasLeader()) await this.#local.linearize()
+      if (!hasRemote(this.#local.state)) return this.status()
+    }
+    if (member.isLeader) return this.#handle(request)
+    const body = await member.leadership.callLeader(
+      'replica',
+      ReplicaLeaderRequest.encode({ request }),
+      commandTimeoutMs,
+    )
+    const { status, error } = ReplicaLeaderResponse.decode(body)
+    if (status === undefined) throw new ReplicaError(error)
+    return status
+  }
+
+  async serveLeaderRequest(body: Buffer): Promise<Buffer> {
+    const { request } = ReplicaLeaderRequest.decode(body)
+    if (request === undefined) throw new RequestError('UnknownMethod')
+    if (!this.#local.member.isLeader) throw new RequestError('NoLeader')
+    try {
+      return ReplicaLeaderResponse.encode({ status: await this.#handle(request) })
+    } catch (error) {
+      if (error instanceof ReplicaError) return ReplicaLeaderResponse.encode({ error: error.message })
+      throw error
+    }
+  }
+
+  async #handle(request: LeaderRequest): Promise<ReplicaStatus> {
+    if (this.#local.member.stopping) throw new RequestError('Stopped')
+    try {
+      return this.status(await this.#getLeader().handle(request))
+    } catch (cause) {
+      if (cause instanceof BrokenInvariant || cause instanceof ReplicaError) throw cause
+      if (hasReason(cause, 'LeaderChanged', 'NoLeader', 'Stopped')) throw cause
+      throw new ReplicaError(explainRemoteError(cause), { cause })
+    }
+  }
+
+  #onNewState(before: ReplicaState, state: ReplicaState): void {
+    const { logger, interruptStreams } = this.#options
+    const { phase, stopReason, endpoints } = state
+    const fields = { state: ReplicaPhaseName[phase]?.toLowerCase(), endpoints, revision: this.#local.revision }
+    if (stopReason === '') logger.info('the replica state has changed', fields)
+    else logger.warn('the replica state has changed', { ...fields, reason: stopReason })
+    const isDivergedChanged = (before.phase === ReplicaPhase.DIVERGED) !== (phase === ReplicaPhase.DIVERGED)
+    const hasSkippedRevisions = state.isSourceLost && hasSource(before) && acceptsWrites(state)
+    if (isDivergedChanged || hasSkippedRevisions) interruptStreams()
+  }
+
+  #getLeader(): ReplicaLeader {
+    const { logger, entropy, onFatal } = this.#options
+    const local = this.#local
+    const remote = (): RemoteCluster => this.#getRemote()
+    const openRemote = (endpoints: readonly string[]): RemoteCluster => this.#openRemote(endpoints, () => 0n)
+    this.#leader ??= {
+      term: local.member.raftTerm,
+      tasks: new ReplicaLeader({ local, remote, openRemote, logger, entropy, onFatal }),
+    }
+    return this.#leader.tasks
+  }
+
+  /** Closing the connection closes the leader's streams, which the next leader would count as the source's clients. */
+  #stopLeading(): void {
+    if (this.#leader === undefined) return
+    this.#leader.tasks[Symbol.dispose]()
+    this.#leader = undefined
+    if (this.keys === undefined) this.#closeRemote()
+  }
+
+  /** `--follow` can give new addresses for the same source. */
+  #endpoints(): readonly string[] {
+    const { state } = this.#local
+    return (state.fromFlag && hasRemote(state) ? this.#options.follow : undefined) ?? state.endpoints
+  }
+
+  #getRemote(): RemoteCluster {
+    if (this.#local.member.stopping) throw new RequestError('Stopped')
+    const endpoints = this.#endpoints()
+    if (this.#remote?.endpoints.join() !== endpoints.join()) this.#closeRemote()
+    this.#remote ??= this.#openRemote(endpoints, () => this.#local.state.remoteClusterId)
+    return this.#remote
+  }
+
+  #openRemote(endpoints: readonly string[], clusterId: () => bigint): RemoteCluster {
+    const { network, clock } = this.#options
+    return new RemoteCluster({ endpoints, clusterId, network, clock })
+  }
+
+  #closeRemote(): void {
+    this.#remote?.[Symbol.dispose]()
+    this.#remote = undefined
+  }
+}

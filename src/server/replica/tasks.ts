@@ -1,0 +1,36 @@
+/** Ways to combine the asynchronous work of a replica. */
+import { Scope } from '../../client/background.ts'
+
+/** Runs tasks that end only by failing. The first failure aborts the others, and is thrown. */
+export async function runUntilFailure(
+  signal: AbortSignal,
+  tasks: readonly ((signal: AbortSignal) => Promise<never>)[],
+): Promise<never> {
+  using scope = new Scope(signal)
+  return await Promise.race(tasks.map((task) => task(scope.signal)))
+}
+
+/** Runs steps one at a time, in the order of the calls. */
+export class SerialQueue {
+  #tail: Promise<unknown> = Promise.resolve()
+
+  run<T>(step: () => Promise<T>): Promise<T> {
+    const result = this.#tail.then(step)
+    this.#tail = Promise.allSettled([result])
+    return result
+  }
+}
+
+const requestsInFlight = 64
+
+/** Sends one request per item, a limited number at a time. */
+export async function forEachLimited<T>(
+  items: readonly T[],
+  signal: AbortSignal,
+  request: (item: T) => Promise<void>,
+): Promise<void> {
+  for (let start = 0; start < items.length; start += requestsInFlight) {
+    signal.throwIfAborted()
+    await Promise.all(items.slice(start, start + requestsInFlight).map(request))
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Performs a client's write on whichever cluster is the primary, and holds it while that changes.
+ *
+ * Invariants:
+ *  1. A write is sent again only if it certainly had no effect: it was not sent, the fence rejected it, or this
+ *     cluster's log rejected it. A write with an unknown outcome fails.
+ *  2. A write goes to the source only after a ReadIndex has shown that the cluster follows. A member that missed the
+ *     promotion therefore cannot write to a source whose fence is missing.
+ *  3. A forwarded write is acknowledged only once its revision has been copied.
+ */
+import { RequestError } from '../../base/errors.ts'
+import { KvService } from '../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import {
+  ReplicaPhase,
+  type ReplicaState,
+  SourceChanges,
+  type SourceChangesInit,
+} from '../../generated/keelson/replica.ts'
+import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import { checkCommandPermission } from '../../state/auth/permission-checks.ts'
+import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
+import { limits } from '../member/limits.ts'
+import type { CommandResults } from '../member/member-port.ts'
+import type { DataWrite } from '../member/state/alarm-check.ts'
+import { hasReason, NotSent } from './errors.ts'
+import { describeOtherAlarms, isSameReplica } from './follow/fence.ts'
+import { revisionOf, toDeleteRangeResult, toPutResult, toTxnResult } from './follow/results.ts'
+import { readFromSource, resendMs, toClientError } from './follow/source-calls.ts'
+import type { LocalCluster } from './local-cluster.ts'
+import type { RemoteCluster } from './remote/remote-cluster.ts'
+import type { RemoteMember } from './remote/remote-member.ts'
+
+interface ForwardedWrite {
+  readonly result: CommandResults[DataWrite['case']]
+  /** The write's effects that produce no watch event. */
+  readonly changes?: SourceChangesInit
+}
+
+export class WriteRouter {
+  readonly #local: LocalCluster
+  readonly #remote: () => RemoteCluster
+  #inFlight = 0
+
+  constructor(local: LocalCluster, remote: () => RemoteCluster) {
+    this.#local = local
+    this.#remote = remote
+  }
+
+  /** @throws RequestError */
+  async write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown> {
+    if (this.#inFlight >= limits.proposals.bound) throw new RequestError('TooManyRequests')
+    this.#inFlight++
+    try {
+      const deadlineMs = this.#local.newDeadlineMs()
+      for (;;) {
+        const result = await this.#attempt(request, { caller, span, deadlineMs })
+        if (result !== undefined) return result
+      }
+    } finally {
+      this.#inFlight--
+    }
+  }
+
+  /** Returns undefined if the write had no effect and should be attempted again. */
+  async #attempt(
+    request: DataWrite,
+    { caller, span, deadlineMs }: { caller: Caller | undefined; span: Span | undefined; deadlineMs: number },
+  ): Promise<unknown> {
+    const local = this.#local
+    await local.waitBefore(deadlineMs, () => !isPaused(local.state))
+    if (acceptsWrites(local.state)) {
+      try {
+        return await local.propose(request, caller, span)
+      } catch (error) {
+        if (hasReason(error, 'NotPrimary')) return undefined
+        throw error
+      }
+    }
+    await local.linearize()
+    const { state } = local
+    if (!hasSource(state) || isPaused(state)) return undefined
+    this.#checkAllowed(request, caller)
+    const forwarded = await this.#forward(request, state, deadlineMs)
+    if (forwarded === undefined) return undefined
+    await this.#waitForCopy(forwarded, state)
+    return forwarded.result
+  }
+
+  /** The source sees only the replica's user, so the caller's permissions are checked here, as the log would. */
+  #checkAllowed(request: DataWrite, caller: Caller | undefined): void {
+    const { member } = this.#local
+    if (member.consensus.proposer.isTooLarge(request, caller)) throw new RequestError('RequestTooLarge')
+    const alarm = member.checkAlarms(request)
+    if (alarm !== undefined) throw alarm
+    const denial = member.auth.enabled ? checkCommandPermission(member.machine, caller, request) : undefined
+    if (denial !== undefined) throw new RequestError(denial)
+  }
+
+  async #forward(request: DataWrite, state: ReplicaState, deadlineMs: number): Promise<ForwardedWrite | undefined> {
+    const local = this.#local
+    const isUnchanged = (now: ReplicaState): boolean => now.version === state.version
+    try {
+      const source = await local.whileState(isUnchanged, this.#remote().member())
+      if (source === undefined) return undefined
+      const forwarded = await local.whileState((now) => !isLostAfter(state, now), send(source, request))
+      if (forwarded === undefined) throw new RequestError('Timeout')
+      return forwarded
+    } catch (error) {
+      const hadNoEffect = error instanceof NotSent || (hasReason(error, 'Corrupt') && (await this.#isOwnFence(state)))
+      if (!hadNoEffect) throw toClientError(error)
+      if (local.clock.monotonicMs() >= deadlineMs) throw new RequestError('SourceUnavailable', { cause: error })
+      await local.waitUntil(() => !isUnchanged(local.state), { timeoutMs: resendMs })
+      return undefined
+    }
+  }
+
+  /** True if the CORRUPT alarm that rejected a write is or was this replica's fence. */
+  async #isOwnFence(sentIn: ReplicaState): Promise<boolean> {
+    const local = this.#local
+    await local.linearize()
+    if (local.state.version !== sentIn.version) return true
+    // The fence of an aborted promotion may not have been lifted yet.
+    const alarms = await readFromSource(local, this.#remote(), (member) => member.listAlarms())
+    return describeOtherAlarms(alarms, sentIn).length === 0
+  }
+
+  /** @throws RequestError `Timeout` if the write reached the source but will not reach this cluster */
+  async #waitForCopy({ result, changes }: ForwardedWrite, sentIn: ReplicaState): Promise<void> {
+    const local = this.#local
+    const deadlineMs = local.newDeadlineMs()
+    await local.waitBefore(deadlineMs, () => !isCopying(local.state) || local.revision >= result.revision)
+    if (changes !== undefined) {
+      await this.#record(changes, sentIn)
+      await local.waitBefore(deadlineMs, () => local.state.phase !== ReplicaPhase.FENCING)
+    }
+    const { state } = local
+    const isLeaseMissing = changes?.leases?.some(({ id = 0n }) => !local.member.machine.leases.exists(id))
+    const isCopied = hasSource(state) || (result.revision <= state.promotedRevision && !isLeaseMissing)
+    if (!isCopied || !isSameReplica(state.fenceId, sentIn.fenceId)) throw new RequestError('Timeout')
+  }
+
+  /** Makes a write's effects visible here at once. If the state has changed, the leader's survey copies them instead. */
+  async #record(changes: SourceChangesInit, sentIn: ReplicaState): Promise<void> {
+    if (!isCopying(sentIn)) return
+    try {
+      const value = SourceChanges.create({ ...changes, stateVersion: sentIn.version })
+      await this.#local.propose({ case: 'sourceChanges', value })
+    } catch (error) {
+      if (!hasReason(error, 'ReplicaStateChanged')) throw new RequestError('Timeout', { cause: error })
+    }
+  }
+}
+
+/** True if the cluster was promoted without its source, which will then never respond. */
+function isLostAfter(sentIn: ReplicaState, now: ReplicaState): boolean {
+  return now.version > sentIn.version && acceptsWrites(now) && now.isSourceLost
+}
+
+async function send(source: RemoteMember, request: DataWrite): Promise<ForwardedWrite> {
+  switch (request.case) {
+    case 'put':
+      return { result: toPutResult(await source.call(KvService.methods.put, request.value)) }
+    case 'deleteRange':
+      return { result: toDeleteRangeResult(await source.call(KvService.methods.deleteRange, request.value)) }
+    case 'txn':
+      return { result: toTxnResult(await source.call(KvService.methods.txn, request.value)) }
+    case 'compaction': {
+      const revision = revisionOf(await source.call(KvService.methods.compact, request.value))
+      return { result: { revision, finished: Promise.resolve() }, changes: { compactRevision: request.value.revision } }
+    }
+    case 'leaseGrant': {
+      const response = await source.call(LeaseService.methods.leaseGrant, request.value)
+      const lease = { id: response.id, ttlSeconds: response.ttl }
+      return { result: { ...lease, revision: revisionOf(response) }, changes: { leases: [lease] } }
+    }
+    case 'leaseRevoke': {
+      const revision = revisionOf(await source.call(LeaseService.methods.leaseRevoke, request.value))
+      return { result: { revision }, changes: { revokedLeases: [request.value.id] } }
+    }
+  }
+}

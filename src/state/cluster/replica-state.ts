@@ -1,0 +1,43 @@
+/** The phases of a cluster that follows or feeds another cluster. See `docs/internals/replica.md`. */
+import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
+
+/** The state of a cluster that has never followed or fed another. It is not stored. */
+export const standaloneState: ReplicaState = ReplicaState.create({})
+
+/** The TTL for a lease that is named by a key, but was gone before its TTL could be read. */
+export const unknownTtlSeconds = 60
+
+/** True if the cluster applies its clients' writes and expires leases. */
+export function acceptsWrites({ phase }: Pick<ReplicaState, 'phase'>): boolean {
+  return phase === ReplicaPhase.PRIMARY || phase === ReplicaPhase.FEEDING
+}
+
+/** True if the cluster applies changes from its source. */
+export function isCopying({ phase }: ReplicaState): boolean {
+  return phase === ReplicaPhase.FOLLOWING || phase === ReplicaPhase.FENCING
+}
+
+/** True if the source has the current keys and leases. */
+export function hasSource(state: ReplicaState): boolean {
+  return isCopying(state) || state.phase === ReplicaPhase.DIVERGED
+}
+
+/** True if the cluster sends its revisions to a target. */
+export function isFeeding({ phase }: ReplicaState): boolean {
+  return phase === ReplicaPhase.FEEDING || phase === ReplicaPhase.DEMOTING
+}
+
+/** True during a promotion or a demotion, while writes wait. */
+export function isPaused({ phase }: ReplicaState): boolean {
+  return phase === ReplicaPhase.FENCING || phase === ReplicaPhase.DEMOTING
+}
+
+/** True if the cluster keeps its former source fenced. */
+export function isGuarding({ phase, endpoints }: ReplicaState): boolean {
+  return phase === ReplicaPhase.PRIMARY && endpoints.length > 0
+}
+
+/** True if the cluster follows, feeds or guards another cluster. */
+export function hasRemote({ endpoints }: ReplicaState): boolean {
+  return endpoints.length > 0
+}
