@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { clusterOf, type SeenMember } from '../../../test/support/fixtures/cluster-view.ts'
 import { RequestError } from '../../base/errors.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
+import { createReplicaStatus } from '../../generated/keelson/replica.ts'
 import { checks } from './checks.ts'
 import type { Evidence } from './evidence.ts'
 import { findWorstSeverity } from './finding.ts'
@@ -58,6 +59,16 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     name: 'the fast path is closed on the leader',
     evidence: evidenceOf([withFastPath(a, 'load'), withFastPath(b), withFastPath(c)]),
     says: ['note fast-path'],
+  },
+  {
+    name: 'the replica status cannot be read',
+    evidence: evidenceOf(three, { replica: { trouble: 'context deadline exceeded' } }),
+    says: ['note replica'],
+  },
+  {
+    name: 'the hashes of a replica were requested, but could not be compared',
+    evidence: evidenceOf(three, { replica: { status: createReplicaStatus(), trouble: 'permission denied' } }),
+    says: ['warning replica'],
   },
   { name: 'a single member produces a note', evidence: evidenceOf([a]), says: ['note size'] },
   { name: 'an even number of members', evidence: evidenceOf([a, b, c, { name: 'd' }]), says: ['note size'] },
@@ -252,4 +263,10 @@ test('doctor: the overall severity is that of the worst finding', () => {
     findWorstSeverity(checks.flatMap((check) => check(evidenceOf([a, { name: 'b', down: true }])))),
     'critical',
   )
+})
+
+test("a CORRUPT alarm that names no member is described as a replica's fence", () => {
+  const view = clusterOf(three, { alarms: [{ memberId: 0xfe0ce000001n, alarm: AlarmType.CORRUPT }] })
+  const found = checks.flatMap((check) => check(evidenceOf(three, { view }))).find(({ check }) => check === 'alarms')
+  assert.match(found?.advice ?? '', /keep the alarm/)
 })

@@ -11,6 +11,7 @@ import { findReportedLeader, getMemberDisplayName, type MemberView } from './clu
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import type { Finding, Severity } from './finding.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
+import { assessReplica } from './replica.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 
@@ -36,6 +37,7 @@ export const checks: readonly DoctorCheck[] = [
   learners,
   alarms,
   lag,
+  replica,
   quota,
   memory,
   defrag,
@@ -199,6 +201,12 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
         'delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
       return { ...common, finding, advice }
     }
+    if (view === undefined && memberId !== 0n) {
+      const finding = 'CORRUPT: the alarm names no current member, so it may be the fence of a promoted replica'
+      const advice =
+        'if a replica was promoted, move the clients to it and keep the alarm; otherwise keelsonctl alarm disarm'
+      return { ...common, finding, advice }
+    }
     const finding = 'CORRUPT: its data differs from that of the other members'
     const advice =
       'stop and remove the member, delete its data directory, and add it again: it then receives a snapshot'
@@ -231,6 +239,21 @@ function lag({ view: { members } }: Evidence): readonly Finding[] {
       severity: 'ok',
       finding: `all reachable members are within ${lagWarningEntries} entries of index ${index}`,
     },
+  ]
+}
+
+function replica({ replica: { status, trouble } = {} }: Evidence): readonly Finding[] {
+  const check = 'replica'
+  if (status === undefined) {
+    return trouble === undefined
+      ? []
+      : [{ check, severity: 'note', finding: `cannot read the replica status: ${trouble}` }]
+  }
+  if (trouble === undefined) return assessReplica(status)
+  const finding = `cannot compare hashes with the remote cluster: ${trouble}`
+  return [
+    ...assessReplica(status),
+    { check, severity: 'warning', finding, advice: 'run keelsonctl replica status --verify' },
   ]
 }
 

@@ -1,5 +1,6 @@
 /** The input to the `doctor` checks. It is gathered up front, so that the checks are pure functions. */
 import { hexId } from '../../base/bytes.ts'
+import type { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 export interface CertificateEvidence {
@@ -20,11 +21,19 @@ export interface MemberHash {
   readonly compactRevision: number
 }
 
+export interface ReplicaEvidence {
+  /** Undefined if the cluster has no leader or no replica service, or if the request failed. */
+  readonly status?: ReplicaStatus | undefined
+  /** Why the status could not be read or, if there is a status, why the hashes could not be compared. */
+  readonly trouble?: string
+}
+
 export interface Evidence {
   readonly view: ClusterView
   readonly certificates: readonly CertificateEvidence[]
   /** The hashes of the reachable members, or undefined if hashes were not requested. */
   readonly hashes: readonly MemberHash[] | undefined
+  readonly replica?: ReplicaEvidence
   /** The local time, in Unix milliseconds. */
   readonly nowMs: number
 }

@@ -5,7 +5,7 @@ import { bool } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
 import { checks } from '../doctor/checks.ts'
 import { type Finding, findWorstSeverity, type Severity } from '../doctor/finding.ts'
-import { gatherCertificates, gatherHashes } from './doctor/gather.ts'
+import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
@@ -25,8 +25,8 @@ export const doctor = command({
   usage: 'doctor [options]',
   summary: 'Checks the cluster for problems and recommends fixes',
   description: `Queries all members and checks quorum and fault tolerance, cluster size, leader, alarms, replication lag, quota usage,
-disk latency, versions, clocks, certificate expiry and open files. With --hash it also checks that all members hold the
-same data, which reads the whole database.
+disk latency, versions, clocks, certificate expiry, open files and the state of a replica. With --hash it also checks that
+all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing.`,
   flags: { hash: bool('compare the data of all members (reads the whole database)') },
@@ -42,6 +42,7 @@ Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. C
       view,
       certificates: await gatherCertificates(view, { path: globals.cert, tls }, timeoutMs),
       hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
+      replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
       nowMs: Date.now(),
     }
     const findings = checks.flatMap((check) => check(evidence))

@@ -38,6 +38,7 @@ import { moveLeader } from './move-leader.ts'
 import { options } from './options.ts'
 import { put } from './put.ts'
 import { regionCommands } from './region.ts'
+import { replica } from './replica/commands.ts'
 import { revert } from './revert.ts'
 import { role } from './role.ts'
 import { search } from './search.ts'
@@ -104,6 +105,7 @@ export const program: Program = {
           summary: 'Manages the regions of a cluster that runs with --enable-c-raft',
           commands: regionCommands,
         },
+        replica,
         {
           name: 'snapshot',
           summary: 'Manages member snapshots',

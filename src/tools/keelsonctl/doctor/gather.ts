@@ -1,8 +1,13 @@
 /** Gathers the evidence that `doctor` needs in addition to the cluster view. */
 import { X509Certificate } from 'node:crypto'
+import { causeMessage } from '../../../base/error-message.ts'
+import { Code } from '../../../base/errors.ts'
+import { getLag, isRemoteReachable } from '../../../base/replica-status.ts'
+import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
+import { ReplicaService } from '../../../generated/keelson/replica.ts'
 import type { ClusterView } from '../../doctor/cluster-view.ts'
-import type { CertificateEvidence, MemberHash } from '../../doctor/evidence.ts'
+import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../doctor/evidence.ts'
 import { fetchCertificate } from '../shared/member-http.ts'
 
 /** Fetches the certificates of all TLS client URLs, and adds this client's own certificate. */
@@ -58,4 +63,26 @@ export async function gatherHashes(
       return { memberId: member.id, hash, revision, compactRevision }
     }),
   )
+}
+
+/** Fetches the leader's replica status. With `verify`, the leader compares hashes if it is copying revisions. */
+export async function gatherReplica(
+  client: Client,
+  view: ClusterView,
+  { verify, timeoutMs }: { readonly verify: boolean; readonly timeoutMs: number },
+): Promise<ReplicaEvidence> {
+  const leader = view.members.find(({ member, status }) => status?.leader === member.id)
+  if (leader === undefined) return {}
+  const { endpoint } = leader
+  let status: ReplicaEvidence['status']
+  try {
+    status = await client.call(ReplicaService.methods.status, {}, { endpoint, timeoutMs })
+    if (!verify || getLag(status) === undefined || !isRemoteReachable(status)) return { status }
+    return { status: await client.call(ReplicaService.methods.status, { verify }, { endpoint, timeoutMs: 0 }) }
+  } catch (error) {
+    const code = codeOf(error)
+    if (code === undefined) throw error
+    // etcd and release 0.1 do not have this service.
+    return code === Code.Unimplemented ? {} : { status, trouble: causeMessage(error) }
+  }
 }
