@@ -67,8 +67,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, severity: critical }
             exp_annotations:
-              summary: Fewer members than a quorum are up.
-              description: 'keelson: only 1 members are up, writes cannot succeed.'
+              summary: The cluster has lost quorum.
+              description: 'keelson: only 1 members are up, so writes fail.'
               runbook_url: docs/runbooks.md#member-down
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -283,3 +283,38 @@ tests:
         exp_samples:
           - { labels: '{alertname="KeelsonMemoryHeadroomLow", instance="a"}', value: 1 }
           - { labels: '{alertname="KeelsonConnectionLimitReached", instance="b"}', value: 1 }
+
+  - name: replicas lag or lose their source, while a waiting feed and a stopped former source are normal
+    interval: 1m
+    input_series:
+      - { series: 'keelson_replica_lag_seconds{job="keelson/well",instance="a",remote="source"}', values: 0.05x10 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/well",instance="a",remote="source"}', values: 1x10 }
+      - { series: 'keelson_replica_lag_seconds{job="keelson/burst",instance="a",remote="source"}', values: 0 0 0 0 0 40 0 0 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/burst",instance="a",remote="source"}', values: 1x10 }
+      - { series: 'keelson_replica_lag_seconds{job="keelson/slow",instance="a",remote="target"}', values: 0+20x10 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/slow",instance="a",remote="target"}', values: 1x10 }
+      - { series: 'keelson_replica_lag_seconds{job="keelson/disconnected",instance="a",remote="source"}', values: 0x10 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/disconnected",instance="a",remote="source"}', values: 0x10 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/waiting",instance="a",remote="target"}', values: 0x10 }
+      - { series: 'keelson_replica_remote_up_count{job="keelson/promoted",instance="a",remote="former_source"}', values: 0x10 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/slow"}', value: 1 }
+          - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/disconnected"}', value: 1 }
+
+  - name: a replica diverges, and a former source accepts writes
+    interval: 1m
+    input_series:
+      - { series: 'keelson_replica_phase_info{job="keelson/well",instance="a",phase="following"}', values: 1x10 }
+      - { series: 'keelson_replica_phase_info{job="keelson/diverged",instance="a",phase="diverged"}', values: 1x10 }
+      - { series: 'keelson_replica_phase_info{job="keelson/diverged",instance="b",phase="diverged"}', values: 1x10 }
+      - { series: 'keelson_replica_lost_revisions_count{job="keelson/fenced",instance="a",remote="former_source"}', values: 0x10 }
+      - { series: 'keelson_replica_lost_revisions_count{job="keelson/written",instance="a",remote="former_source"}', values: 0 0 3x8 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="KeelsonReplicaDiverged", job="keelson/diverged"}', value: 1 }
+          - { labels: '{alertname="KeelsonReplicaDiverged", job="keelson/written"}', value: 1 }

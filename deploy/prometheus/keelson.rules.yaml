@@ -358,3 +358,29 @@ groups:
           summary: A region is lagging.
           description: '{{ $labels.job }}: {{ $labels.peer_region }} is {{ $value }} entries behind.'
           runbook_url: docs/runbooks.md#region-behind
+  # Only clusters that follow, feed or guard another cluster have these series.
+  - name: keelson-replica
+    rules:
+      # Kubernetes compacts after five minutes, and a replica cannot catch up across a compaction, so this alert fires early.
+      # A feed that is waiting for its target and a former source have no lag series, so they do not trigger it.
+      - alert: KeelsonReplicaBehind
+        expr: >-
+          max without (instance, pod) (keelson_replica_lag_seconds{job=~".*keelson.*"} > 10
+          or keelson_replica_lag_seconds{job=~".*keelson.*"} and keelson_replica_remote_up_count{job=~".*keelson.*"} == 0)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: A replica is lagging or disconnected.
+          description: '{{ $labels.job }}: the {{ $labels.remote }} is unreachable or the copy is slow. The lag is {{ $value | humanizeDuration }}.'
+          runbook_url: docs/runbooks.md#replica-behind
+      - alert: KeelsonReplicaDiverged
+        expr: >-
+          max without (instance, pod) (keelson_replica_phase_info{job=~".*keelson.*", phase="diverged"}
+          or keelson_replica_lost_revisions_count{job=~".*keelson.*"} > 0)
+        labels: { severity: critical }
+        annotations:
+          summary: A cluster and its source have different histories.
+          description: >-
+            {{ $labels.job }}: {{ if $labels.phase }}the replica has stopped copying and must be rebuilt{{ else }}the former source has
+            {{ $value }} revisions that this cluster lacks{{ end }}.
+          runbook_url: docs/runbooks.md#replica-diverged

@@ -464,6 +464,38 @@ export const rows = [
     ],
   },
   {
+    title: 'Replica',
+    panels: [
+      {
+        title: 'Replica phase',
+        type: 'state-timeline',
+        mappings: yesNo,
+        text: 'Empty unless the cluster follows, feeds or guards another cluster.',
+        queries: [
+          ['max by (phase) (keelson_replica_phase_info{$members})', '{{phase}}'],
+          ['max by (remote) (keelson_replica_remote_up_count{$members})', '{{remote}} reachable'],
+        ],
+      },
+      {
+        title: 'Replica lag',
+        unit: 's',
+        queries: [['max by (remote) (keelson_replica_lag_seconds{$members})', '{{remote}}']],
+      },
+      {
+        title: 'Revisions not copied',
+        queries: [
+          ['max by (remote) (keelson_replica_lag_revisions_count{$members})', '{{remote}}'],
+          ['max by (remote) (keelson_replica_lost_revisions_count{$members})', '{{remote}}'],
+        ],
+      },
+      {
+        title: 'Other clients of the source',
+        text: 'All kinds must be 0 before a promotion.',
+        queries: [['max by (kind) (keelson_replica_source_clients_count{$members})', '{{kind}}']],
+      },
+    ],
+  },
+  {
     title: 'Membership controller',
     panels: [
       {

@@ -33,6 +33,7 @@ const noPartOf = 'a part of etcd that does not exist here'
 const onlyOthers = 'needs other members: the test of three members asks for it'
 const onlyFast = 'needs other members and --enable-fast-path: fast-path.test.ts asks for it'
 const onlyRegions = 'needs --enable-c-raft'
+const onlyReplica = 'needs a remote cluster: keelsonctl-replica.test.ts checks it'
 const notHappened = 'counts what did not happen'
 const tooLittle = 'RocksDB tells hundredths of a second, and this takes less'
 const momentary = 'a value of the moment, most often 0'
@@ -115,6 +116,12 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   craftRefused: onlyRegions,
   craftRegionUp: onlyRegions,
   craftRegionLag: onlyRegions,
+  replicaPhase: onlyReplica,
+  replicaRemoteUp: onlyReplica,
+  replicaLag: onlyReplica,
+  replicaLagRevisions: onlyReplica,
+  replicaClients: onlyReplica,
+  replicaLostRevisions: onlyReplica,
   fastOpen: onlyFast,
   fastClosed: onlyFast,
   fastProposals: onlyFast,

@@ -109,6 +109,11 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     this.#cells.delete(values.join('\0'))
   }
 
+  /** Removes all series. */
+  clear(): void {
+    this.#cells.clear()
+  }
+
   /** All series, in order of first use. */
   entries(): Iterable<{ readonly values: readonly string[]; readonly cell: Cell }> {
     return this.#cells.values()

@@ -585,8 +585,29 @@ const regions = {
   craftRegionLag: gauge('keelson_craft_region_lag_entries', 'Entries committed here beyond the index that the other region last reported.', ['peer_region']),
 }
 
+/** These have series only while the cluster follows, feeds or guards another cluster. */
+// biome-ignore format: a table
+const replica = {
+  replicaPhase: gauge('keelson_replica_phase_info', 'Phase of a cluster that has a remote cluster (following, fencing, primary, feeding, demoting or diverged): 1 for the current phase.', ['phase']),
+  replicaRemoteUp: gauge('keelson_replica_remote_up_count', 'Whether this leader can use the remote cluster (source, target or former_source): 1 or 0.', ['remote']),
+  replicaLag: gauge('keelson_replica_lag_seconds', 'Time by which the copy is behind the primary, on the leader.', ['remote']),
+  replicaLagRevisions: gauge('keelson_replica_lag_revisions_count', 'Revisions by which the copy is behind the primary as of the last contact, on the leader.', ['remote']),
+  replicaClients: gauge('keelson_replica_source_clients_count', 'Use of the source by other clients when this leader last counted, by kind: watch_streams, keep_alive_streams or ranges.', ['kind']),
+  replicaLostRevisions: gauge('keelson_replica_lost_revisions_count', 'Revisions that the former source has beyond the promoted revision, on the leader.', ['remote']),
+}
+
 /** All metrics, keyed by the name used in code. */
-export const metricTable = { ...server, ...storage, ...network, ...absent, ...proxy, ...grpc, ...keelson, ...regions }
+export const metricTable = {
+  ...server,
+  ...storage,
+  ...network,
+  ...absent,
+  ...proxy,
+  ...grpc,
+  ...keelson,
+  ...regions,
+  ...replica,
+}
 
 /** The metrics that `keelson grpc-proxy` exports. */
 export const proxyTable = { ...proxy, ...grpc }

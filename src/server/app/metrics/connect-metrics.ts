@@ -23,6 +23,7 @@ import type { CommandKind, StateMachineHooks } from '../../member/state/hooks.ts
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
 import { refreshPeerMetrics, refreshReplication } from './peer-metrics.ts'
+import { refreshReplicaMetrics } from './replica-metrics.ts'
 
 export function connectMetrics(metrics: Metrics, host: Host, config: Config): void {
   metrics.serverVersion.with(serverVersion).value = 1
@@ -113,6 +114,7 @@ export function refreshLabels(metrics: Metrics, host: Host): void {
   refreshReplication(metrics, member)
   refreshEngineMetrics(metrics, member)
   refreshFastPathMetrics(metrics, member)
+  refreshReplicaMetrics(metrics, member.replica?.status(), member.isLeader)
   for (const [reason, times] of member.cluster.changes.promotions.failed)
     metrics.learnerPromoteFailures.with(reason).value = times
 }
