@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
 import { Client } from '../../src/client/index.ts'
+import { ReplicaService } from '../../src/generated/keelson/replica.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
 import { services } from '../../src/generated/services.ts'
 import { routes as consoleRoutes } from '../../src/protocols/console/messages.ts'
@@ -111,7 +112,9 @@ test('gRPC: the table is correct and lists every method', async () => {
   await root.auth.deleteUser('gone')
 
   const table = tableBelow('gRPC methods')
-  const all = Object.values(services).flatMap((service) => Object.values<MethodDefinition>(service.methods))
+  const all = [...new Set([...Object.values(services), ReplicaService])].flatMap((service) =>
+    Object.values<MethodDefinition>(service.methods),
+  )
   for (const method of all) {
     const named = [...table].filter(([, names]) =>
       names.some((name) => method.path.endsWith(`/${name}`) || method.path.endsWith(`.${name}`)),

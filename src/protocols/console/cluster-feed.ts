@@ -4,9 +4,11 @@
  */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
+import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../base/replica-status.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
+import { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { MemberInfo } from '../../server/member/member-port.ts'
 import { checks } from '../../tools/doctor/checks.ts'
 import {
@@ -17,13 +19,15 @@ import {
 } from '../../tools/doctor/cluster-view.ts'
 import type { Finding } from '../../tools/doctor/finding.ts'
 import { MetricsText } from '../../tools/doctor/metrics-text.ts'
+import { describeClients } from '../../tools/doctor/replica.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
-import type { ClusterMember, ClusterRegion, ClusterUpdate, MemberEvent, Sample } from './messages.ts'
+import type { ClusterMember, ClusterRegion, ClusterReplica, ClusterUpdate, MemberEvent, Sample } from './messages.ts'
 import { addReplicationLag, samplesKept } from './sample-ring.ts'
 
 interface PolledMember extends MemberView {
   readonly details?: Required<Report['details']>
   readonly followers?: Report['followers'] | undefined
+  readonly replica?: ReplicaStatus
   readonly samples: readonly Sample[]
   readonly events: readonly MemberEvent[]
   /** The member is up but runs a release without the console. */
@@ -85,6 +89,7 @@ export class ClusterFeed {
     const allSamples = seen.flatMap(({ samples }) => samples).sort((a, b) => a.atMs - b.atMs)
     // A deposed leader may still report followers, so the highest term comes first.
     const byTerm = seen.toSorted((a, b) => (b.status?.raftTerm ?? 0) - (a.status?.raftTerm ?? 0))
+    const replica = findReplicaStatus(byTerm)
     return {
       atMs: clock.wallMs(),
       clusterId: hexId(host.clusterId),
@@ -99,11 +104,12 @@ export class ClusterFeed {
         return { ...member, replication, samples: addReplicationLag(id, each.samples, allSamples) }
       }),
       regions: regions?.map(toClusterRegion) ?? [],
+      replica: replica && toClusterReplica(replica),
       alarms: alarms.map(({ memberId, alarm }) => ({
         memberId: hexId(memberId),
         alarm: alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT',
       })),
-      findings: collectFindings(view, seen, clock.wallMs()),
+      findings: collectFindings(view, seen, replica, clock.wallMs()),
     }
   }
 
@@ -123,6 +129,7 @@ export class ClusterFeed {
         http: { memberMs: report.nowMs - (report.nowMs % 1000), localMs: clock.wallMs(), roundTripMs },
         details: { applyBacklog: 0, peers: [], ...report.details },
         followers: report.followers,
+        ...(report.replica && { replica: ReplicaStatus.decode(Buffer.from(report.replica, 'base64')) }),
         events: report.events ?? [],
         samples: [...samples, ...report.samples].slice(-samplesKept),
       }
@@ -163,7 +170,37 @@ function toClusterRegion({ name, role, speaker, commit, members }: Region): Clus
   return { name, role, commit, memberIds, ...(speaker !== 0n && { speakerId: hexId(speaker) }) }
 }
 
-function collectFindings(view: ClusterView, seen: readonly PolledMember[], nowMs: number): Finding[] {
+/** Only the leader's status is complete. Without a leader, another member still knows the phase and the endpoints. */
+function findReplicaStatus(byTerm: readonly PolledMember[]): ReplicaStatus | undefined {
+  const leader = byTerm.find(({ member, status }) => status?.leader === member.id)
+  if (leader !== undefined) return leader.replica
+  const partial = byTerm.find(({ replica }) => replica)?.replica
+  return partial && { ...partial, error: 'this cluster has no leader' }
+}
+
+function toClusterReplica(status: ReplicaStatus): ClusterReplica | undefined {
+  const role = getRemoteRole(status)
+  if (role === undefined) return undefined
+  const { endpoints, contactTimeMs, remoteRevision, promotedRevision, clients } = status
+  return {
+    phase: getPhaseName(status),
+    role,
+    endpoints,
+    reachable: isRemoteReachable(status),
+    contactTimeMs,
+    remoteRevision,
+    promotedRevision,
+    lag: getLag(status),
+    clients: clients && (isRemoteReachable(status) ? describeClients(clients) : 'unknown'),
+  }
+}
+
+function collectFindings(
+  view: ClusterView,
+  seen: readonly PolledMember[],
+  replica: ReplicaStatus | undefined,
+  nowMs: number,
+): Finding[] {
   const certificates = seen.flatMap(({ member, details }) =>
     (details?.certificates ?? []).map(({ file, notAfterMs }) => ({
       presentedBy: getMemberDisplayName(member),
@@ -172,7 +209,9 @@ function collectFindings(view: ClusterView, seen: readonly PolledMember[], nowMs
       trouble: '',
     })),
   )
-  const findings = checks.flatMap((check) => check({ view, certificates, hashes: undefined, nowMs }))
+  const findings = checks.flatMap((check) =>
+    check({ view, certificates, hashes: undefined, replica: { status: replica }, nowMs }),
+  )
   const older = seen.filter(({ isOlder }) => isOlder).map(({ member }) => getMemberDisplayName(member))
   if (older.length === 0) return findings
   // A member on an older release reports no status, so the checks treat it as down. Drop the findings that this causes.

@@ -4,8 +4,11 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
+import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { Code, type Reason, RequestError } from '../../base/errors.ts'
+import { getLag } from '../../base/replica-status.ts'
 import { Router } from '../../base/router.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { sleep } from '../../platform/io/clock.ts'
@@ -20,7 +23,7 @@ import { sendJson, sendMethodNotAllowed } from '../http/reply.ts'
 import { ClusterFeed } from './cluster-feed.ts'
 import { readStringFields } from './json-body.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
-import { pageTokenHeader, routes, type Session, type Timeline } from './messages.ts'
+import { pageTokenHeader, type ReplicaHashes, routes, type Session, type Timeline } from './messages.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
 
@@ -52,6 +55,7 @@ export class ConsoleApi {
     [routes.cluster]: (response) => this.#streamCluster(response),
     [routes.timeline]: (response) => this.#sendTimeline(response),
     [routes.snapshot]: (response) => this.#sendSnapshot(response),
+    [routes.compareHashes]: (response) => this.#compareHashes(response),
     [routes.moveLeader]: (response) => this.#runMemberAction(response, (id) => this.#calls.moveLeader(id)),
     [routes.defragment]: (response) => this.#runMemberAction(response, (id) => this.#calls.defragment(id)),
   })
@@ -130,7 +134,7 @@ export class ConsoleApi {
     const isValid = host.auth.enabled && !loginReasons.has(await this.#checkPermission(response, found, probeKeyRead))
     if (!isValid) this.#sessions.end(found)
     const session = isValid ? found : undefined
-    const answer: Session = {
+    const result: Session = {
       pageToken: this.#sessions.pageToken(session),
       authEnabled: host.auth.enabled,
       ...(session && { user: session.user }),
@@ -141,7 +145,7 @@ export class ConsoleApi {
       maxRequestBytes: host.limits.maxRequestBytes,
       maxTxnOps: host.limits.maxTxnOps,
     }
-    sendJson(response, 200, JSON.stringify(answer))
+    sendJson(response, 200, JSON.stringify(result))
   }
 
   async #forward(route: string, response: ServerResponse, session: UserSession | undefined): Promise<void> {
@@ -175,8 +179,8 @@ export class ConsoleApi {
     await this.#require(response, 'authenticated')
     const { revision, compactRevision } = host.summary()
     const oldestRevision = Math.max(1, compactRevision)
-    const answer: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.downsample() }
-    sendJson(response, 200, JSON.stringify(answer))
+    const result: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.downsample() }
+    sendJson(response, 200, JSON.stringify(result))
   }
 
   async #sendSnapshot(response: ServerResponse): Promise<void> {
@@ -188,6 +192,21 @@ export class ConsoleApi {
     await pipeline(async function* () {
       for await (const { blob } of snapshotMessages(host)) yield blob
     }, response)
+  }
+
+  async #compareHashes(response: ServerResponse): Promise<void> {
+    // The comparison pauses the writes of a member of the remote cluster.
+    if (this.#options.readOnly) throw readOnlyError
+    await this.#require(response, 'admin')
+    const { replica } = this.#options.host.member
+    if (replica === undefined || getLag(replica.status()) === undefined) return sendJson(response, 200, '{}')
+    const request = { case: 'status', value: { verify: true, countClients: false } } as const
+    const { hashes } = await replica.request(request).catch((error: unknown) => {
+      if (error instanceof RequestError || error instanceof BrokenInvariant) throw error
+      throw failure(Code.FailedPrecondition, `keelson: ${errorMessage(error)}`)
+    })
+    const result: ReplicaHashes = { hashes }
+    sendJson(response, 200, JSON.stringify(result))
   }
 
   async #runMemberAction(response: ServerResponse, act: (id: bigint) => Promise<void>): Promise<void> {

@@ -6,8 +6,10 @@
 
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
+import { hasReplicaState } from '../../base/replica-status.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
+import { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import type { Host } from '../../server/member/host.ts'
@@ -28,6 +30,8 @@ type MemberRequest =
 export interface Report {
   /** A `StatusResponse` in base64. */
   readonly status: string
+  /** This member's `ReplicaStatus` in base64. Absent on an ordinary cluster. */
+  readonly replica?: string
   /** The metrics lines that the doctor's checks use. */
   readonly metrics: string
   readonly nowMs: number
@@ -108,7 +112,9 @@ export class MemberCalls {
     const roundTrips = new Map(
       [...metrics.peerRoundTrip.entries()].map(({ values: [id], cell }) => [id, p99Ms(sumHistograms([cell]))]),
     )
+    const replica = member.replica?.status()
     return {
+      ...(replica && hasReplicaState(replica) && { replica: ReplicaStatus.encode(replica).toString('base64') }),
       metrics: doctorMetrics,
       followers: observeFollowers(member, peers),
       events: eventLog.events,

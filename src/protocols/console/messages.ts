@@ -23,6 +23,8 @@ export const routes = {
   /** POST `MemberChoice`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
+  /** POST: `ReplicaHashes`. Compares the data with that of the cluster that this cluster follows or feeds. */
+  compareHashes: 'api/compare-hashes',
   /** GET: downloads a snapshot. Usable as a link. */
   snapshot: 'api/snapshot',
   /** POST: the JSON gateway, called as the session's user. Examples: `api/v3/kv/range`, `api/v3/watch`. */
@@ -184,6 +186,28 @@ export interface ClusterRegion {
   readonly memberIds: readonly string[]
 }
 
+export interface ClusterReplica {
+  /** following, fencing, primary, feeding, demoting or diverged. */
+  readonly phase: string
+  /** The role and client URLs of the remote cluster. */
+  readonly role: 'source' | 'target' | 'former source'
+  readonly endpoints: readonly string[]
+  readonly reachable: boolean
+  /** `contactTimeMs` and `remoteRevision` are 0 if unknown. */
+  readonly contactTimeMs: number
+  readonly remoteRevision: number
+  readonly promotedRevision: number
+  /** Absent unless revisions are being copied. */
+  readonly lag?: { readonly ms: number; readonly revisions: number } | undefined
+  /** Describes the source's other clients, once they have been counted. */
+  readonly clients?: string | undefined
+}
+
+export interface ReplicaHashes {
+  /** Absent if the cluster is not copying revisions. */
+  readonly hashes?: { readonly revision: number; readonly hash: number; readonly remoteHash: number } | undefined
+}
+
 export interface ClusterFinding {
   readonly check: string
   readonly severity: 'ok' | 'note' | 'warning' | 'critical'
@@ -203,6 +227,8 @@ export interface ClusterUpdate {
   readonly members: readonly ClusterMember[]
   /** Empty without `--enable-c-raft`. */
   readonly regions: readonly ClusterRegion[]
+  /** Absent unless the cluster follows, feeds or guards another cluster. */
+  readonly replica?: ClusterReplica | undefined
   readonly alarms: readonly { readonly memberId: string; readonly alarm: 'NOSPACE' | 'CORRUPT' }[]
   readonly findings: readonly ClusterFinding[]
 }

@@ -1,5 +1,12 @@
 /** Dialogs for cluster operations, each explaining its consequences. */
-import { type ClusterMember, type ClusterUpdate, type Int64, routes } from '../../messages.ts'
+import {
+  type ClusterMember,
+  type ClusterReplica,
+  type ClusterUpdate,
+  type Int64,
+  type ReplicaHashes,
+  routes,
+} from '../../messages.ts'
 import { memberName } from '../server/cluster.ts'
 import { etcd } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
@@ -60,7 +67,24 @@ export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
       <p>
         {alarm === 'NOSPACE'
           ? 'Free some space first, or the alarm is raised again: delete keys, compact, defragment.'
-          : 'Replace the damaged member first, or clients may read wrong data from it.'}
+          : 'Replace the damaged member first, or clients may read wrong data from it. If a replica was promoted, the alarm is its fence and must stay.'}
+      </p>
+    </FormDialog>
+  )
+}
+
+export function CompareHashes({ role }: ClusterReplica) {
+  const work = async () => {
+    const { hashes } = await call<ReplicaHashes>(routes.compareHashes)
+    if (hashes === undefined) throw new Error('This cluster is not copying revisions, so there is nothing to compare.')
+    if (hashes.hash === hashes.remoteHash) return `The ${role} has the same data at revision ${hashes.revision}.`
+    throw new Error(`The data of the ${role} differs at revision ${hashes.revision}. Keep the clients on the primary.`)
+  }
+  return (
+    <FormDialog title={`Compare hashes with the ${role}`} action="Compare" work={work}>
+      <p>
+        Both clusters read their whole database, which can take minutes. One member of the {role} pauses its writes
+        meanwhile.
       </p>
     </FormDialog>
   )

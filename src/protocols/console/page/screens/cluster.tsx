@@ -12,6 +12,7 @@ import { Charts } from './charts.tsx'
 import { Findings } from './findings.tsx'
 import { MemberDetails } from './member.tsx'
 import { Regions } from './regions.tsx'
+import { Replica } from './replica.tsx'
 
 export function Role({ member }: { member: ClusterMember }) {
   return (
@@ -138,6 +139,7 @@ function Overview(cluster: ClusterUpdate) {
     <>
       <Facts kind="tiles" facts={facts} tones={findTones(cluster)} />
       <Findings findings={cluster.findings} />
+      <Replica {...cluster} />
       <Regions {...cluster} />
       <Card title="Members">
         <Members {...cluster} />
