@@ -178,6 +178,13 @@ restore:
   toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive
   existingClaim: '' # holds that file and is readable from all nodes; defaults to the backup claim
 
+# Starts a new cluster as a replica of a running etcd or Keelson cluster. `keelsonctl replica feed` uses the same Secrets for its target.
+follow:
+  endpoints: [] # https://etcd-1:2379
+  tlsSecret: '' # keys ca.crt, tls.crt and tls.key
+  clientCertificate: true # if false, tlsSecret needs only ca.crt
+  authSecret: '' # keys `username` and `password`
+
 defrag:
   schedule: '' # for example, 0 3 * * 0 for Sundays at 03:00
 

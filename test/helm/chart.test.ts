@@ -56,7 +56,7 @@ test('rules and dashboards are rendered unchanged', { skip }, async () => {
 })
 
 test('invalid values and typos are rejected with their path', { skip }, async () => {
-  const refused = [
+  const rejected = [
     ['replicaCont=3', 'replicaCont'],
     ['replicaCount=10', '/replicaCount'],
     ['replicaCount=-1', '/replicaCount'],
@@ -80,6 +80,17 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['backup.schedule=daily', '/backup/schedule'],
     ['restore.from=backup.db', '/restore/from'],
     ['restore.from=/backup/a.db,controller.enabled=false,tls.peer.mode=off', 'restore.from needs the controller'],
+    ['follow.endpoints={etcd:2379}', 'follow.endpoints[0] is "etcd:2379": write one client URL'],
+    ['follow.endpoints={http://a:1,https://etcd}', 'follow.endpoints[1] is "https://etcd"'],
+    ['follow.endpoints={http://root:secret@etcd:2379}', 'follow.endpoints[0] contains a login'],
+    ['follow.endpoints=http://etcd:2379', '/follow/endpoints'],
+    ['follow.endpoints={http://etcd:2379},restore.from=/backup/a.db', 'remove one of them'],
+    [
+      'follow.endpoints={http://etcd:2379},controller.enabled=false,tls.peer.mode=off',
+      'follow.endpoints needs the controller',
+    ],
+    ['follow.endpoints={http://etcd:2379},extraFlags.enable-c-raft=true', 'regions cannot follow'],
+    ['follow.endpoints={http://etcd:2379},auth.enabled=true,auth.existingSecret=a', 'set only auth.existingSecret'],
     ['controller.enabled=false', 'tls.peer.mode auto needs the controller'],
     ['updateStrategy=managed,controller.enabled=false', 'updateStrategy managed needs the controller'],
     ['auth.enabled=true', '/auth/existingSecret'],
@@ -94,7 +105,7 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['metrics.dashboard.enabled=auto', '/metrics/dashboard/enabled'],
   ]
   await Promise.all(
-    refused.map(async ([set = '', place = '']) => {
+    rejected.map(async ([set = '', place = '']) => {
       await assert.rejects(chart.template(defaults, { set }), (error: Error) => error.message.includes(place), set)
     }),
   )

@@ -96,13 +96,30 @@ test('values become flags', { skip }, async () => {
   }
 })
 
+test('the credentials for a feed need no follow.endpoints, and a CA needs no client certificate', {
+  skip,
+}, async () => {
+  const settings = ['follow.tlsSecret=etcd-ca', 'follow.clientCertificate=false', 'follow.authSecret=etcd-root']
+  const pod = at(specOf(await render('default', ...settings), 'StatefulSet'), 'template', 'spec')
+  const flags = at<string[]>(pod, 'containers', '0', 'args').filter((flag) => flag.startsWith('--follow'))
+  assert.deepEqual(flags, ['--follow-cacert=/tls/follow/ca.crt'])
+  assert.deepEqual(at<unknown[]>(pod, 'volumes').at(-1), {
+    name: 'follow-tls',
+    secret: { secretName: 'etcd-ca', items: [{ key: 'ca.crt', path: 'ca.crt' }] },
+  })
+  assert.deepEqual(at<unknown[]>(pod, 'containers', '0', 'env').slice(-2), [
+    { name: 'KEELSON_FOLLOW_PASSWORD', valueFrom: { secretKeyRef: { name: 'etcd-root', key: 'password' } } },
+    { name: 'KEELSON_FOLLOW_USER', valueFrom: { secretKeyRef: { name: 'etcd-root', key: 'username' } } },
+  ])
+})
+
 test('--reuse-values renders the same without the defaults of newer values', {
   skip,
 }, async () => {
   const newer = `global.imageRegistry global.imagePullSecrets clusterDomain commonLabels commonAnnotations extraObjects console
     topologySpreadConstraints schedulerName initContainers extraEnv envFrom tls.client.transition tls.client.extraHosts
     service.nodePort service.externalTrafficPolicy service.loadBalancerClass service.loadBalancerSourceRanges
-    metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes`
+    metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes follow`
   const unknown = newer.split(/\s+/).map((path) => `${path}=null`)
   assert.deepEqual(await render('production', ...unknown), await render('production'))
 })

@@ -55,6 +55,9 @@ distinguishes two aliases of this chart in one release.
 {{- if ne .before.persistent .after.persistent -}}
 {{- fail (printf "members would start without their data: keep persistence.enabled=%t, or install a second release from a backup (restore.from). %s" .before.persistent (include "keelson.reuseHint" .)) -}}
 {{- end -}}
+{{- if and .after.follow (not .before.follow) -}}
+{{- fail "only a new cluster can start to follow another: install a second release with follow.endpoints. If an upgrade removed that value by mistake, run helm rollback" -}}
+{{- end -}}
 {{- range $flag := list "data-dir" "wal-dir" -}}
 {{- if ne (get $.before $flag) (get $.after $flag) -}}
 {{- fail (printf "members would start without their data: extraFlags.%s changes from %q to %q. %s" $flag (get $.before $flag) (get $.after $flag) (include "keelson.reuseHint" $)) -}}

@@ -13,11 +13,35 @@
 {{- if not (regexMatch "^([0-9]*|[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP]))$" $quota) -}}
 {{- fail (printf "quotaBackendBytes is %q, which is not a size: write 8Gi, 500M or a number of bytes" $quota) -}}
 {{- end -}}
+{{- if (.Values.follow).endpoints }}{{ include "keelson.checkFollow" . }}{{ end -}}
 {{- include "keelson.checkResources" . -}}
 {{- include "keelson.checkService" .Values.service -}}
 {{- include "keelson.checkMetadata" . -}}
 {{- include "keelson.checkLabels" . -}}
 {{- include "keelson.checkImage" . -}}
+{{- end }}
+
+{{- define "keelson.checkFollow" -}}
+{{- range $i, $url := .Values.follow.endpoints -}}
+{{- if contains "@" $url -}}
+{{- fail (printf "follow.endpoints[%d] contains a login: put the username and password in the Secret follow.authSecret" $i) -}}
+{{- end -}}
+{{- if not (regexMatch "^https?://([^\\s,/:]+|\\[[0-9A-Fa-f:.]+\\]):[0-9]{1,5}$" $url) -}}
+{{- fail (printf "follow.endpoints[%d] is %q: write one client URL per item, with a scheme and a port, such as https://etcd-1:2379" $i $url) -}}
+{{- end -}}
+{{- end -}}
+{{- if .Values.restore.from -}}
+{{- fail "follow.endpoints and restore.from both provide the data of a new cluster: remove one of them" -}}
+{{- end -}}
+{{- if not .Values.controller.enabled -}}
+{{- fail "follow.endpoints needs the controller, which chooses the pod that copies the source: set controller.enabled=true" -}}
+{{- end -}}
+{{- if eq (get (include "keelson.flags" . | fromJson) "enable-c-raft") "true" -}}
+{{- fail "a cluster with regions cannot follow another cluster: remove follow.endpoints or extraFlags.enable-c-raft" -}}
+{{- end -}}
+{{- if .Values.auth.enabled -}}
+{{- fail "auth.enabled creates a user, but a replica copies its users from the source: set only auth.existingSecret, or remove follow.endpoints after the promotion" -}}
+{{- end -}}
 {{- end }}
 
 {{/* The API server accepts any string as an image, so an upgrade would replace a member with a pod that cannot start. */}}

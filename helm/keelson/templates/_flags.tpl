@@ -29,6 +29,8 @@
 {{- end -}}
 {{- with .Values.restore.from }}{{ $_ := set $flags "restore-from" . }}{{ end -}}
 {{- with .Values.restore.toTime }}{{ $_ := set $flags "restore-to-time" . }}{{ end -}}
+{{- with (.Values.follow).endpoints }}{{ $_ := set $flags "follow" (join "," .) }}{{ end -}}
+{{- range $flag, $file := include "keelson.followFiles" . | fromJson }}{{ $_ := set $flags $flag (printf "/tls/follow/%s" $file) }}{{ end -}}
 {{- if ne .Values.tls.peer.mode "off" -}}
 {{- $_ := set $flags "peer-cert-file" "/tls/peer/tls.crt" -}}
 {{- $_ := set $flags "peer-key-file" "/tls/peer/tls.key" -}}
@@ -65,4 +67,17 @@
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $flags $flag (include "keelson.text" $value) }}{{ end -}}
 {{- end -}}
 {{ toJson $flags }}
+{{- end }}
+
+{{/* The keys of follow.tlsSecret that members use, by flag, as a JSON object. */}}
+{{- define "keelson.followFiles" -}}
+{{- $files := dict -}}
+{{- if (.Values.follow).tlsSecret -}}
+{{- $_ := set $files "follow-cacert" "ca.crt" -}}
+{{- /* With --reuse-values from an older chart, the default of true is absent. */ -}}
+{{- if ne (toString .Values.follow.clientCertificate) "false" -}}
+{{- $files = merge $files (dict "follow-cert" "tls.crt" "follow-key" "tls.key") -}}
+{{- end -}}
+{{- end -}}
+{{ toJson $files }}
 {{- end }}

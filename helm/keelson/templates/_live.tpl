@@ -29,7 +29,7 @@ Under `helm template` and Argo CD, lookups return nothing.
 
 {{/* The settings that an upgrade cannot change freely, as JSON: some flags, and whether persistence is enabled. */}}
 {{- define "keelson.settings" -}}
-{{- $flags := pick (include "keelson.flags" . | fromJson) "data-dir" "wal-dir" "listen-client-urls" "listen-peer-urls" -}}
+{{- $flags := pick (include "keelson.flags" . | fromJson) "data-dir" "wal-dir" "listen-client-urls" "listen-peer-urls" "follow" -}}
 {{ set $flags "persistent" .Values.persistence.enabled | toJson }}
 {{- end }}
 

@@ -29,6 +29,15 @@ To open the console{{ if .Values.console.readOnly }} (read-only){{ end }} at {{ 
 To test the release:
   helm -n {{ $namespace }} test {{ .Release.Name }}
 
+{{ with (.Values.follow).endpoints -}}
+This cluster follows {{ join "," . }} until you promote it. To watch the first pod copy the source:
+  kubectl -n {{ $namespace }} logs --follow {{ $name }}-0
+Connect as shown above. Check the lag and the source's remaining clients, and promote when all clients have moved:
+  keelsonctl replica status
+  keelsonctl replica promote
+After the promotion, remove follow.endpoints.
+
+{{ end -}}
 {{ if .Values.controller.enabled -}}
 To scale the cluster and follow its progress:
   kubectl -n {{ $namespace }} scale statefulset {{ $name }} --replicas=5
@@ -87,6 +96,7 @@ Members need three zones (topologySpread.zone). With fewer, each zone gets one p
 {{- if and .Values.persistence.enabled (gt (mul 10 (include "keelson.bytes" (default "2Gi" .Values.quotaBackendBytes) | int64)) (mul 6 (include "keelson.bytes" .Values.persistence.size | int64))) }}
 {{- $warnings = append $warnings "the quota (quotaBackendBytes, 2 GiB by default) exceeds 60% of the volume size, which leaves too little for compactions and snapshots" }}
 {{- end }}
+{{- if contains "http://" (join "," (.Values.follow).endpoints) }}{{ $warnings = append $warnings "traffic to the source is not encrypted (follow.endpoints)" }}{{ end }}
 {{- if not .Values.backup.enabled }}{{ $warnings = append $warnings "backups are disabled (backup.enabled)" }}{{ end }}
 {{- if ne .Values.topologySpread.host "DoNotSchedule" }}{{ $warnings = append $warnings "members may share a node (topologySpread.host)" }}{{ end }}
 {{- with concat $warnings (include "keelson.accessWarnings" . | splitList "\n" | compact) }}

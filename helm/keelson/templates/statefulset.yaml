@@ -142,6 +142,14 @@ spec:
             {{- end }}
             {{- end }}
             {{- end }}
+            {{- with (.Values.follow).authSecret }}
+            {{- range $variable, $key := dict "KEELSON_FOLLOW_USER" "username" "KEELSON_FOLLOW_PASSWORD" "password" }}
+            {{- if not (has $variable $given) }}
+            - name: {{ $variable }}
+              valueFrom: { secretKeyRef: { name: {{ quote $.Values.follow.authSecret }}, key: {{ $key }} } }
+            {{- end }}
+            {{- end }}
+            {{- end }}
             {{- range $key, $value := .Values.env }}
             - name: {{ $key }}
               value: {{ include "keelson.text" $value | quote }}
@@ -186,6 +194,9 @@ spec:
             {{- if and $restoresS3 .Values.backup.s3.caSecret }}
             - { name: s3-tls, mountPath: /tls/s3, readOnly: true }
             {{- end }}
+            {{- if (.Values.follow).tlsSecret }}
+            - { name: follow-tls, mountPath: /tls/follow, readOnly: true }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -216,6 +227,16 @@ spec:
         {{- if and $restoresS3 .Values.backup.s3.caSecret }}
         - name: s3-tls
           secret: { secretName: {{ .Values.backup.s3.caSecret }} }
+        {{- end }}
+        {{- with include "keelson.followFiles" . | fromJson }}
+        - name: follow-tls
+          secret:
+            secretName: {{ quote $.Values.follow.tlsSecret }}
+            # The keys are listed so that the pod's events name a missing key.
+            items:
+              {{- range . }}
+              - { key: {{ . }}, path: {{ . }} }
+              {{- end }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
