@@ -126,7 +126,7 @@ test('a cluster moves from etcd to three members and back without a failed write
     await client.kv.put('short', '', { leaseId: id })
     await eventually('the key expires', async () => (await client.get('short')) === undefined || undefined)
     const lease = await etcd.client.leases.grant(600)
-    assert.equal((await client.leases.renew(lease.id)).ttlSeconds, 600)
+    assert.equal((await client.leases.keepAliveOnce(lease.id)).ttlSeconds, 600)
     await assertSameState(etcd.client, client)
   })
 
