@@ -12,6 +12,7 @@ import { AlarmMember } from '../../../generated/etcdserverpb/maintenance.ts'
 import { LeaseRow } from '../../../generated/keelson/etcd_files.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
+import { isAwaitingTarget } from '../../../state/cluster/replica-state.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { type Applied, RowCounter } from '../../../storage/engine/applied.ts'
@@ -37,6 +38,12 @@ export const sharedBuckets = { key: 'revisions', authUsers: 'users', authRoles: 
 >
 
 /**
+ * The version in the snapshot that a feed's target is restored from. etcd 3.6 does not start from a database that is
+ * marked 3.7, although the schema is the same. etcd 3.7 upgrades the version, and etcd 3.5 ignores it.
+ */
+const feedTargetVersion = '3.6.0'
+
+/**
  * Returns all buckets except `key`, with sorted rows. They fit in memory because the member already holds the same data
  * there.
  */
@@ -52,7 +59,10 @@ export async function smallBuckets(
   await leases.restore(view)
   const settings = await readSpace(view, 'authSettings')
   const markers = await readSpace(view, 'history')
-  const { version, downgrade } = membership
+  const { downgrade } = membership
+  const versions = isAwaitingTarget(membership.replica)
+    ? { cluster: feedTargetVersion, storage: feedTargetVersion }
+    : { cluster: membership.version, storage: storageVersion }
   const buckets: Readonly<Record<string, readonly Row[]>> = {
     alarm: alarms
       .list()
@@ -69,7 +79,7 @@ export async function smallBuckets(
     authRoles: await withoutPrefix(view, sharedBuckets.authRoles),
     authUsers: await withoutPrefix(view, sharedBuckets.authUsers),
     cluster: [
-      ...(version === undefined ? [] : [row('clusterVersion', version)]),
+      ...(versions.cluster === undefined ? [] : [row('clusterVersion', versions.cluster)]),
       row('downgrade', JSON.stringify({ 'target-version': downgrade.targetVersion, enabled: downgrade.enabled })),
     ],
     lease: [...leases.list()].map(({ id, ttlSeconds, remainingTtlSeconds }) => ({
@@ -82,7 +92,7 @@ export async function smallBuckets(
       row(metaKeys.appliedIndex, u64(BigInt(applied.index))),
       row(metaKeys.appliedTerm, u64(BigInt(applied.term))),
       row(metaKeys.confState, encodeConfStateJson(applied.confState)),
-      ...(storageVersion === '' ? [] : [row(metaKeys.storageVersion, storageVersion)]),
+      ...(versions.storage === '' ? [] : [row(metaKeys.storageVersion, versions.storage)]),
       ...markers.map(({ key, value }) =>
         row(markerNames.get(key.toString('latin1')) ?? '', encodeCompactionMarker(value)),
       ),
