@@ -47,6 +47,7 @@ const long = [
   'test/e2e/snapshot-store',
   'test/e2e/stores',
   'test/e2e/test-server',
+  'test/replica/',
   'test/sim/disks/',
   'test/tls/',
 ]
