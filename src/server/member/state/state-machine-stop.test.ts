@@ -8,21 +8,21 @@ import { Command } from '../../../generated/keelson/raft.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
-for (const { name, blockMs, willReopen, kept, told } of [
-  { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, kept: true, told: [] },
+for (const { name, blockMs, willReopen, isWritten, failures } of [
+  { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, isWritten: true, failures: [] },
   {
     name: 'abandons the index checkpoint after 5 s',
     blockMs: 3_000,
     willReopen: true,
-    kept: false,
-    told: ['it was not finished in time'],
+    isWritten: false,
+    failures: ['it was not finished in time'],
   },
   {
     name: 'that will not be reopened writes no index checkpoint',
     blockMs: 0,
     willReopen: false,
-    kept: false,
-    told: [],
+    isWritten: false,
+    failures: [],
   },
 ]) {
   test(`closing a state machine ${name}`, async () => {
@@ -34,14 +34,18 @@ for (const { name, blockMs, willReopen, kept, told } of [
     copy.onBlock = () => {
       nowMs += blockMs
     }
-    const heard: string[] = []
-    const onCheckpointFailed = ({ message }: Error): void => void heard.push(message)
-    const machine = await openStateMachine(Object.assign(memory, { kept: copy }), { onCheckpointFailed }, () => nowMs)
+    const reported: string[] = []
+    const onCheckpointFailed = ({ message }: Error): void => void reported.push(message)
+    const machine = await openStateMachine(
+      Object.assign(memory, { checkpointStorage: copy }),
+      { onCheckpointFailed },
+      () => nowMs,
+    )
     const request = { case: 'put' as const, value: PutRequest.create({ key: 'a' }) }
     const data = Command.encode({ id: 7n, term: 0n, header: undefined, request })
     await machine.apply([{ type: 'normal', index: machine.appliedIndex + 1, term: 1, data }])
     await machine.close({ willReopen })
-    assert.equal(copy.blocks.length > 0, kept)
-    assert.deepEqual(heard, told)
+    assert.equal(copy.blocks.length > 0, isWritten)
+    assert.deepEqual(reported, failures)
   })
 }
