@@ -375,12 +375,13 @@ groups:
           runbook_url: docs/runbooks.md#replica-behind
       - alert: KeelsonReplicaDiverged
         expr: >-
-          max without (instance, pod) (keelson_replica_phase_info{job=~".*keelson.*", phase="diverged"}
+          max without (instance, pod) (keelson_replica_phase_info{job=~".*keelson.*", phase=~"diverged|feed_stopped"}
           or keelson_replica_lost_revisions_count{job=~".*keelson.*"} > 0)
         labels: { severity: critical }
         annotations:
           summary: A cluster and its source have different histories.
           description: >-
-            {{ $labels.job }}: {{ if $labels.phase }}the replica has stopped copying and must be rebuilt{{ else }}the former source has
+            {{ $labels.job }}: {{ if eq $labels.phase "diverged" }}the replica has stopped copying and must be rebuilt{{ else if $labels.phase
+            }}the feed has stopped and must be started again{{ else }}the former source has
             {{ $value }} revisions that this cluster lacks{{ end }}.
           runbook_url: docs/runbooks.md#replica-diverged

@@ -104,7 +104,12 @@ export function isTransient(error: unknown): boolean {
 export function wasNeverProcessed(error: unknown): boolean {
   if (!(error instanceof RpcError) || error.code !== Code.Unavailable) return false
   // A refused stream was never processed (RFC 9113 8.7). This happens to a request that races with the server's GOAWAY.
-  const texts = ['No connection established', 'Name resolution failed', 'Stream refused by server']
+  const texts = [
+    'No connection established',
+    'Name resolution failed',
+    'Stream refused by server',
+    'Channel closed before call started',
+  ]
   return texts.some((text) => error.message.startsWith(text))
 }
 

@@ -285,6 +285,7 @@ test('a write to the target stops the feed, and this cluster stays the primary',
   await calls.waitFor('the target is accepted', ({ remoteClusterId }) => remoteClusterId !== 0n)
   await target.client.put('foreign', 'v')
   assert.match((await calls.waitForPhase(ReplicaPhase.PRIMARY)).stopReason, /the feed stopped: .*revision 3/)
+  assert.match(await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text(), /phase="feed_stopped"} 1/)
   await client.put('k', 'still writable')
   await assert.rejects(calls.feed([target.url]), /revision 3 at .* differs/)
 })

@@ -588,7 +588,7 @@ const regions = {
 /** These have series only while the cluster follows, feeds or guards another cluster. */
 // biome-ignore format: a table
 const replica = {
-  replicaPhase: gauge('keelson_replica_phase_info', 'Phase of a cluster that has a remote cluster (following, fencing, primary, feeding, demoting or diverged): 1 for the current phase.', ['phase']),
+  replicaPhase: gauge('keelson_replica_phase_info', 'Phase of a cluster that has a remote cluster (following, fencing, primary, feeding, demoting or diverged), or feed_stopped after a feed has failed: 1 for the current phase.', ['phase']),
   replicaRemoteUp: gauge('keelson_replica_remote_up_count', 'Whether this leader can use the remote cluster (source, target or former_source): 1 or 0.', ['remote']),
   replicaLag: gauge('keelson_replica_lag_seconds', 'Time by which the copy is behind the primary, on the leader.', ['remote']),
   replicaLagRevisions: gauge('keelson_replica_lag_revisions_count', 'Revisions by which the copy is behind the primary as of the last contact, on the leader.', ['remote']),

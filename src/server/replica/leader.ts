@@ -107,6 +107,8 @@ export class ReplicaLeader implements Disposable {
     const { signal } = this.#term
     await abortable(this.#options.local.linearize(), signal)
     if (request.case === 'status') return abortable(this.#readStatus(request.value), signal)
+    // A command that was running when the source was lost may wait for it for a long time.
+    if (request.case === 'promote' && request.value.sourceLost) return abortable(this.#runCommand(request), signal)
     if (this.#command !== undefined) throw new ReplicaError(`'replica ${this.#command}' is still running: wait for it`)
     this.#command = request.case
     try {

@@ -24,22 +24,6 @@ export interface PauseSteps {
 /** Below the request timeout, so that waiting writes survive an abort. */
 const defaultTimeoutMs = 5_000
 
-/**
- * Writes wait until the copy has caught up, so a pause starts only if that takes a short time.
- * @throws ReplicaError unless the copy catches up within `limitMs`
- */
-export async function requireSmallLag(
-  local: LocalCluster,
-  hasCaughtUp: () => boolean,
-  signal: AbortSignal,
-  limitMs = 1_000,
-): Promise<void> {
-  if (await local.waitUntil(hasCaughtUp, { signal, timeoutMs: limitMs })) return
-  throw new ReplicaError(
-    `the copy is more than ${limitMs / 1000} s behind: wait until it has caught up, or reduce the write rate`,
-  )
-}
-
 export class Pauses {
   readonly #local: LocalCluster
   /** The state version of the pause that a running command owns. */
@@ -78,7 +62,7 @@ export class Pauses {
       this.#ownedVersion = undefined
       local.notify()
       // The commit may have been proposed already. Then the log decides.
-      await local.waitUntil(() => local.state.version !== version, { signal })
+      await local.waitUntil(() => local.state.version !== version || !isPaused(local.state), { signal })
       const isCommitted = local.state.version === version + 1 && local.state.stopReason === ''
       if (!isCommitted) throw new ReplicaError(describeAbort(begin.phase, errorMessage(cause)), { cause })
     } finally {

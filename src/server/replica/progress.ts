@@ -1,7 +1,26 @@
 import type { Clock } from '../../platform/io/clock.ts'
+import { ReplicaError } from './errors.ts'
+import type { LocalCluster } from './local-cluster.ts'
 
 /** How often the leader samples the primary's revision, and surveys the remote cluster. */
 export const surveyIntervalMs = 1_000
+
+/** Writes wait until the copy has caught up, so a promotion or a demotion starts only below this lag. */
+export const pauseLagMs = 1_000
+/** How long other steps wait for the copy. */
+export const catchUpMs = 30_000
+
+/** @throws ReplicaError unless the copy catches up within `timeoutMs` */
+export async function waitForCopy(
+  local: LocalCluster,
+  hasCaughtUp: () => boolean,
+  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
+): Promise<void> {
+  if (await local.waitUntil(hasCaughtUp, { signal, timeoutMs })) return
+  throw new ReplicaError(
+    `the copy is more than ${timeoutMs / 1000} s behind: wait until it has caught up, or reduce the write rate`,
+  )
+}
 
 /** The leader's knowledge of the remote cluster, for the status. */
 export class Progress {

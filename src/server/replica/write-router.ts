@@ -108,7 +108,9 @@ export class WriteRouter {
       if (forwarded === undefined) throw new RequestError('Timeout')
       return forwarded
     } catch (error) {
-      const hadNoEffect = error instanceof NotSent || (hasReason(error, 'Corrupt') && (await this.#isOwnFence(state)))
+      // A member without a leader rejects the request before proposing it.
+      const wasNotProposed = error instanceof NotSent || hasReason(error, 'NoLeader')
+      const hadNoEffect = wasNotProposed || (hasReason(error, 'Corrupt') && (await this.#isOwnFence(state)))
       if (!hadNoEffect) throw toClientError(error)
       if (local.clock.monotonicMs() >= deadlineMs) throw new RequestError('SourceUnavailable', { cause: error })
       await local.waitUntil(() => !isUnchanged(local.state), { timeoutMs: resendMs })

@@ -54,7 +54,8 @@ export function* copyEvents(
 }
 
 function copyEvent({ state, loaded }: OperationContext, writer: Writer, event: Event): string | undefined {
-  const { key, value, lease, createRevision, modRevision, version } = eventKeyValue(event)
+  if (!event.kv?.key) return `revision ${state.revision + 1} has a change without a key`
+  const { key, value, lease, createRevision, modRevision, version } = event.kv
   const { index, stats } = state
   if (modRevision !== state.revision + 1) return `revision ${modRevision} does not follow revision ${state.revision}`
   const slot = index.find(key)

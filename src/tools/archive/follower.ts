@@ -15,7 +15,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, WatchCanceled } from '../../client/index.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
-import { digestRow, encodeEventRow, eventKeyValue, findLastIfConsecutive } from './rows.ts'
+import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
+import { digestRow, encodeEventRow, findLastIfConsecutive } from './rows.ts'
 import type { ArchiveRecord, Change, Position, StateChange } from './segment.ts'
 import { readAuthBuckets, readAuthVersion, readCompactRevision, readGrantedTtl, readStatus } from './source.ts'
 

@@ -1,10 +1,11 @@
 /** Reads the key history of a replay as rows of etcd's `key` bucket. */
 import { inRange, type KeyRange } from '../../base/bytes.ts'
+import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import { decodeRow, RowReader } from '../../state/mvcc/row.ts'
 import { parseRevisionKey, type RevisionKey, spaceKey } from '../../storage/engine/keyspace.ts'
 import type { Replay } from './replay.ts'
-import { encodeEventRow, eventKeyValue, isDelete } from './rows.ts'
+import { encodeEventRow, isDelete } from './rows.ts'
 
 export interface HistoryRow extends RevisionKey {
   /** The user's key. */

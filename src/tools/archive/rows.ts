@@ -1,12 +1,8 @@
 /** Converts watch events to the rows of etcd's `key` bucket. */
 import { createHash } from 'node:crypto'
-import { defined } from '../../base/assert.ts'
-import { type Event, EventType, type KeyValue } from '../../generated/mvccpb/kv.ts'
+import { type Event, EventType } from '../../generated/mvccpb/kv.ts'
+import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import { encodeRow, encodeTombstone } from '../../state/mvcc/row.ts'
-
-export function eventKeyValue(event: Event): KeyValue {
-  return defined(event.kv, 'an event has a key')
-}
 
 export function isDelete(event: Event): boolean {
   return event.type === EventType.DELETE

@@ -24,7 +24,11 @@ export function refreshReplicaMetrics(metrics: Metrics, status: ReplicaStatus | 
     family.clear()
   }
   const remote = status && getRemoteRole(status)?.replace(' ', '_')
-  if (status === undefined || remote === undefined) return
+  if (status === undefined || remote === undefined) {
+    // Only a feed that has stopped leaves a reason without a remote cluster.
+    if (status?.stopReason) replicaPhase.with('feed_stopped').value = 1
+    return
+  }
   replicaPhase.with(getPhaseName(status)).value = 1
   if (!isLeader) return
   replicaRemoteUp.with(remote).value = Number(isRemoteReachable(status))

@@ -9,7 +9,6 @@ import {
   isFeeding,
   unknownTtlSeconds,
 } from '../../../state/cluster/replica-state.ts'
-import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { isDataWrite } from './alarm-check.ts'
@@ -42,6 +41,7 @@ export function applyStateChange(
 ): Outcome<undefined> {
   const before = membership.replica
   if (state === undefined || state.version !== before.version + 1) return { failed: 'ReplicaStateChanged' }
+  if (!Number.isSafeInteger(2 * (store.revision + skipRevisions))) return { failed: 'FutureRevision' }
   if (membership.protocolLevel < ProtocolLevel.Replica) return { failed: 'NotCapable' }
   if (membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
   membership.setReplica(skipRevisions > 0 ? { ...state, promotedRevision: store.revision } : state)
@@ -64,11 +64,11 @@ export function applySourceChanges(
   const { stateVersion, events, revokedLeases, compactRevision, contactTimeMs } = changes
   const state = membership.replica
   const isOtherState = stateVersion !== 0 && stateVersion !== state.version
-  const isOutOfOrder = events[0] !== undefined && eventKeyValue(events[0]).modRevision !== store.revision + 1
+  const isOutOfOrder = events[0] !== undefined && events[0].kv?.modRevision !== store.revision + 1
   if (!isCopying(state) || isOtherState || isOutOfOrder) return { failed: 'ReplicaStateChanged' }
   for (const { id, ttlSeconds } of changes.leases) leases.set(id, ttlSeconds)
-  for (const event of events) {
-    const { lease } = eventKeyValue(event)
+  for (const { kv } of events) {
+    const lease = kv?.lease ?? 0n
     if (lease !== 0n && !leases.exists(lease)) leases.set(lease, 0)
   }
   return mapOutcome(store.applyEvents(events), (mismatch) => {

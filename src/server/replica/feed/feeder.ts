@@ -12,7 +12,8 @@ import { describeAlarm, newFenceId } from '../follow/fence.ts'
 import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import { type Pauses, requireSmallLag } from '../pause.ts'
+import type { Pauses } from '../pause.ts'
+import { pauseLagMs, waitForCopy } from '../progress.ts'
 import { checkEndpoints, requirePrimary } from '../remote/check-remote.ts'
 import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Sender } from './sender.ts'
@@ -105,7 +106,7 @@ export class Feeder {
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(local.state.stopReason)
     const sender = await this.#getSender(signal)
     const { revision } = local
-    await requireSmallLag(local, () => sender.revision >= revision, signal)
+    await waitForCopy(local, () => sender.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
     if (from.phase !== ReplicaPhase.FEEDING) throw new ReplicaError(from.stopReason)
     const prepare = (_: ReplicaState, scope: AbortSignal) => this.#drain(scope)

@@ -37,6 +37,7 @@ export class Copier {
   readonly survey: Survey
   readonly #context: LeaderContext
   readonly #queue: QueuedRevision[] = []
+  readonly #running = new AbortController()
   #queueBytes = 0
 
   constructor(context: LeaderContext, source: RemoteMember) {
@@ -45,12 +46,25 @@ export class Copier {
     this.survey = new Survey(context, source)
   }
 
+  /** Aborts when `run` has ended, after which no more revisions arrive. */
+  get stopped(): AbortSignal {
+    return this.#running.signal
+  }
+
   /**
    * Copies until the signal aborts or a request fails.
    * @param onVerified called once the source has shown that it has the same history
    * @throws HistoryMismatch if no later attempt can succeed
    */
   async run(signal: AbortSignal, onVerified: () => void): Promise<never> {
+    try {
+      return await this.#copy(signal, onVerified)
+    } finally {
+      this.#running.abort(new ReplicaError('copying from the source was interrupted: try again'))
+    }
+  }
+
+  async #copy(signal: AbortSignal, onVerified: () => void): Promise<never> {
     const { revision } = this.#context.local
     // The watch is opened first. If it is still alive after the comparison, both have reached the same server.
     using watch = await this.source.watch({ key: '\0', rangeEnd: openEnd, startRevision: revision + 1 })

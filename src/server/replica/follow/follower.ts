@@ -2,6 +2,7 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
+import { Scope } from '../../../client/background.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import {
   type HashComparison,
@@ -13,7 +14,8 @@ import { isCopying } from '../../../state/cluster/replica-state.ts'
 import { HistoryMismatch, ReplicaError } from '../errors.ts'
 import { compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { type Pauses, requireSmallLag } from '../pause.ts'
+import type { Pauses } from '../pause.ts'
+import { catchUpMs, pauseLagMs, waitForCopy } from '../progress.ts'
 import { requirePrimary } from '../remote/check-remote.ts'
 import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Copier } from './copier.ts'
@@ -59,7 +61,7 @@ export class Follower {
     const { local, remote } = this.#context
     const { survey } = await this.#getCopier(signal)
     const align = async (revision: number, compactRevision: number): Promise<void> => {
-      await requireSmallLag(local, () => local.revision >= revision, signal, 30_000)
+      await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: catchUpMs })
       await survey.compactTo(compactRevision, signal)
     }
     const hashes = await compareHashes(local, remote, align, signal)
@@ -69,16 +71,16 @@ export class Follower {
 
   async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: Pauses, signal: AbortSignal) {
     const { local, remote, logger } = this.#context
-    const { source, survey } = await this.#getCopier(signal)
+    const { source, survey, stopped } = await this.#getCopier(signal)
     await requirePrimary(source)
     await this.#checkSource(source)
     this.#checkOwnCluster()
     if (!ignoreClients) await this.#requireNoClients(signal)
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(describeHashMismatch(hashes))
-    await survey.copyLeases({ signal, rereadTtls: true })
+    await survey.copyLeases({ signal: stopped, rereadTtls: true })
     const revision = await source.readRevision()
-    await requireSmallLag(local, () => local.revision >= revision, signal)
+    await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
     if (from.phase !== ReplicaPhase.FOLLOWING) throw new ReplicaError(from.stopReason)
     const begin = { phase: ReplicaPhase.FENCING, fenceId: nextFenceId(from) }
@@ -112,12 +114,17 @@ export class Follower {
   }
 
   /** Returns the source's last revision. */
-  async #fenceAndDrain({ source, survey }: Copier, { fenceId }: ReplicaState, signal: AbortSignal): Promise<number> {
+  async #fenceAndDrain(
+    { source, survey, stopped }: Copier,
+    { fenceId }: ReplicaState,
+    signal: AbortSignal,
+  ): Promise<number> {
     const { local } = this.#context
     signal.throwIfAborted()
     await source.setFence(fenceId, true)
     const revision = await source.readRevision()
-    await Promise.all([survey.copyLeases({ signal }), survey.copyCompaction(signal)])
+    using scope = new Scope(signal, stopped)
+    await Promise.all([survey.copyLeases(scope), survey.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
     const alarms = await this.#checkSource(source)
     const isFenced = alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)
