@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { readTlsFiles } from '../../src/client/endpoint.ts'
 import { Client } from '../../src/client/index.ts'
+import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import { fingerprintCluster } from '../support/archive.ts'
 import { replaceFile, TestCa, writePair } from '../support/certificates.ts'
 import { startCluster } from '../support/cluster.ts'
@@ -19,7 +20,7 @@ import { eventually } from '../support/eventually.ts'
 import { demote, feedNewEtcd, promote } from '../support/move.ts'
 import { replicaCalls, startReplica } from '../support/replica.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { expireLease, type Pair, putMany, runHistory } from './history.ts'
+import { expireLease, type Pair, putMany, reuseLease, runHistory } from './history.ts'
 
 const seed = Number(process.env['REPLICA_SEED'] ?? 1)
 const stepsPerStage = Number(process.env['REPLICA_STEPS'] ?? 120)
@@ -79,7 +80,9 @@ async function readState(client: Client) {
   const fingerprint = await fingerprintCluster(client)
   const grants = await Promise.all(fingerprint.users.map((user) => auth.rolesOf(user)))
   const roles = await Promise.all((await auth.roles()).map(async (role) => [role, await auth.permissionsOf(role)]))
-  return { ...fingerprint, grants, roles, auth: await auth.status() }
+  const logIn = (name: string) => client.call(AuthService.methods.authenticate, { name, password: 'password' })
+  const logins = (await Promise.allSettled(fingerprint.users.map(logIn))).map(({ status }) => status)
+  return { ...fingerprint, grants, roles, logins, auth: await auth.status() }
 }
 
 async function assertSameState(stage: string, keelson: Client, other: Client): Promise<void> {
@@ -99,7 +102,7 @@ async function assertSameState(stage: string, keelson: Client, other: Client): P
 for (const [number, scenario] of scenarios.entries()) {
   const { source: from, target: to, base, security } = scenario
   const skip = (from === 'Keelson' ? undefined : releaseMissing(from)) ?? releaseMissing(to) ?? false
-  test(`${from} to Keelson to ${to} (base: ${base}, security: ${security}, REPLICA_SEED=${seed})`, {
+  test(`from ${from} to a replica and back to ${to} (base: ${base}, security: ${security}, REPLICA_SEED=${seed})`, {
     skip,
   }, async (t) => {
     let nextSeed = 1_000 * seed + 100 * number
@@ -115,7 +118,7 @@ for (const [number, scenario] of scenarios.entries()) {
     if (base !== 'empty') await change({ writable: [source], usersAt: source })
     if (base === 'large') for (let i = 0; i < 30; i++) await putMany(source, `base/${i}/`, 1_000, randomBytes(1_000))
 
-    await using cluster = await startReplica(urls, { args: replicaArgs })
+    await using cluster = await startReplica(urls, { args: [...replicaArgs, cheapPasswords] })
     await using keelson = new Client({ endpoints: cluster.endpoints, credentials })
     await assertSameState('after loading the base', keelson, source)
     await Promise.all([change({ writable: [source, keelson], copy: keelson, usersAt: source }), expireLease(source, 2)])
@@ -130,9 +133,16 @@ for (const [number, scenario] of scenarios.entries()) {
     await using targetCluster = await EtcdCluster.create({ ...etcd, release: to, members: 1 })
     await feedNewEtcd(keelson, targetCluster)
     await using target = new Client({ endpoints: targetCluster.urls, credentials, tls })
+    await reuseLease(keelson, 10n, 3_000)
+    await reuseLease(keelson, 11n, 6_000)
     await Promise.all([change({ writable: [keelson], copy: target }), expireLease(keelson, 5)])
     await keelson.kv.delete('base/2', { prefix: true })
+    await reuseLease(keelson, 10n, 6_000)
+    await reuseLease(keelson, 11n, 3_000)
+    // A replica reads TTLs from its source, so its own have to be read before the demotion.
+    const beforeDemotion = await readState(keelson)
     await demote(keelson)
+    assert.deepEqual((await readState(target)).leases, beforeDemotion.leases)
     await assertSameState('after the demotion', keelson, target)
     await change({ writable: [keelson, target], copy: keelson, usersAt: target })
     await assertSameState('while following the target', keelson, target)

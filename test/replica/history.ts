@@ -81,6 +81,13 @@ async function compact(revisionsKept: number, client: Client, { copy = client }:
   if (header.revision > revisionsKept) await client.kv.compact(header.revision - revisionsKept)
 }
 
+/** Revokes a lease and grants its ID again at once, so that the copy sees no moment without the lease. */
+export async function reuseLease(client: Client, id: bigint, ttlSeconds: number): Promise<void> {
+  if ((await client.leases.list()).ids.includes(id)) await client.leases.revoke(id)
+  await client.leases.grant(ttlSeconds, { id })
+  await client.kv.put(`leased/${id}`, '', { leaseId: id })
+}
+
 async function changeUsers([kind, number]: readonly [number, number], _: Client, { usersAt }: Pair): Promise<void> {
   if (usersAt === undefined) return
   const { auth } = usersAt
@@ -104,6 +111,7 @@ const anyStep = fc.oneof(
     client.kv.delete(prefix, { prefix: true }),
   ),
   step(10, fc.tuple(leaseId, longTtl), ([id, ttl], client) => client.leases.grant(ttl, { id })),
+  step(3, fc.tuple(leaseId, longTtl), ([id, ttl], client) => reuseLease(client, id, ttl)),
   step(4, leaseId, (id, client) => client.leases.revoke(id)),
   step(2, leaseId, (id, client) => client.leases.keepAliveOnce(id)),
   step(3, fc.constantFrom(0, 1, 5, 30), compact),

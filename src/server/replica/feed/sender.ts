@@ -117,7 +117,7 @@ export class Sender {
     const { local, progress } = this.#context
     const revision = this.revision + 1
     if (changes[0]?.kv.modRevision !== revision) throw new HistoryMismatch(`this cluster skipped revision ${revision}`)
-    for (const { kv } of changes) if (kv.lease !== 0n) await this.leases.prepareAttach(kv.lease)
+    for (const id of new Set(changes.map(({ kv }) => kv.lease))) if (id !== 0n) await this.leases.prepareAttach(id)
     const txn = buildRevisionTxn(changes, areAscendingDeletes(changes) && (await this.#isWholeRange(changes, revision)))
     signal.throwIfAborted()
     const response = await this.target.call(KvService.methods.txn, txn).catch((error: unknown) => {

@@ -12,6 +12,8 @@ import { forEachLimited } from '../tasks.ts'
 
 interface TargetLease {
   ttlSeconds: number
+  /** The TTL in the grant request, which the target may have raised to its minimum. 0 if the lease was found there. */
+  requestedTtlSeconds: number
   renewAtMs: number
   /** Set once the lease is gone in this cluster. The target's lease has no keys from this revision on. */
   emptyFromRevision: number | undefined
@@ -49,6 +51,7 @@ export class TargetLeases {
 
   /** Call before sending a put that attaches a key to the lease. */
   async prepareAttach(id: bigint): Promise<void> {
+    if (this.#isOutdated(id) && (await this.#isEmpty(id))) await this.#revoke(id)
     const lease = this.#leases.get(id)
     if (lease === undefined) await this.#grant(id)
     else lease.emptyFromRevision = undefined
@@ -63,10 +66,8 @@ export class TargetLeases {
       else lease.emptyFromRevision ??= this.#local.revision
       if (targetRevision >= (lease.emptyFromRevision ?? Number.POSITIVE_INFINITY)) toRevoke.push(id)
     }
-    for (const id of this.#findTooShort()) {
-      const { keys } = await this.#target.call(LeaseService.methods.leaseTimeToLive, { id, keys: true })
-      if (keys.length === 0) toRevoke.push(id)
-    }
+    const outdated = [...this.#leases.keys()].filter((id) => this.#isOutdated(id))
+    for (const id of outdated) if (await this.#isEmpty(id)) toRevoke.push(id)
     await forEachLimited(toRevoke, signal, (id) => this.#revoke(id))
     const missing = Array.from(leases.list(), ({ id }) => id).filter((id) => !this.#leases.has(id))
     await forEachLimited(missing, signal, (id) => this.#grant(id))
@@ -74,24 +75,33 @@ export class TargetLeases {
 
   /** @throws ReplicaError unless each lease of this cluster exists at the target, with at least its TTL */
   checkComplete(): void {
-    const missing = [...this.#local.member.machine.leases.list()].find(({ id }) => !this.#leases.has(id))
-    const id = missing?.id ?? this.#findTooShort()[0]
-    if (id === undefined) return
-    throw new ReplicaError(`lease ${hexId(id)} is missing at the target, or has a shorter TTL: revoke it, or try again`)
+    for (const { id, ttlSeconds } of this.#local.member.machine.leases.list()) {
+      if (ttlSeconds <= (this.#leases.get(id)?.ttlSeconds ?? -1)) continue
+      throw new ReplicaError(
+        `lease ${hexId(id)} is missing at the target, or has a shorter TTL: revoke it, or try again`,
+      )
+    }
   }
 
-  /** A client may revoke a lease and grant the same ID again with a longer TTL. */
-  #findTooShort(): bigint[] {
-    const { leases } = this.#local.member.machine
-    return [...this.#leases].flatMap(([id, { ttlSeconds }]) =>
-      ttlSeconds < (leases.get(id)?.ttlSeconds ?? 0) ? [id] : [],
-    )
+  /**
+   * True if a client has revoked the lease and granted the same ID with another TTL. The target's lease can be replaced
+   * only while it is empty, which it is just before the first key is attached to the new lease.
+   */
+  #isOutdated(id: bigint): boolean {
+    const lease = this.#leases.get(id)
+    const wanted = this.#local.member.machine.leases.get(id)?.ttlSeconds
+    if (lease === undefined || wanted === undefined) return false
+    return wanted !== lease.ttlSeconds && wanted !== lease.requestedTtlSeconds
+  }
+
+  async #isEmpty(id: bigint): Promise<boolean> {
+    return (await this.#target.call(LeaseService.methods.leaseTimeToLive, { id, keys: true })).keys.length === 0
   }
 
   async #grant(id: bigint): Promise<void> {
     const ttl = this.#local.member.machine.leases.get(id)?.ttlSeconds ?? unknownTtlSeconds
     const granted = await this.#target.call(LeaseService.methods.leaseGrant, { id, ttl })
-    this.#onRenewed(this.#track(id), granted.ttl)
+    this.#onRenewed(this.#track(id, ttl), granted.ttl)
   }
 
   async #revoke(id: bigint): Promise<void> {
@@ -115,8 +125,8 @@ export class TargetLeases {
     )
   }
 
-  #track(id: bigint): TargetLease {
-    const lease = { ttlSeconds: 0, renewAtMs: 0, emptyFromRevision: undefined }
+  #track(id: bigint, requestedTtlSeconds = 0): TargetLease {
+    const lease = { ttlSeconds: 0, requestedTtlSeconds, renewAtMs: 0, emptyFromRevision: undefined }
     this.#leases.set(id, lease)
     return lease
   }
