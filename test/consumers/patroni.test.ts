@@ -7,9 +7,14 @@ import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { Client } from '../../src/client/index.ts'
 import { type ClusterMember, startCluster, TestCluster } from '../support/cluster.ts'
+import { EtcdCluster, startEtcdCluster } from '../support/etcd-cluster.ts'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
+import { demote, feedNewEtcd, promote } from '../support/move.ts'
+import { replicaCalls, startReplica } from '../support/replica.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
+import { SteadyWrites } from '../support/steady-writes.ts'
 import { killLeader } from './consumer-process.ts'
 import { PatroniNode, patroniPrograms } from './patroni.ts'
 import { installations } from './programs.ts'
@@ -58,7 +63,7 @@ describe('Patroni', installations.patroni.testOptions, () => {
     programs = await patroniPrograms()
   })
   after(() => programs[Symbol.asyncDispose]())
-  const spawnNode = (name: string, { endpoints }: TestCluster) =>
+  const spawnNode = (name: string, { endpoints }: TestCluster | EtcdCluster) =>
     PatroniNode.spawn({ name, programs: programs.path, endpoints })
   const needsEtcd = { skip: etcdMissing() ?? false }
 
@@ -81,6 +86,53 @@ describe('Patroni', installations.patroni.testOptions, () => {
     await replica.process.until('the new primary accepts writes', () => replica.sql('INSERT INTO orders VALUES (4)'))
     assert.equal(await replica.sql('SELECT id FROM orders ORDER BY id'), '1\n2\n3\n4')
     await primary.hasRole('replica')
+  })
+
+  test('PostgreSQL stays writable during a live move from etcd to Keelson and back', needsEtcd, async () => {
+    await using source = await startEtcdCluster()
+    await using primary = await spawnNode('first', source)
+    await primary.hasRole('primary')
+    await using standby = await spawnNode('second', source)
+    await primary.sql('CREATE TABLE orders (id int)')
+    await standby.hasRole('replica')
+    const nodes = [standby, primary]
+    const readStartTimes = () => Promise.all(nodes.map((node) => node.sql(startTime)))
+    const started = await readStartTimes()
+    const write = (id: number) => primary.sql(`INSERT INTO orders VALUES (${id})`)
+    await using writes = new SteadyWrites({ writers: 1, gapMs: 200, write })
+    await using target = await EtcdCluster.create()
+
+    const moveNodes = async (endpoints: readonly string[]): Promise<void> => {
+      for (const node of nodes) {
+        await node.moveTo(endpoints)
+        await primary.reconfigure(nodes)
+      }
+    }
+    const cutOver = async (change: () => Promise<unknown>): Promise<void> => {
+      const seen = nodes.map(({ process }) => process.output.length)
+      await change()
+      await primary.reconfigure(nodes)
+      for (const [i, { process }] of nodes.entries()) assert.doesNotMatch(process.output.slice(seen[i]), /ERROR/)
+    }
+    await writes.assertUndisturbedBy(async () => {
+      await using cluster = await startReplica(source.urls, { members: 3 })
+      await using keelson = new Client({ endpoints: cluster.endpoints })
+      await assert.rejects(replicaCalls(keelson).promote(), /the source still has clients/)
+      await moveNodes(cluster.endpoints)
+      await cutOver(() => promote(keelson))
+      await source.kill()
+      await replicaCalls(keelson).forget()
+      await feedNewEtcd(keelson, target)
+      await cutOver(() => demote(keelson))
+      await moveNodes(target.endpoints)
+    })
+    await writes.stop()
+
+    await primary.reconfigure(nodes)
+    await primary.hasRole('primary')
+    await standby.hasRole('replica')
+    assert.deepEqual(await readStartTimes(), started)
+    assert.equal(await primary.sql('SELECT count(*) FROM orders'), String(writes.acknowledged.flat().length))
   })
 
   test("PostgreSQL stays writable when Keelson takes over etcd's data directory", needsEtcd, async () => {

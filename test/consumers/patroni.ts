@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { chmod, chown, cp, writeFile } from 'node:fs/promises'
+import { chmod, chown, cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { freePorts } from '../support/free-port.ts'
@@ -146,6 +146,15 @@ export class PatroniNode implements AsyncDisposable {
   restartPatroni(): void {
     this.process.signal('SIGKILL')
     this.process = this.#spawn()
+  }
+
+  /** Restarts Patroni with other endpoints, because a reload does not apply them. PostgreSQL keeps running. */
+  async moveTo(endpoints: readonly string[]): Promise<void> {
+    const path = join(this.#home.path, 'patroni.yml')
+    const config: object = JSON.parse(await readFile(path, 'utf8'))
+    await writeFile(path, JSON.stringify({ ...config, etcd3: { hosts: endpoints } }))
+    this.restartPatroni()
+    await this.#seesStore()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
