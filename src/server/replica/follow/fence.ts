@@ -85,7 +85,9 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
   for (;;) {
     const source = await remote.member()
     const { fenceId, promotedRevision } = local.state
-    if (!(await source.listAlarms()).some((alarm) => isOwnFence(alarm, local.state))) {
+    // The fence of an aborted attempt does not count, because a delayed request may still lift it.
+    const alarms = await source.listAlarms()
+    if (!alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)) {
       // A deposed leader may not know that the guard has ended.
       await local.linearize()
       signal.throwIfAborted()
