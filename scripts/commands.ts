@@ -63,6 +63,7 @@ const groups: Readonly<Record<string, Group>> = {
     commands: {
       raft: ['test/sim/main.ts', 'simulate the Raft core, or whole members with --whole'],
       mutants: ['test/sim/main.ts', 'check that the simulation finds injected bugs', '--whole', '--mutants'],
+      replica: ['test/sim/replica/cli.ts', 'simulate the promotion and demotion of a replica'],
       regions: ['test/sim/regions/sim-cli.ts', 'simulate a multi-region cluster'],
     },
   },

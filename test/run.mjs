@@ -50,6 +50,7 @@ const long = [
   'test/e2e/test-server',
   'test/replica/',
   'test/sim/disks/',
+  'test/sim/replica/',
   'test/tls/',
 ]
 

@@ -19,3 +19,8 @@ export function optionsOrExit<Options>(usage: string, parse: (args: string[]) =>
     process.exit(2)
   }
 }
+
+export function wholeNumber(flag: string, text: string): number {
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw new RangeError(`${flag} takes a whole number from 1 on, got "${text}"`)
+  return Number(text)
+}

@@ -1,7 +1,7 @@
 /** `npm run sim -- --whole` and `npm run sim -- mutants`. The flags are described in docs/internals/testing.md. */
 import { availableParallelism, constants } from 'node:os'
 import { parseArgs } from 'node:util'
-import { optionsOrExit } from '../command-line.ts'
+import { optionsOrExit, wholeNumber } from '../command-line.ts'
 import { mutants } from './mutants.ts'
 import { generatePlan } from './plan.ts'
 import type { Outcome } from './run.ts'
@@ -47,11 +47,6 @@ function parseOptions(args: string[]) {
     seconds: wholeNumber('--seconds', values.seconds ?? '60'),
     jobs: wholeNumber('--jobs', values.jobs ?? String(availableParallelism())),
   }
-}
-
-function wholeNumber(flag: string, text: string): number {
-  if (!/^[1-9]\d{0,14}$/.test(text)) throw new RangeError(`${flag} takes a whole number from 1 on, got "${text}"`)
-  return Number(text)
 }
 
 function faultNumber(text: string, seed: number): number {

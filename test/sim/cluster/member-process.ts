@@ -4,12 +4,14 @@
  */
 
 import { BrokenInvariant } from '../../../src/base/assert.ts'
+import { ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import type { Passwords } from '../../../src/platform/io/passwords.ts'
 import { createLoggerTo, type Logger, silentLogger } from '../../../src/platform/telemetry/log.ts'
-import type { HostedMethod } from '../../../src/protocols/api/service.ts'
+import { type HostedMethod, hostService } from '../../../src/protocols/api/service.ts'
 import { createServices, type Services } from '../../../src/protocols/api/services.ts'
 import { type Queue, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
 import type { Host } from '../../../src/server/member/host.ts'
+import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
 import { checkWriteBehind } from './checks/queues.ts'
@@ -84,6 +86,9 @@ export class MemberProcess extends Process {
         random: () => this.entropy.fraction(),
       },
       observer: { onClientRequest: () => undefined },
+      more:
+        this.#world.site?.openReplica &&
+        ((interceptor) => [hostService(ReplicaService, replicaHandlers(host, false), interceptor)]),
     })
     await host.start()
     await host.published
@@ -94,9 +99,13 @@ export class MemberProcess extends Process {
   }
 
   #hostOptions(): HostInTest {
-    const { profile, story } = this.#world
+    const { profile, story, origin, site } = this.#world
     const { name, address, peerUrls, options } = this.#machine
     const tokens = new SimpleTokens(0, (limit) => this.entropy.below(limit))
+    const logger = this.#logger()
+    const onFatal = (error: unknown): void => this.#onFatal(error)
+    const interruptStreams = (): void => this.#services?.interrupt()
+    const openReplica = site?.openReplica
     return {
       config: {
         name,
@@ -112,17 +121,18 @@ export class MemberProcess extends Process {
         ...profile.config,
         ...options.config,
       },
-      backup: options.config.initialClusterState === undefined ? this.#world.origin?.backup : undefined,
+      backup: options.config.initialClusterState === undefined ? (origin ?? site)?.backup : undefined,
+      openReplica: openReplica && ((member) => openReplica(member, this, { logger, interruptStreams, onFatal })),
       clock: this,
       entropy: this.entropy,
       files: this.#machine.mount(this),
-      logger: this.#logger(),
+      logger,
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {
         this.#world.replicas.onApplied(this.#machine)
         checkWriteBehind(this.#world, this.#machine)
       },
-      onFatal: (error) => this.#onFatal(error),
+      onFatal,
       onDiskRecovered: () => {
         story.count('disks recovered')
         this.terminate('reopens its data directory')

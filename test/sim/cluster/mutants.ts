@@ -7,7 +7,7 @@
 import { assert, defined } from '../../../src/base/assert.ts'
 import type { Patch } from './runner/bundle.ts'
 
-function patch(file: string, find: string, put: string): Patch {
+export function patch(file: string, find: string, put: string): Patch {
   return { file: `src/${file}`, find, put }
 }
 
@@ -225,10 +225,10 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
 }
 
-/** `runner/worker.ts` sets `simulatedMutant` for each run. */
-export function patchesOf(names: readonly string[]): Patch[] {
+/** `runner/serve.ts` sets `simulatedMutant` for each run. */
+export function patchesOf(names: readonly string[], table = mutants): Patch[] {
   return names.flatMap((name) =>
-    defined(mutants[name], 'a mutant has its row', name).map(({ put, ...place }) => {
+    defined(table[name], 'a mutant has its row', name).map(({ put, ...place }) => {
       assert(put.includes('BROKEN'), 'a patch leaves the runs of other mutants alone', name)
       return { ...place, put: put.replaceAll('BROKEN', `(simulatedMutant === '${name}')`) }
     }),

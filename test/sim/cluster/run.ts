@@ -31,12 +31,17 @@ export interface Outcome {
 const inspectionMs = 1_000
 
 export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
-  const before = process.cpuUsage()
   const world = new World(plan, verbose)
-  const { scheduler, network, story } = world
-  await using engines = new Engines({ real: plan.profile.engine === 'rocksdb' })
-  useRuntime({ scheduler, network, engines, wal: plan.profile.wal })
-  setLimits(plan.profile)
+  return { plan, ...(await simulate(world, () => driveWorld(world, [...plan.faults]))) }
+}
+
+/** Starts the cluster, and runs the scheduler until `drive` finishes or a rule is violated. */
+export async function simulate(world: World, drive: () => Promise<void>): Promise<Omit<Outcome, 'plan'>> {
+  const before = process.cpuUsage()
+  const { scheduler, network, story, profile } = world
+  await using engines = new Engines({ real: profile.engine === 'rocksdb' })
+  useRuntime({ scheduler, network, engines, wal: profile.wal })
+  setLimits(profile)
   const onUncaught = (error: unknown): void =>
     story.failWith(
       error instanceof HistoryViolation ? 'no revision is given twice' : 'nothing is thrown that nobody catches',
@@ -44,13 +49,12 @@ export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
     )
   process.on('uncaughtException', onUncaught)
   world.bootstrapCluster()
-  world.outside.soon(() => driveWorld(world, [...plan.faults]).then(() => scheduler.stop(), onUncaught))
+  world.outside.soon(() => drive().then(() => scheduler.stop(), onUncaught))
   await scheduler.run()
   network.closeParsers()
   process.off('uncaughtException', onUncaught)
   const { user, system } = process.cpuUsage(before)
   return {
-    plan,
     violation: story.violation,
     story: story.lines,
     census: story.census,

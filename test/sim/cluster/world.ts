@@ -1,7 +1,8 @@
 /** One simulated cluster with its clients and checks. A restore creates another one on the same network. */
 import type { EtcdDatabase } from '../../../src/server/member/etcd-files/database.ts'
 import type { Member } from '../../../src/server/member/member.ts'
-import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
+import { type BackupState, defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
+import type { Replica, ReplicaOptions } from '../../../src/server/replica/replica.ts'
 import { Journal } from '../../support/workloads/journal.ts'
 import { Random } from '../raft/random.ts'
 import { History } from './checks/history.ts'
@@ -24,6 +25,22 @@ export interface Origin {
   readonly revision: number
 }
 
+/** Options for a simulation with several clusters that run side by side. */
+export interface Site {
+  /** Selects the range of names and addresses, which also determine the cluster ID. */
+  readonly number: number
+  /** A cluster whose scheduler, network and run log are shared. */
+  readonly neighbor?: World | undefined
+  /** The initial state. */
+  readonly backup?: () => Promise<BackupState>
+  /** Without it, the members have no Replica service, like etcd. */
+  readonly openReplica?: (
+    member: Member,
+    owner: Process,
+    options: Pick<ReplicaOptions, 'logger' | 'interruptStreams' | 'onFatal'>,
+  ) => Replica
+}
+
 export class World {
   readonly profile: Profile
   readonly scheduler: Scheduler
@@ -41,6 +58,7 @@ export class World {
   readonly firstRevision: number
   /** The backup that this cluster was restored from. */
   readonly origin: Origin | undefined
+  readonly site: Site | undefined
   /** Number of restores that led to this cluster. Clients include it in key and user names. */
   readonly generation: number
   /** The cluster restored from a backup of this one. Later faults are injected there. */
@@ -51,16 +69,22 @@ export class World {
   largestMessageBytes = 0
   readonly #random: Random
 
-  constructor({ seed, profile }: Omit<Plan, 'faults'>, verbose: boolean, origin?: Origin) {
+  constructor(
+    { seed, profile }: Omit<Plan, 'faults'>,
+    verbose: boolean,
+    { origin, site }: { origin?: Origin; site?: Site } = {},
+  ) {
+    const neighbor = origin?.world ?? site?.neighbor
+    this.site = site
     this.profile = profile
     this.origin = origin
     this.generation = origin === undefined ? 0 : origin.world.generation + 1
     this.firstRevision = origin === undefined ? 1 : origin.revision + defaultRevisionBump
     this.revision = this.firstRevision
     this.#random = new Random(seed)
-    this.scheduler = origin?.world.scheduler ?? new Scheduler()
-    this.story = origin?.world.story ?? new RunLog(this.scheduler, verbose)
-    this.network = origin?.world.network ?? new Network(drawSeed(this.#random), profile.latencyMs)
+    this.scheduler = neighbor?.scheduler ?? new Scheduler()
+    this.story = neighbor?.story ?? new RunLog(this.scheduler, verbose)
+    this.network = neighbor?.network ?? new Network(drawSeed(this.#random), profile.latencyMs)
     this.outside = new Process(this.scheduler, 'outside', drawSeed(this.#random))
     this.history = new History(this.story, this.scheduler)
     this.replicas = new ReplicaChecker(this.story)
@@ -106,14 +130,14 @@ export class World {
 
   restore(from: Omit<Origin, 'world'>): World {
     const plan = { seed: drawSeed(this.#random), profile: this.profile }
-    this.successor = new World(plan, this.story.verbose, { ...from, world: this })
+    this.successor = new World(plan, this.story.verbose, { origin: { ...from, world: this } })
     this.successor.bootstrapCluster()
     return this.successor
   }
 
   /** The number of the next machine. */
   get nextNumber(): number {
-    return this.generation * addressesPerWorld + this.machines.length + 1
+    return (this.site?.number ?? this.generation) * addressesPerWorld + this.machines.length + 1
   }
 
   addMachine(options: StartOptions): Machine {

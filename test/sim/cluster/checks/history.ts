@@ -1,7 +1,6 @@
 /** The store's history as reported by watches. Every other response to a client must be consistent with it. */
 import { inRange, type KeyRange, keyRange } from '../../../../src/base/bytes.ts'
 import { type Event, EventType, type KeyValue } from '../../../../src/generated/mvccpb/kv.ts'
-import type { Journal } from '../../../support/workloads/journal.ts'
 import { allKeys } from '../clients/client.ts'
 import type { Keys } from '../clients/key-ranges.ts'
 import type { Scheduler } from '../platform/scheduler.ts'
@@ -82,7 +81,7 @@ export class History {
   }
 
   /** Runs the final checks, once the watchers have seen all events. */
-  check({ writes }: Journal): void {
+  check({ writes }: { readonly writes: ReadonlyMap<number, readonly string[]> }): void {
     for (const [revision, told] of writes) this.#compare('nothing acknowledged is lost', revision, told)
     for (const listing of this.#listings) this.#checkListing(listing)
     for (const excerpt of this.#excerpts) this.#checkExcerpt(excerpt)

@@ -75,7 +75,12 @@ async function listedMachines(client: Client): Promise<Machine[]> {
 }
 
 /** Retries until `attempt` neither fails nor returns false. */
-async function within(world: World, limitMs: number, rule: string, attempt: () => Promise<unknown>): Promise<void> {
+export async function within(
+  world: World,
+  limitMs: number,
+  rule: string,
+  attempt: () => Promise<unknown>,
+): Promise<void> {
   const untilMs = world.nowMs + limitMs
   for (;;) {
     const outcome = await catchCallFailed(attempt())

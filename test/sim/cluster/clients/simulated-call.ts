@@ -22,6 +22,8 @@ export interface Caller {
   /** Without a token, the caller presents root's certificate. */
   readonly token: string | undefined
   readonly timeoutMs: number
+  /** If true, a member without a leader rejects the call, and closes it if it is a stream. */
+  readonly requireLeader?: boolean
   readonly onMessage: (response: unknown) => void
   /** `error` is undefined on success. */
   readonly onEnd: (error: string | undefined) => void
@@ -78,6 +80,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
   // --- member side ---
 
   metadata(name: string): string | undefined {
+    if (name === 'hasleader') return this.#caller.requireLeader ? 'true' : undefined
     return name === 'token' ? this.#caller.token : undefined
   }
 

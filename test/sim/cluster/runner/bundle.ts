@@ -100,7 +100,7 @@ export function patchedSources(patches: readonly Patch[]): Map<string, string> {
   return sources
 }
 
-export async function bundleWorker(outfile: string, patches: readonly Patch[]): Promise<void> {
+export async function bundleWorker(entry: URL, outfile: string, patches: readonly Patch[]): Promise<void> {
   const sources = patchedSources([...seams, ...patches])
   const setup = (plugin: PluginBuild): void =>
     plugin.onLoad({ filter: /\.ts$/ }, ({ path }) => {
@@ -109,7 +109,7 @@ export async function bundleWorker(outfile: string, patches: readonly Patch[]): 
       return { loader: 'ts', contents: text.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path))) }
     })
   await build({
-    entryPoints: [fileURLToPath(new URL('worker.ts', import.meta.url))],
+    entryPoints: [fileURLToPath(entry)],
     outfile,
     bundle: true,
     packages: 'external',

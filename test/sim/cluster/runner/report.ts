@@ -23,7 +23,7 @@ export class Totals {
   #simulated = 0
   #processor = 0
 
-  add({ census, simulatedSeconds, processorSeconds }: Outcome): void {
+  add({ census, simulatedSeconds, processorSeconds }: Omit<Outcome, 'plan'>): void {
     this.#runs++
     this.#simulated += simulatedSeconds
     this.#processor += processorSeconds

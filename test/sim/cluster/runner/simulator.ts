@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
-import { bundleWorker, root } from './bundle.ts'
+import { bundleWorker, type Patch, root } from './bundle.ts'
 import type { RunRequest } from './worker.ts'
 
 const execArgv = [
@@ -16,12 +16,12 @@ const execArgv = [
   '--no-flush-bytecode',
 ]
 
-const open = new Set<Simulator>()
+const open = new Set<Disposable>()
 process.on('exit', () => {
   for (const simulator of open) simulator[Symbol.dispose]()
 })
 
-export class Simulator implements Disposable {
+export class Simulator<Request extends { readonly seed: number } = RunRequest, Result = Outcome> implements Disposable {
   readonly #folder: string
   #worker: ChildProcess | undefined
 
@@ -32,12 +32,19 @@ export class Simulator implements Disposable {
 
   /** @param mutants the mutants that a run may select */
   static async open(mutants: readonly string[] = []): Promise<Simulator> {
-    const patches = patchesOf(mutants)
+    return Simulator.openWorker(new URL('worker.ts', import.meta.url), patchesOf(mutants))
+  }
+
+  /** @param entry a module that calls `serveRuns` */
+  static async openWorker<Request extends { readonly seed: number }, Result>(
+    entry: URL,
+    patches: readonly Patch[],
+  ): Promise<Simulator<Request, Result>> {
     // Use a directory inside the project, so that the bundle can resolve packages.
     const cache = join(root, 'node_modules', '.cache')
     mkdirSync(cache, { recursive: true })
-    const simulator = new Simulator(mkdtempSync(join(cache, 'keelson-sim-')))
-    await bundleWorker(simulator.#program, patches).catch((error: unknown) => {
+    const simulator = new Simulator<Request, Result>(mkdtempSync(join(cache, 'keelson-sim-')))
+    await bundleWorker(entry, simulator.#program, patches).catch((error: unknown) => {
       simulator[Symbol.dispose]()
       throw error
     })
@@ -45,18 +52,18 @@ export class Simulator implements Disposable {
   }
 
   /** Only one run may be active at a time. */
-  run(order: RunRequest): Promise<Outcome> {
+  run(request: Request): Promise<Result> {
     this.#worker ??= fork(this.#program, { execArgv })
     const worker = this.#worker
     return new Promise((resolve, reject) => {
       const onExit = (code: number | null, signal: string | null): void =>
-        reject(new Error(`the worker ended with ${signal ?? code} in seed ${order.seed}`))
+        reject(new Error(`the worker ended with ${signal ?? code} in seed ${request.seed}`))
       worker.once('exit', onExit)
       worker.once('message', (outcome) => {
         worker.off('exit', onExit)
-        resolve(outcome as Outcome)
+        resolve(outcome as Result)
       })
-      worker.send(order)
+      worker.send(request)
     })
   }
 

@@ -1,0 +1,177 @@
+/** A simulated gRPC connection from a replica's member to one process of the remote cluster. */
+import { Code, RequestError } from '../../../src/base/errors.ts'
+import { callError, RpcError } from '../../../src/client/errors.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../src/generated/runtime/service.ts'
+import type { BackupState } from '../../../src/server/member/start/import-backup.ts'
+import { NotSent } from '../../../src/server/replica/errors.ts'
+import type { Connection, Stream } from '../../../src/server/replica/remote/connection.ts'
+import { SimulatedCall } from '../cluster/clients/simulated-call.ts'
+import type { MemberProcess } from '../cluster/member-process.ts'
+import { Inbox, type Process } from '../cluster/platform/scheduler.ts'
+import type { World } from '../cluster/world.ts'
+import type { CallFaultName } from './plan.ts'
+
+export interface CallFault {
+  readonly name: CallFaultName
+  readonly forMs: number
+}
+
+export interface ConnectionOptions {
+  readonly world: World
+  readonly owner: Process
+  readonly server: MemberProcess
+  /** Called for each request, including those on streams. Returns the fault that it suffers. */
+  readonly onRequest: (method: MethodDefinition, request: unknown) => CallFault | undefined
+  readonly readSnapshot: () => Promise<BackupState>
+}
+
+const streamTimeoutMs = 3_600_000
+
+export class SimulatedConnection implements Connection {
+  isReady = true
+  readonly readSnapshot: () => Promise<BackupState>
+  readonly #options: ConnectionOptions
+  readonly #serverInbox: Inbox
+  readonly #ownerInbox: Inbox
+  /** The functions that fail the open calls and streams. */
+  readonly #calls = new Set<(error: Error) => void>()
+  readonly #streams = new Set<(error: Error) => void>()
+
+  constructor(options: ConnectionOptions) {
+    this.#options = options
+    this.readSnapshot = options.readSnapshot
+    this.#serverInbox = new Inbox(options.server)
+    this.#ownerInbox = new Inbox(options.owner)
+    options.server.connections.add(() => this.#toOwner(() => this.#reset()))
+  }
+
+  async call<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    timeoutMs: number,
+  ): Promise<ResponseOf<M>> {
+    const { world, owner, server, onRequest } = this.#options
+    this.#requireReady()
+    if (server.methods?.has(method.path) === false) throw new RpcError(Code.Unimplemented, 'unknown service')
+    const fault = onRequest(method, request)
+    return new Promise((resolve, reject) => {
+      const finish = (settle: () => void): void => {
+        timer.cancel()
+        this.#calls.delete(fail)
+        settle()
+      }
+      const fail = (error: Error): void => finish(() => reject(error))
+      const timer = owner.after(timeoutMs, () => fail(new RequestError('DeadlineExceeded')))
+      this.#calls.add(fail)
+      const onResponse = (response: ResponseOf<M>): void => {
+        const deliver = (): void => finish(() => resolve(response))
+        if (fault?.name === 'slow-response') owner.after(fault.forMs, deliver)
+        else if (fault?.name === 'lose-response') this.#reset()
+        else deliver()
+      }
+      // As in gRPC, the server's deadline starts when the request arrives.
+      const send = (): void => this.#toServer(() => this.#newCall(method, timeoutMs, onResponse, fail).begin(request))
+      if (fault?.name === 'delay-request') owner.soon(() => this.#reset())
+      if (fault?.name === 'delay-request' || fault?.name === 'slow-request') world.outside.after(fault.forMs, send)
+      else if (fault?.name !== 'lose-request') send()
+    })
+  }
+
+  /** A stream neither loses nor reorders messages, so every fault of a request breaks the connection. */
+  async openStream<M extends MethodDefinition>(method: M): Promise<Stream<M>> {
+    const { owner, onRequest } = this.#options
+    this.#requireReady()
+    const responses: ResponseOf<M>[] = []
+    let failure: Error | undefined
+    let wakeReader: (() => void) | undefined
+    let call: SimulatedCall | undefined
+    const onResponse = (response: ResponseOf<M>): void => {
+      if (failure === undefined) responses.push(response)
+      wakeReader?.()
+    }
+    const fail = (error: Error): void => {
+      if (this.#streams.delete(fail)) this.#toServer(() => call?.cancel())
+      failure ??= error
+      wakeReader?.()
+    }
+    const deliver = (request: RequestInitOf<M>): void => {
+      const isFirst = call === undefined
+      call ??= this.#newCall(method, streamTimeoutMs, onResponse, fail)
+      if (isFirst) call.begin(request)
+      else call.request(request)
+    }
+    this.#streams.add(fail)
+    return {
+      write: (request) => {
+        if (failure !== undefined) return
+        const fault = onRequest(method, request)
+        if (fault?.name !== 'lose-request') this.#toServer(() => deliver(request))
+        if (fault !== undefined) owner.soon(() => this.#reset())
+      },
+      async read() {
+        for (;;) {
+          const response = responses.shift()
+          if (response !== undefined) return response
+          if (failure !== undefined) throw failure
+          await new Promise<void>((resolve) => {
+            wakeReader = resolve
+          })
+        }
+      },
+      [Symbol.dispose]: () => fail(new RequestError('Canceled')),
+    }
+  }
+
+  close(): void {
+    this.isReady = false
+    for (const fail of this.#streams) fail(new RequestError('Canceled'))
+  }
+
+  #newCall<M extends MethodDefinition>(
+    method: M,
+    timeoutMs: number,
+    onResponse: (response: ResponseOf<M>) => void,
+    fail: (error: Error) => void,
+  ): SimulatedCall {
+    return new SimulatedCall(this.#options.world, this.#options.server, {
+      method,
+      timeoutMs,
+      token: undefined,
+      requireLeader: true,
+      onMessage: (response) => this.#toOwner(() => onResponse(response as ResponseOf<M>)),
+      onEnd: (message) => {
+        if (message !== undefined || method.responseStream)
+          this.#toOwner(() => fail(toCallError(message ?? 'the stream was closed')))
+      },
+    })
+  }
+
+  #reset(): void {
+    this.isReady = false
+    for (const fail of [...this.#calls, ...this.#streams]) fail(toCallError('connection reset'))
+  }
+
+  #requireReady(): void {
+    if (!this.isReady) throw new NotSent('the connection was lost')
+  }
+
+  #toServer(deliver: () => void): void {
+    this.#transmit(this.#options.owner, this.#options.server, this.#serverInbox, deliver)
+  }
+
+  #toOwner(deliver: () => void): void {
+    this.#transmit(this.#options.server, this.#options.owner, this.#ownerInbox, deliver)
+  }
+
+  /** A cut link holds messages until it heals, even those whose sender has given up or crashed. */
+  #transmit(from: Process, to: Process, inbox: Inbox, deliver: () => void): void {
+    const { network } = this.#options.world
+    const link = network.link(from.address, to.address)
+    link.pass(() => inbox.post(network.delayMs(link), deliver))
+  }
+}
+
+/** A message that is not in the error table comes from the transport. */
+function toCallError(details: string): Error {
+  return callError(Object.assign(new Error(details), { code: Code.Unavailable, details }))
+}

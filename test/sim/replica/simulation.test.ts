@@ -1,0 +1,47 @@
+/** The short form of the replica simulation. `npm run sim -- replica --sweep` runs the whole sweep. */
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { mutants } from './mutants.ts'
+import { generatePlan, scenarioNames } from './plan.ts'
+import { findKillingRun, formatReport, openSimulator, planSweep } from './search.ts'
+import type { Outcome, RunRequest } from './worker.ts'
+
+const simulator = await openSimulator(Object.keys(mutants))
+after(() => simulator[Symbol.dispose]())
+
+/** Coprime with the number of faults per call, so that the sample moves through both the steps and the faults. */
+const sampleStride = 29
+
+async function pass(request: RunRequest): Promise<Outcome> {
+  const outcome = await simulator.run(request)
+  assert.equal(outcome.violation, undefined, formatReport(outcome))
+  return outcome
+}
+
+for (const scenario of scenarioNames) {
+  test(`the scenario ${scenario} keeps the guarantees without faults, and in a sample of its sweep`, async () => {
+    const plans = await planSweep(simulator, { seed: 1, scenario })
+    assert.ok(plans.length > 1, 'the scenario has no steps')
+    for (const plan of plans.filter((_, i) => i % sampleStride === 0)) {
+      const { census } = await pass(plan)
+      assert.equal(census['faults'] ?? 0, plan.faults.length, 'the run did not reach the step of its fault')
+    }
+  })
+}
+
+test('a replica keeps the guarantees under several random faults', async () => {
+  for (let seed = 1; seed <= 10; seed++) await pass(generatePlan(seed))
+})
+
+for (const mutant of Object.keys(mutants)) {
+  test(`the mutant ${mutant} is detected`, async () => {
+    assert.notEqual(await findKillingRun(simulator, mutant), undefined)
+  })
+}
+
+test('a seed runs identically in another process and with tracing', async () => {
+  const plan = generatePlan(2, 'demote')
+  const { fingerprint } = await pass(plan)
+  simulator.restart()
+  assert.equal((await pass({ ...plan, verbose: true })).fingerprint, fingerprint)
+})
