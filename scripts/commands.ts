@@ -90,6 +90,7 @@ const groups: Readonly<Record<string, Group>> = {
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],
       archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
+      replica: ['test/bench/replica.ts', 'the write pause, lag and cost of a live move from etcd and back'],
       raft: ['test/bench/raft.ts', 'the Raft core alone'],
     },
   },
