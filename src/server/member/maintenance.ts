@@ -99,4 +99,9 @@ export class Maintenance implements MaintenancePort {
     if (action !== 'cancel' && this.#parts.regions !== undefined) throw new RequestError('DowngradeWithRegions')
     return this.#versions.downgrade(action, version)
   }
+
+  /** See `VersionMonitor.raiseLevel`. */
+  raiseProtocolLevel(level: number): Promise<boolean> {
+    return this.#versions.raiseLevel(level)
+  }
 }

@@ -187,7 +187,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const consensus = createLoop(assembly, node, { machine, reads, truncator, regions })
   const built = { engine, log: disk.log.wal, machine, consensus, proposals, reads, truncator, peers, regions }
   const parts: MemberParts = { ...options, ...built, memberId, clusterId, observe }
-  member = new Member(parts, createServices(parts, running))
+  member = new Member(parts, createServices(parts, assembly))
   peers.setMembers(machine.membership.members())
   return member
 }
@@ -358,7 +358,7 @@ function createLoop(
   })
 }
 
-function createServices(parts: MemberParts, running: () => Member): MemberServices {
+function createServices(parts: MemberParts, { options, running }: Assembly): MemberServices {
   const { config, clock, logger, machine, consensus, memberId, peers } = parts
   const requestSpans = new RequestSpans(config.traceKeys)
   const leadership = createLeadership(parts)
@@ -370,6 +370,7 @@ function createServices(parts: MemberParts, running: () => Member): MemberServic
     memberId,
     membership: machine.membership,
     serverVersion: encodeVersion(config.serverVersion, supportedLevel),
+    usesEarlyCommit: options.config.fastPath !== undefined && parts.regions === undefined,
     versionOf: (id) => peers.versionOf(id),
     isLeader: () => leadership.isLeader,
     propose: (request, finish) => consensus.propose(request, finish),

@@ -173,9 +173,6 @@ export class ReplicaLeader implements Disposable {
   async #startFeed(state: ReplicaState, endpoints: readonly string[]): Promise<void> {
     const { local, logger, openRemote } = this.#options
     const { member } = local
-    if (member.machine.membership.protocolLevel < ProtocolLevel.Replica) {
-      throw new ReplicaError('not all members run a release that can feed another cluster: finish the upgrade first')
-    }
     using remote = openRemote(endpoints)
     try {
       const errors = await checkEndpoints(remote, member.clusterId, logger)
@@ -183,6 +180,11 @@ export class ReplicaLeader implements Disposable {
     } catch (error) {
       if (!(error instanceof HistoryMismatch)) throw error
       throw new ReplicaError(`${error.message}: stop that cluster, ${restoreAdvice}`, { cause: error })
+    }
+    if (!(await member.maintenance.raiseProtocolLevel(ProtocolLevel.Replica))) {
+      throw new ReplicaError(
+        'cannot confirm that all members can feed another cluster: start all members, and finish any upgrade or downgrade first',
+      )
     }
     await local.changeState(state, {
       phase: ReplicaPhase.FEEDING,

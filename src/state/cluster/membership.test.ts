@@ -179,3 +179,13 @@ for (const { name, rules, want } of lateVersions) {
     assert.deepEqual([membership.version, membership.protocolLevel], [want, rules])
   })
 }
+
+test('only a downgrade lowers a protocol level that a feature has raised', () => {
+  const membership = new Membership(new RowCounter())
+  membership.setVersion(encodeVersion('3.7.0', 3))
+  membership.setVersion(encodeVersion('3.7.0', 2))
+  assert.equal(membership.protocolLevel, 3)
+  membership.setDowngrade('3.6.0')
+  membership.setVersion('3.6.0')
+  assert.equal(membership.protocolLevel, 0)
+})

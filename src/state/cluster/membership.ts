@@ -20,7 +20,7 @@ import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, keyWithoutPrefix, parseIdKey, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
 import { checkAdd, checkPromote, checkRemove, checkUpdate, type Members } from './conf-changes.ts'
 import { computeClusterId, memberId } from './ids.ts'
-import { decodeLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
+import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from './protocol-level.ts'
 import { standaloneState } from './replica-state.ts'
 import { lowestClusterVersion } from './versions.ts'
 
@@ -87,7 +87,7 @@ export class Membership implements Members {
     return this.#version
   }
 
-  /** The `ProtocolLevel` that all members support. */
+  /** The `ProtocolLevel` in use. All members support it. */
   get protocolLevel(): number {
     return decodeLevel(this.#version ?? '')
   }
@@ -224,6 +224,10 @@ export class Membership implements Members {
     // except at the initial protocol level: early 0.1 builds apply it, and all members must agree.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
+    // Such a leader may also need a lower level than its predecessor did. Release 0.1 never runs above `defaultLevel`,
+    // so all members agree to ignore that proposal.
+    const lowersLevel = this.protocolLevel > defaultLevel && decodeLevel(version) < this.protocolLevel
+    if (from !== undefined && lowersLevel && !this.downgrade.enabled) return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)
     // Older releases cannot read the replica row. A downgrade starts only while there is no remote cluster.
     if (this.downgrade.enabled && decodeLevel(version) < ProtocolLevel.Replica) this.setReplica(standaloneState)

@@ -2,9 +2,8 @@
  * Protocol levels: changes to the effect of a log entry or to the consensus protocol, which all members must adopt
  * together, at one log index.
  *
- * The cluster version carries the highest level that every member supports. The leader raises the level when the last
- * member is upgraded, and from then on a server that does not support it cannot take part. A downgrade resets the level
- * to `Initial`.
+ * The cluster version carries the level in use. The leader raises the level only if every member supports it, and from
+ * then on a server that does not support it cannot take part. Only a downgrade lowers the level, to `Initial`.
  */
 
 /** Each level includes the lower ones. Two changes that were released together share a level. */
@@ -24,6 +23,12 @@ export const ProtocolLevel = {
 
 /** The highest level that this build supports. */
 export const supportedLevel: number = Math.max(...Object.values(ProtocolLevel))
+
+/**
+ * The level that every cluster reaches. The leader goes higher only for a feature that is in use, so that other clusters
+ * can return to release 0.1 with a rolling restart.
+ */
+export const defaultLevel: number = ProtocolLevel.ProposalIds
 
 const levelSuffix = / of a later release \(rules (\d{1,9})\)$/
 

@@ -69,7 +69,21 @@ const decisions = [
     want: '3.7.0 of a later release (rules 1)',
   },
   {
-    name: 'rules stay',
+    name: 'the protocol level is not raised beyond what is needed',
+    cluster: '3.7.0',
+    members: ['3.7.1 of a later release (rules 3)'],
+    neededLevel: 2,
+    want: '3.7.0 of a later release (rules 2)',
+  },
+  {
+    name: 'the protocol level is not lowered when less is needed',
+    cluster: '3.7.0 of a later release (rules 3)',
+    members: ['3.7.1 of a later release (rules 3)'],
+    neededLevel: 2,
+    want: undefined,
+  },
+  {
+    name: 'the protocol level is not lowered by an old member',
     cluster: '3.7.0 of a later release (rules 2)',
     members: ['3.7.1 of a later release (rules 1)'],
     want: undefined,
@@ -89,9 +103,9 @@ const decisions = [
     want: undefined,
   },
 ]
-for (const { name, cluster, members, to = '', want } of decisions) {
+for (const { name, cluster, members, to = '', neededLevel = 3, want } of decisions) {
   test(`cluster version: ${name}`, () =>
-    assert.equal(decideClusterVersion({ cluster, members, downgradeTarget: to }), want))
+    assert.equal(decideClusterVersion({ cluster, members, downgradeTarget: to, neededLevel }), want))
 }
 
 test('a downgrade must target the previous minor version, and only one may be in progress', () => {

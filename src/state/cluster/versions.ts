@@ -49,17 +49,19 @@ export interface KnownVersions {
   readonly members: readonly (string | undefined)[]
   /** The target of the downgrade in progress, or empty if there is none. */
   readonly downgradeTarget: string
+  /** The protocol level that the features in use need. The level is not raised beyond it. */
+  readonly neededLevel: number
 }
 
 /**
  * The cluster version that the leader should set, encoded with its protocol level. Undefined if it should not change.
  */
 export function decideClusterVersion(known: KnownVersions): string | undefined {
-  const { cluster, members, downgradeTarget } = known
+  const { cluster, members, downgradeTarget, neededLevel } = known
   const plain = (text: string | undefined): string | undefined => (text === undefined ? undefined : stripLevel(text))
   const version = decideVersion({ ...known, cluster: plain(cluster), members: members.map(plain) }) ?? cluster
   if (version === undefined) return undefined
-  const common = Math.min(...members.map((text) => decodeLevel(text ?? '')))
+  const common = Math.min(neededLevel, ...members.map((text) => decodeLevel(text ?? '')))
   const decided = encodeVersion(
     version,
     downgradeTarget === '' ? Math.max(common, decodeLevel(cluster ?? '')) : ProtocolLevel.Initial,

@@ -3,6 +3,8 @@ import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { type Member, Membership } from '../../../state/cluster/membership.ts'
+import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
+import { standaloneState } from '../../../state/cluster/replica-state.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { VersionMonitor } from './version-monitor.ts'
@@ -14,7 +16,7 @@ const settled = () => new Promise((resolve) => setImmediate(resolve))
  * Creates a leader, member 1, whose proposals are applied immediately. `others` holds the versions that members 2, 3,
  * ... report, or undefined for no response.
  */
-function setUp(others: (string | undefined)[] = []) {
+function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit = false } = {}) {
   const clock = new SimulatedClock()
   const membership = new Membership(new RowCounter())
   const member = (id: bigint): Member => ({ id, name: '', peerUrls: [], clientUrls: [], isLearner: false })
@@ -29,7 +31,8 @@ function setUp(others: (string | undefined)[] = []) {
     logger: silentLogger,
     memberId: 1n,
     membership,
-    serverVersion: '3.7.1',
+    serverVersion: encodeVersion('3.7.1', level),
+    usesEarlyCommit,
     versionOf: async (id) => {
       const version = others[Number(id) - 2]
       if (version === undefined) throw new Error('unreachable')
@@ -107,4 +110,28 @@ test('a downgrade finishes automatically when every member runs the target versi
   assert.ok(!done.membership.downgrade.enabled)
   assert.deepEqual(others, ['3.6.0'])
   monitor.stop()
+})
+
+test('the protocol level rises to 3 only for early commit or a replica', () => {
+  const [plain, fast, replica] = [false, true, false].map((usesEarlyCommit) => setUp([], { level: 3, usesEarlyCommit }))
+  replica?.membership.setReplica({ ...standaloneState, endpoints: ['http://source:2379'] })
+  for (const each of [plain, fast, replica]) each?.monitor.check()
+  assert.deepEqual(
+    [plain, fast, replica].map((each) => each?.membership.protocolLevel),
+    [2, 3, 3],
+  )
+})
+
+test('a request raises the protocol level only if all members support it and no downgrade is in progress', async () => {
+  const { monitor, membership, others } = setUp([encodeVersion('3.7.1', 2)], { level: 3 })
+  membership.setVersion(encodeVersion('3.7.0', 2))
+  assert.equal(await monitor.raiseLevel(3), false)
+  others[0] = undefined
+  assert.equal(await monitor.raiseLevel(3), false)
+  others[0] = encodeVersion('3.7.1', 3)
+  membership.setDowngrade('3.6.0')
+  assert.equal(await monitor.raiseLevel(3), false)
+  membership.setDowngrade('')
+  assert.equal(await monitor.raiseLevel(3), true)
+  assert.equal(membership.protocolLevel, 3)
 })

@@ -7,7 +7,8 @@ import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
-import { stripLevel } from '../../../state/cluster/protocol-level.ts'
+import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from '../../../state/cluster/protocol-level.ts'
+import { standaloneState } from '../../../state/cluster/replica-state.ts'
 import {
   checkDowngrade,
   decideClusterVersion,
@@ -25,6 +26,8 @@ export interface VersionMonitorOptions {
   readonly membership: Membership
   /** Encoded with the highest protocol level that this server supports. */
   readonly serverVersion: string
+  /** True if this member's flags enable early commit. */
+  readonly usesEarlyCommit: boolean
   /** Fetches another member's version in the same form. Rejects if the member does not report one. */
   readonly versionOf: (id: bigint) => Promise<string>
   readonly isLeader: () => boolean
@@ -101,6 +104,21 @@ export class VersionMonitor {
     return shortVersion(membership.version ?? '')
   }
 
+  /**
+   * Raises the protocol level for a feature that is about to be used. Only the leader may call it.
+   * @returns false during a downgrade, or if a member does not support the level or does not respond
+   * @throws RequestError
+   */
+  async raiseLevel(neededLevel: number): Promise<boolean> {
+    const { membership } = this.#options
+    if (membership.protocolLevel >= neededLevel) return true
+    const members = await this.#fetchMemberVersions()
+    const ver = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel })
+    if (ver !== undefined && decodeLevel(ver) >= neededLevel)
+      await this.#propose({ case: 'clusterVersionSet', value: { ver } })
+    return membership.protocolLevel >= neededLevel
+  }
+
   async #check(): Promise<void> {
     const { isLeader, clock, membership } = this.#options
     if (this.#polling || this.#stopped) return
@@ -111,10 +129,18 @@ export class VersionMonitor {
     const members = membership.members().length > 1 ? await this.#fetchMemberVersions() : [this.#options.serverVersion]
     this.#polling = false
     if (this.#stopped || !isLeader()) return
-    const version = decideClusterVersion({ ...this.#currentVersions(), members })
+    const version = decideClusterVersion({ ...this.#currentVersions(), members, neededLevel: this.#neededLevel() })
     if (version !== undefined) this.#proposeVersion(version)
     const delayMs = version !== undefined || members.includes(undefined) ? retryMs : checkMs
     this.#next = clock.setTimer(delayMs, () => void this.#check()) // never rejects
+  }
+
+  #neededLevel(): number {
+    const { usesEarlyCommit, membership } = this.#options
+    return Math.max(
+      usesEarlyCommit ? ProtocolLevel.EarlyCommit : defaultLevel,
+      membership.replica === standaloneState ? defaultLevel : ProtocolLevel.Replica,
+    )
   }
 
   #currentVersions(): { readonly cluster: string | undefined; readonly downgradeTarget: string } {
@@ -146,7 +172,10 @@ export class VersionMonitor {
 
   /** An empty version ends the downgrade. */
   #setDowngrade(ver: string): Promise<void> {
-    const request = { case: 'downgradeInfoSet', value: { enabled: ver !== '', ver } } as const
+    return this.#propose({ case: 'downgradeInfoSet', value: { enabled: ver !== '', ver } })
+  }
+
+  #propose(request: CommandRequest): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#options.propose(request, (error) => (error === undefined ? resolve() : reject(error)))
     })
