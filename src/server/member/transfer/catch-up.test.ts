@@ -70,10 +70,22 @@ test('a pin expires if the member advances more slowly than the log grows', () =
   const { clock, held, state, catchUp } = setUp()
   catchUp.pin(2n, 9_000)(true)
   catchUp.releaseFinishedPins()
-  for (state.match of [9_100, 9_200]) {
+  for (state.match of [9_100, 9_200, 9_300]) {
     state.lastIndex += 500
     clock.advance(20_000)
     catchUp.releaseFinishedPins()
   }
   assert.deepEqual([...held], [])
+})
+
+test('a member that fell further behind while it installed the snapshot keeps its pin as it gains on the log', () => {
+  const { clock, held, state, catchUp } = setUp()
+  catchUp.pin(2n, 9_000)(true)
+  catchUp.releaseFinishedPins()
+  state.lastIndex = 30_000
+  for (state.match of [10_000, 15_000, 20_000]) {
+    clock.advance(20_000)
+    catchUp.releaseFinishedPins()
+    assert.deepEqual([...held], [state.match])
+  }
 })

@@ -36,7 +36,10 @@ interface Pin {
   release: () => void
   /** Undefined during the transfer. */
   untilMs: number | undefined
-  /** How far the member was behind after the transfer. Advancing counts as progress only within this distance. */
+  /**
+   * How far the member was behind when it first advanced, which includes the writes made while it installed the
+   * snapshot. Advancing counts as progress only within this distance.
+   */
   maxLag: number | undefined
 }
 
@@ -82,11 +85,11 @@ export class CatchUp {
 
   #advance(pin: Pin, { match, lastIndex }: ReceiverProgress): void {
     const { clock, keepEntries, pinLog } = this.#options
+    const extendedMs = clock.monotonicMs() + progressTimeoutMs
+    if (match >= lastIndex) pin.untilMs = extendedMs
+    if (match <= pin.index) return
     pin.maxLag ??= Math.max(lastIndex - pin.index, keepEntries)
-    const hasAdvanced = match > pin.index
-    if (match >= lastIndex || (hasAdvanced && lastIndex - match <= pin.maxLag))
-      pin.untilMs = clock.monotonicMs() + progressTimeoutMs
-    if (!hasAdvanced) return
+    if (lastIndex - match <= pin.maxLag) pin.untilMs = extendedMs
     pin.release()
     pin.index = match
     pin.release = pinLog(match)
