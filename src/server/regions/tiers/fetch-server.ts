@@ -4,6 +4,9 @@ import type { ReceiverProgress } from '../../member/transfer/catch-up.ts'
 import type { PeerView } from './peer-view.ts'
 import type { TierPorts, TierSettings } from './ports.ts'
 
+/** A receiver that sends no status for this many global election timeouts has stopped fetching: 30 seconds by default. */
+const silenceTimeouts = 6
+
 /** Serves the requests of other members' `Fetcher`s from this member's copy of the global log. */
 export class FetchServer {
   readonly #settings: TierSettings
@@ -31,10 +34,11 @@ export class FetchServer {
   /** How far the receiver of a snapshot has come, which decides how long the log stays pinned for it. */
   progressOf(id: MemberId): ReceiverProgress {
     const status = this.#peers.statuses.get(id)
+    const isSilent = this.#peers.ticks - (status?.atTick ?? 0) > silenceTimeouts * this.#settings.globalElectionTicks
     return {
       match: Math.max(status?.durableIndex ?? 0, this.#fetchedAfter.get(id) ?? 0),
       lastIndex: this.#ports.committed.durableIndex(),
-      isFetching: status?.aheadOfRegion ?? false,
+      isFetching: status?.aheadOfRegion === true && !isSilent,
     }
   }
 
