@@ -115,24 +115,29 @@ export class Proposer {
     if (this.#loop.state.leader === 0n) return
     if (this.#wasLeaderLost) this.#resendAfterLeaderLoss()
     if (this.#proposed.length === 0) return
-    const { proposals } = this.#options
     const batch =
       this.#loop.state.role === 'leader' ? this.#proposed : this.#proposed.slice(0, forwardBatchSize(this.#proposed))
     this.#proposed = batch.length === this.#proposed.length ? [] : this.#proposed.slice(batch.length)
-    // The remainder is sent in a separate message.
-    if (this.#proposed.length > 0) this.#loop.schedule()
+    // The remainder is sent in a separate message. After a drop it waits for the next tick, or the loop would spin.
+    if (this.#trySubmit(batch) && this.#proposed.length > 0) this.#loop.schedule()
+  }
+
+  /** Returns false if the core drops the batch. */
+  #trySubmit(batch: readonly Proposal[]): boolean {
+    const { proposals } = this.#options
     const proposed = proposals.stampForTerm(batch, this.#node.term)
-    if (proposed.length === 0) return
+    if (proposed.length === 0) return true
     const result = this.#node.propose(proposed, { classic: batch.some(({ hasCopies }) => hasCopies) })
     if (result.ok) {
       this.#observeAccepted(batch)
       this.#spans?.onAccepted(batch, proposed.length, this.#loop.position)
-      return
+      return true
     }
     // During a leadership transfer, keep the proposals for the next leader or the next tick.
     if (result.dropped === 'noLeader' || result.dropped === 'transferring')
       this.#proposed = [...proposals.markNotAccepted(batch), ...this.#proposed]
     else this.#onDropped(batch, result.dropped)
+    return false
   }
 
   /**

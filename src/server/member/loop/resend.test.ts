@@ -110,3 +110,18 @@ test('after an election, writes are resent only once an entry of the new term is
   proposer.onTermApplied(node.term)
   assert.equal(submit().length, 3)
 })
+
+test('proposals that the core cannot accept wait for the next tick instead of being retried in a busy loop', () => {
+  for (const dropped of ['tooMuchUncommitted', 'noLeader']) {
+    const { proposer, node, write, submit } = follower()
+    write(2, 1500 * KiB)
+    const { propose } = node
+    let attempts = 0
+    node.propose = (batch) => (++attempts < 100 ? { ok: false, dropped } : propose(batch))
+    proposer.onLeaderLost()
+    submit()
+    assert.ok(attempts <= 2, `${attempts} attempts after ${dropped}`)
+    node.propose = propose
+    assert.equal(submit().length, 2)
+  }
+})
