@@ -7,9 +7,9 @@
  *  1. Its own disk is stalled.
  *  2. A neighbor reaches every region that it reaches, and more. Each such transfer adds a link between region leaders
  *     and removes none, so these transfers come to an end.
- *  3. It has had no contact with a global leader for two global election timeouts, and misses some voting region. The
- *     second rule is not enough when the leaders at both ends of a link are at fault, because no neighbor then receives
- *     anything better. The role goes to each neighbor in turn, with a backoff in case the whole region is cut off.
+ *  3. It has had no contact with a global leader for two global election timeouts, and cannot reach some voting
+ *     region. Case 2 does not apply if the leaders at both ends of a link are at fault, because no neighbor then reaches
+ *     the other leader either. The role goes to each neighbor in turn, with a backoff in case the whole region is cut off.
  *
  * The global leader steps down if its region stays stalled, whichever of the region's disks is the cause. It also steps
  * down if it reaches a majority only by counting stalled regions, which respond to heartbeats but store nothing.
@@ -32,11 +32,11 @@ export interface FailoverInput {
   readonly isRegionStalled: boolean
 }
 
-/** Rule 3 waits up to this many times as long as at first. */
+/** The largest factor by which the backoff multiplies the wait of case 3. */
 const maxRotationBackoff = 4
 /** If all regions have slow disks, leadership must not circulate forever, so each step-down delays the next. */
 const maxStepDownBackoff = 8
-/** In global election timeouts: ten minutes by default. */
+/** The step-down backoff is reset after this many global election timeouts: ten minutes by default. */
 const stepDownBackoffReset = 120
 
 export class Failover {
@@ -119,7 +119,7 @@ export class Failover {
       return theirs.length > reachable.length && reachable.every((region) => theirs.includes(region))
     })
     this.#outreachedTicks = better === undefined ? 0 : this.#outreachedTicks + 1
-    // The wait outlasts the statuses that were sent before a region went down for every member.
+    // When a whole region goes down, a neighbor's last status still lists it. Wait until such a status has expired.
     if (this.#outreachedTicks <= this.#peers.recentTicks + this.#jitterTicks) return false
     this.#outreachedTicks = 0
     this.#transfer(better, 'a neighbor reaches more regions')

@@ -13,8 +13,8 @@ const installTimeouts = 12
  * only once it durably holds everything up to that index. Everything that a region has acknowledged is therefore on a
  * majority of its members, and any of those can become region leader.
  *
- * A member restarts to install a snapshot, so region leadership moves while a region catches up. Three rules let the
- * region manage with one snapshot from another region nonetheless:
+ * A member restarts to install a snapshot, so region leadership moves while a region catches up. Three rules ensure
+ * that the region still needs only one snapshot from another region:
  *
  *  1. The sender of a snapshot pins its log and *offers* it to the receiver (`FetchServer`). The receiver keeps
  *     fetching from that sender, whatever its own role, until its region supplies it with entries again.

@@ -117,7 +117,10 @@ export const bounds = {
   uncommittedBytes: 16 * MiB,
   /** Unacknowledged bytes sent to one follower in either tier. */
   inflightBytes: 16 * MiB,
-  /** Proposals queued at a region leader. Beyond this, it rejects its own and drops those that their proposers resend. */
+  /**
+   * Proposals queued at a region leader. Beyond this, it rejects its own clients' writes, and drops forwarded writes,
+   * which their proposers then resend.
+   */
   waitingBytes: 64 * MiB,
   /** Bytes of the local log between snapshots. */
   snapshotBytes: 32 * MiB,
