@@ -26,6 +26,8 @@ export interface ConnectionOptions {
 }
 
 const streamTimeoutMs = 3_600_000
+/** The transport's ping interval plus its ping timeout, after which it closes a silent connection. */
+const keepAliveMs = 16_000
 
 export class SimulatedConnection implements Connection {
   isReady = true
@@ -71,6 +73,7 @@ export class SimulatedConnection implements Connection {
       }
       // As in gRPC, the server's deadline starts when the request arrives.
       const send = (): void => this.#toServer(() => this.#newCall(method, timeoutMs, onResponse, fail).begin(request))
+      if (fault?.name === 'lose-request') owner.after(keepAliveMs, () => this.#reset())
       if (fault?.name === 'delay-request') owner.soon(() => this.#reset())
       if (fault?.name === 'delay-request' || fault?.name === 'slow-request') world.outside.after(fault.forMs, send)
       else if (fault?.name !== 'lose-request') send()

@@ -16,7 +16,7 @@ export type ScenarioName = (typeof scenarioNames)[number]
 
 /** Faults of one remote call, with their durations in a sweep. Calls time out after 7 s, and pauses after 5 s. */
 export const callFaultMs = {
-  /** The call times out. */
+  /** The call times out, or fails when a ping gets no response. */
   'lose-request': 0,
   /** The call takes effect, but the connection breaks. */
   'lose-response': 0,

@@ -3,6 +3,7 @@ import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/main
 import { ReplicaPhase, ReplicaPhaseName, ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import type { MethodDefinition, RequestInitOf } from '../../../src/generated/runtime/service.ts'
 import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
+import { isSameReplica } from '../../../src/server/replica/follow/fence.ts'
 import { within } from '../cluster/checks/recovery.ts'
 import { CallFailed, Client, catchCallFailed, kv, maintenance } from '../cluster/clients/client.ts'
 import type { World } from '../cluster/world.ts'
@@ -91,13 +92,14 @@ async function promoteTwoReplicas(scene: Scene): Promise<void> {
     await Promise.all(both.map(compete))
   })
   await awaitStableState(replica)
+  // The loser must fail again, now that it can see the winner's fence from the start.
   for (const world of both) await runCommand(world, promote, unchecked)
   const [winner = replica, other] = findWinners()
   if (other !== undefined) replica.story.fail('there is one writer', 'both replicas are primary')
-  await checkPromoted(await awaitStableState(winner), sites.source)
+  const state = await awaitStableState(winner)
+  await checkPromoted(state, sites.source)
   await within(replica, recoveryMs, 'no fence is left behind', async () => {
-    const prefixes = (await listFences(sites.source)).map((id) => id >> 24n)
-    return new Set(prefixes).size === 1
+    return (await listFences(sites.source)).every((id) => isSameReplica(id, state.fenceId))
   })
   if (winner === replica) await checkWritable(replica, clients)
   await checkHistory(replica, clients)
@@ -178,14 +180,8 @@ async function feedAndDemote(scene: Scene): Promise<void> {
     for (const machine of [...sites.source.machines, ...(sites.target?.machines ?? [])]) machine.scrap()
     await repeatUntil(replica, FEEDING, () => runCommand(replica, feed, { endpoints: sites.targetEndpoints }))
     await sites.restore('target', await takeSnapshot(replica))
+    await replica.outside.sleep(400)
   }
-  await startFeed()
-  await within(
-    replica,
-    recoveryMs,
-    'a feed starts',
-    async () => stateOf(replica)?.phase === PRIMARY || stateOf(replica)?.remoteClusterId !== 0n,
-  )
   await faults.injectDuring(async () => {
     await repeatUntil(replica, FOLLOWING, async () => {
       if (stateOf(replica)?.phase === PRIMARY) await startFeed()

@@ -65,7 +65,10 @@ export class Sites {
     const options = { clock: outside, entropy: outside.entropy, logger: silentLogger, ownClusterId: 0n }
     const network = this.#networkOf(outside, () => undefined)
     const base = await loadRows(await openBase({ ...options, network, endpoints: machines.map(endpointOf) }))
-    const onStep: Sites['onStep'] = (step, remote) => (name === 'replica' ? this.onStep(step, remote) : undefined)
+    // The rival has only one member, and would always win if its fence were not delayed.
+    const delayFence = (step: Step): CallFault | undefined =>
+      step.name === 'Alarm ACTIVATE' ? { name: 'slow-request', forMs: outside.entropy.below(150) } : undefined
+    const onStep: Sites['onStep'] = name === 'rival' ? delayFence : (step, remote) => this.onStep(step, remote)
     const openReplica: Site['openReplica'] = (member, owner, callbacks) => {
       reportStateChanges(member, onStep)
       const network = this.#networkOf(owner, onStep)
