@@ -78,11 +78,13 @@ async function enableAuth(endpoints: readonly string[]): Promise<void> {
 async function readState(client: Client) {
   const { auth } = client
   const fingerprint = await fingerprintCluster(client)
+  // For a revision that was just compacted, the fingerprint's hash depends on whether the server has restarted since.
+  const { hash, compactRevision } = await client.maintenance.hashKv()
   const grants = await Promise.all(fingerprint.users.map((user) => auth.rolesOf(user)))
   const roles = await Promise.all((await auth.roles()).map(async (role) => [role, await auth.permissionsOf(role)]))
   const logIn = (name: string) => client.call(AuthService.methods.authenticate, { name, password: 'password' })
   const logins = (await Promise.allSettled(fingerprint.users.map(logIn))).map(({ status }) => status)
-  return { ...fingerprint, grants, roles, logins, auth: await auth.status() }
+  return { ...fingerprint, hash, compactRevision, grants, roles, logins, auth: await auth.status() }
 }
 
 async function assertSameState(stage: string, keelson: Client, other: Client): Promise<void> {
@@ -94,7 +96,7 @@ async function assertSameState(stage: string, keelson: Client, other: Client): P
       assert.deepEqual({ ...(await readState(keelson)), error }, { ...(await readState(other)), error: '' })
       return ''
     },
-    20_000,
+    60_000,
   )
   assert.equal(stopReason, '', stage)
 }
