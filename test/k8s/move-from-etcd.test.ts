@@ -18,6 +18,12 @@ import { SteadyWrites } from '../support/steady-writes.ts'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 
+/**
+ * As kubeadm sets it. Without progress notifications, the watch on an idle resource resumes at a compacted revision
+ * after any reconnect, and the API server relists that resource.
+ */
+const args = ['--watch-progress-notify-interval=5s']
+
 interface Store {
   readonly members: readonly { readonly clientPort: number }[]
 }
@@ -91,7 +97,7 @@ async function rollOut(plane: ControlPlane, replicas: number): Promise<void> {
 test('Kubernetes moves from etcd to Keelson and back without a lost write or a relist', {
   skip: skip || (releaseMissing('3.7') ?? false),
 }, async (t) => {
-  await using source = await startEtcdCluster()
+  await using source = await startEtcdCluster({ args })
   await using balancer = await startLoadBalancer(source)
   // Loading a snapshot must take less than the compaction interval.
   await using programs = await programsWithStore([`--etcd-servers=${balancer.urls}`, '--etcd-compaction-interval=30s'])
@@ -122,7 +128,7 @@ test('Kubernetes moves from etcd to Keelson and back without a lost write or a r
     t.diagnostic(`the longest write around the ${name} took ${Math.round(longestMs)} ms`)
   }
 
-  await using cluster = await startReplica(source.urls, { members: 3 })
+  await using cluster = await startReplica(source.urls, { members: 3, args })
   await using keelson = new Client({ endpoints: cluster.endpoints })
   await assert.rejects(replicaCalls(keelson).promote(), /the source still has clients/)
   await balancer.switchTo(cluster, () => writes.waitForProgress())
@@ -136,7 +142,7 @@ test('Kubernetes moves from etcd to Keelson and back without a lost write or a r
   await source.kill()
   await replicaCalls(keelson).forget()
 
-  await using target = await EtcdCluster.create()
+  await using target = await EtcdCluster.create({ args })
   await writes.assertUndisturbedBy(() => feedNewEtcd(keelson, target))
   await cutOver('demotion', () => demote(keelson), 4)
   await balancer.switchTo(target, () => writes.waitForProgress())
