@@ -128,7 +128,7 @@ export class Replica implements ReplicaPort {
   async request(request: LeaderRequest): Promise<ReplicaStatus> {
     const { member } = this.#local
     if (request.case === 'status' && !request.value.verify && !hasRemote(this.#local.state)) {
-      // The leader knows nothing more, and it may run a release without this call.
+      // Without a remote cluster the leader has nothing to add, and its release may not support this call.
       if (member.hasLeader()) await this.#local.linearize()
       if (!hasRemote(this.#local.state)) return this.status()
     }

@@ -42,7 +42,10 @@ export function areAscendingDeletes(events: readonly Event[]): boolean {
   return events.length > txnOpsMax && events.every(isNext)
 }
 
-/** Holds only while the first key is as it was before the revision, so that a repeated transaction has no effect. */
+/**
+ * Compares the first key with its state before the revision, so that a repeated transaction has no effect. The exception
+ * is a key that the revision created and a later one deleted, because a comparison cannot see a deleted key.
+ */
 function buildGuard({ type, kv }: Event): CompareInit[] {
   const { key, version, modRevision } = kv
   const hasPreviousVersion =

@@ -1,7 +1,7 @@
 /**
  * Makes reads at a replica linearizable with respect to the source: after its ReadIndex, a read waits until the copy has
- * the revision that the source had when the read arrived. Reads that arrive during one request for that revision share
- * the next.
+ * the revision that the source had when the read arrived. While a request for that revision is in flight, new reads
+ * wait and share the next request.
  */
 import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'

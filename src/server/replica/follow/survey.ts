@@ -55,7 +55,7 @@ export class Survey {
     const { leases } = local.member.machine
     return this.#leaseCopies.run(async () => {
       signal.throwIfAborted()
-      // Only a lease that was known before the list was made can be missing from it because it was revoked.
+      // A lease that is granted after the source has made its list is missing from the list, but must not be removed.
       const known = Array.from(leases.list(), ({ id }) => id)
       const revision = await this.#source.readRevision()
       const startMs = local.clock.monotonicMs()
