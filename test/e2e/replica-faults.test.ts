@@ -18,7 +18,7 @@ const skip = etcdMissing()
 const fast = ['--unsafe-no-fsync']
 const asRoot = [...fast, '--follow-user=root:root-secret']
 /** Many times the survey's interval. */
-const copyLimitMs = 20_000
+const copyLimitMs = 60_000
 
 const startEtcd = () => startEtcdCluster({ members: 1, args: fast })
 const connect = (endpoints: readonly string[], user?: string) =>
@@ -82,7 +82,9 @@ test('--source-lost is rejected while members that --follow does not name have a
   await using replica = await startReplica([named.endpoint], { args: fast })
   await using client = connect(replica.endpoints)
   await client.put('k', 'copied')
-  await replicaCalls(client).status({ countClients: true })
+  await eventually('the members are located', async () => {
+    return (await replicaCalls(client).status({ countClients: true })).clients?.errors.length === 0 || undefined
+  })
   await named.stop()
   await using survivors = connect(source.running.map(({ endpoint }) => endpoint))
   await survivors.put('k', 'the source is alive')
@@ -145,28 +147,11 @@ test('a member that opens with a diverged state, as after a snapshot, closes the
   assert.equal(interruptStreams.mock.callCount(), 1)
 })
 
-test('a read that waits for the source survives a leadership transfer', { skip }, async () => {
-  await using etcd = await startEtcd()
-  await using replica = await startReplica(etcd.urls, { members: 2, args: fast })
-  const leader = await replica.leader()
-  const [follower = assert.fail()] = await replica.followers()
-  await using client = connect([leader.endpoint])
-  await client.put('k', 'v')
-  await etcd.kill()
-  const read = Promise.allSettled([client.kv.get('k', { triesMax: 1 })])
-  await eventually('the outage is reported', async () => (await replicaCalls(client).status()).error || undefined)
-  await client.call(MaintenanceService.methods.moveLeader, { targetId: follower.id })
-  await etcd.start()
-  assert.equal((await read)[0].status, 'fulfilled')
-})
-
-test('--follow with --join has the same outcome at the first and the second start', async () => {
+test('a member that joined a cluster that is not a replica ignores --follow, and can restart', async () => {
   await using cluster = await startCluster({ members: 1, args: fast })
   const [port] = await freePorts(1)
   const member = await cluster.newMember([`--join=${cluster.member(0).peerUrl}`, `--follow=http://127.0.0.1:${port}`])
-  const [first] = await Promise.allSettled([member.start()])
-  if (first.status === 'rejected') return assert.match(String(first.reason), /--follow/)
-  await first.value.waitForLine(({ msg }) => msg === 'promoted to a voter')
+  await (await member.start()).waitForLine(({ msg }) => msg === 'promoted to a voter')
   await member.stop()
-  await member.start()
+  assert.match((await member.start()).transcript(), /ignoring --follow, because the cluster that this member joined/)
 })

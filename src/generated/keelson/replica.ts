@@ -1704,6 +1704,8 @@ export interface ReplicaState {
   readonly contactTimeMs: number
   /** True if the cluster was promoted without a fence. */
   readonly isSourceLost: boolean
+  /** A working URL for each member of the source. They are used if none of the endpoints responds. */
+  readonly memberUrls: readonly string[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1718,6 +1720,7 @@ export interface ReplicaStateInit {
   readonly fromFlag?: boolean | undefined
   readonly contactTimeMs?: number | undefined
   readonly isSourceLost?: boolean | undefined
+  readonly memberUrls?: readonly string[] | undefined
 }
 
 export const ReplicaState: Codec<ReplicaState, ReplicaStateInit> = {
@@ -1784,6 +1787,11 @@ export function sizeReplicaState(m: ReplicaStateInit): number {
   if (m.isSourceLost !== undefined && m.isSourceLost) {
     bytes += 1 + 1
   }
+  if (m.memberUrls !== undefined) {
+    for (const item of m.memberUrls) {
+      bytes += 1 + sizeUtf8(item)
+    }
+  }
   return bytes
 }
 
@@ -1831,6 +1839,12 @@ export function writeReplicaState(m: ReplicaStateInit, buffer: Buffer, start: nu
     buffer[at++] = 80
     at = writeBool(buffer, at, m.isSourceLost)
   }
+  if (m.memberUrls !== undefined) {
+    for (const item of m.memberUrls) {
+      buffer[at++] = 90
+      at = writeUtf8(buffer, at, item)
+    }
+  }
   return at
 }
 
@@ -1845,6 +1859,7 @@ const fieldsOfReplicaState: FieldNames = {
   8: 'from_flag',
   9: 'contact_time_ms',
   10: 'is_source_lost',
+  11: 'member_urls',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -1859,6 +1874,7 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
   let fromFlag: boolean = false
   let contactTimeMs: number = 0
   let isSourceLost: boolean = false
+  const memberUrls: string[] = earlier === undefined ? [] : (earlier.memberUrls as string[])
   if (earlier !== undefined) {
     version = earlier.version
     phase = earlier.phase
@@ -1903,6 +1919,9 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
       case 80:
         isSourceLost = r.bool()
         break
+      case 90:
+        memberUrls.push(r.utf8())
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaState', fieldsOfReplicaState)
     }
@@ -1918,6 +1937,7 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
     fromFlag,
     contactTimeMs,
     isSourceLost,
+    memberUrls,
   }
 }
 
@@ -1933,6 +1953,7 @@ export function createReplicaState(init?: ReplicaStateInit): ReplicaState {
     fromFlag: init?.fromFlag ?? false,
     contactTimeMs: init?.contactTimeMs ?? 0,
     isSourceLost: init?.isSourceLost ?? false,
+    memberUrls: [...(init?.memberUrls ?? [])],
   }
 }
 
@@ -1949,6 +1970,7 @@ export function toJsonReplicaState(m: ReplicaStateInit, _lists?: ListsToJson): J
   if (m.fromFlag !== undefined && m.fromFlag) json['from_flag'] = m.fromFlag
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) json['contact_time_ms'] = String(m.contactTimeMs)
   if (m.isSourceLost !== undefined && m.isSourceLost) json['is_source_lost'] = m.isSourceLost
+  if (m.memberUrls !== undefined && m.memberUrls.length > 0) json['member_urls'] = m.memberUrls.map((item) => item)
   return json
 }
 
@@ -1975,6 +1997,7 @@ export function fromJsonReplicaState(json: unknown, depth = 0): ReplicaState {
       'keelson.replica.ReplicaState.contact_time_ms',
     ),
     isSourceLost: fromBool(pick(from, 'is_source_lost', 'isSourceLost'), 'keelson.replica.ReplicaState.is_source_lost'),
+    memberUrls: fromList(pick(from, 'member_urls', 'memberUrls'), 'keelson.replica.ReplicaState.member_urls', fromText),
   }
 }
 
@@ -2112,9 +2135,11 @@ export interface SourceChanges {
   /** Leases to remove, unless keys are attached to them. */
   readonly revokedLeases: readonly bigint[]
   readonly compactRevision: number
-  /** Replaces all users and roles. */
+  /** Replaces all users and roles. A diverged replica applies only this part. */
   readonly auth: SourceAuth | undefined
+  /** If set, these replace the fields of the state. */
   readonly contactTimeMs: number
+  readonly memberUrls: readonly string[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2126,6 +2151,7 @@ export interface SourceChangesInit {
   readonly compactRevision?: number | undefined
   readonly auth?: SourceAuthInit | undefined
   readonly contactTimeMs?: number | undefined
+  readonly memberUrls?: readonly string[] | undefined
 }
 
 export const SourceChanges: Codec<SourceChanges, SourceChangesInit> = {
@@ -2188,6 +2214,11 @@ export function sizeSourceChanges(m: SourceChangesInit): number {
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) {
     bytes += 1 + sizeNumber(m.contactTimeMs)
   }
+  if (m.memberUrls !== undefined) {
+    for (const item of m.memberUrls) {
+      bytes += 1 + sizeUtf8(item)
+    }
+  }
   return bytes
 }
 
@@ -2229,6 +2260,12 @@ export function writeSourceChanges(m: SourceChangesInit, buffer: Buffer, start: 
     buffer[at++] = 56
     at = writeNumber(buffer, at, m.contactTimeMs)
   }
+  if (m.memberUrls !== undefined) {
+    for (const item of m.memberUrls) {
+      buffer[at++] = 66
+      at = writeUtf8(buffer, at, item)
+    }
+  }
   return at
 }
 
@@ -2240,6 +2277,7 @@ const fieldsOfSourceChanges: FieldNames = {
   5: 'compact_revision',
   6: 'auth',
   7: 'contact_time_ms',
+  8: 'member_urls',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -2251,6 +2289,7 @@ export function readSourceChanges(r: Reader, earlier?: SourceChanges): SourceCha
   let compactRevision: number = 0
   let auth: SourceAuth | undefined
   let contactTimeMs: number = 0
+  const memberUrls: string[] = earlier === undefined ? [] : (earlier.memberUrls as string[])
   if (earlier !== undefined) {
     stateVersion = earlier.stateVersion
     compactRevision = earlier.compactRevision
@@ -2296,11 +2335,14 @@ export function readSourceChanges(r: Reader, earlier?: SourceChanges): SourceCha
       case 56:
         contactTimeMs = r.int64Number()
         break
+      case 66:
+        memberUrls.push(r.utf8())
+        break
       default:
         r.skip(tag, 'keelson.replica.SourceChanges', fieldsOfSourceChanges)
     }
   }
-  return { stateVersion, leases, events, revokedLeases, compactRevision, auth, contactTimeMs }
+  return { stateVersion, leases, events, revokedLeases, compactRevision, auth, contactTimeMs, memberUrls }
 }
 
 export function createSourceChanges(init?: SourceChangesInit): SourceChanges {
@@ -2312,6 +2354,7 @@ export function createSourceChanges(init?: SourceChangesInit): SourceChanges {
     compactRevision: init?.compactRevision ?? 0,
     auth: init?.auth === undefined ? undefined : createSourceAuth(init.auth),
     contactTimeMs: init?.contactTimeMs ?? 0,
+    memberUrls: [...(init?.memberUrls ?? [])],
   }
 }
 
@@ -2327,6 +2370,7 @@ export function toJsonSourceChanges(m: SourceChangesInit, lists: ListsToJson = a
   if (m.compactRevision !== undefined && m.compactRevision !== 0) json['compact_revision'] = String(m.compactRevision)
   if (m.auth !== undefined) json['auth'] = toJsonSourceAuth(m.auth, lists)
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) json['contact_time_ms'] = String(m.contactTimeMs)
+  if (m.memberUrls !== undefined && m.memberUrls.length > 0) json['member_urls'] = m.memberUrls.map((item) => item)
   return json
 }
 
@@ -2357,6 +2401,11 @@ export function fromJsonSourceChanges(json: unknown, depth = 0): SourceChanges {
     contactTimeMs: fromInt64Number(
       pick(from, 'contact_time_ms', 'contactTimeMs'),
       'keelson.replica.SourceChanges.contact_time_ms',
+    ),
+    memberUrls: fromList(
+      pick(from, 'member_urls', 'memberUrls'),
+      'keelson.replica.SourceChanges.member_urls',
+      fromText,
     ),
   }
 }

@@ -40,11 +40,20 @@ export function removeDownloads(files: Files, config: Config): Promise<void> {
 }
 
 /** @throws Error if `--follow` is given for data that was never a replica */
-export function checkFollowFlag({ member }: Host, { follow, dataDir }: Config, logger: Logger): void {
+export function checkFollowFlag(
+  { member }: Host,
+  { follow, dataDir, join: joinUrls, managed }: Config,
+  logger: Logger,
+): void {
   const { membership, appliedIndex } = member.machine
   // A member that has just joined has no state yet.
   if (follow === undefined || appliedIndex === 0) return
   if (membership.replica === standaloneState) {
+    // Its first start could not know this, and a voter that can never restart would cost the cluster its redundancy.
+    if (joinUrls.length > 0 && !managed) {
+      logger.warn('ignoring --follow, because the cluster that this member joined is not a replica')
+      return
+    }
     throw new Error(
       `--follow ${follow.join(',')} needs an empty data directory, but ${dataDir} belongs to a cluster that is not a replica: remove --follow, or choose another --data-dir`,
     )

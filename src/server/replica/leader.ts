@@ -23,7 +23,8 @@ import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
 import { hasRemote, hasSource, isCopying, isFeeding, isGuarding } from '../../state/cluster/replica-state.ts'
 import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
 import { checkNewTarget, Feeder, restoreAdvice, withoutRemote } from './feed/feeder.ts'
-import { guardFence, liftFencesForever } from './follow/fence.ts'
+import { watchSource } from './follow/diverged.ts'
+import { guardFence } from './follow/fence.ts'
 import { Follower } from './follow/follower.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
 import type { LeaderContext } from './leader-context.ts'
@@ -141,6 +142,11 @@ export class ReplicaLeader implements Disposable {
         if (state.phase !== ReplicaPhase.PRIMARY) {
           throw wrongPhase('feed', state, `run 'keelsonctl replica ${isFeeding(state) ? 'forget' : 'promote'}' first`)
         }
+        if (isGuarding(state) && state.isSourceLost) {
+          throw new ReplicaError(
+            "a feed would end the guard that fences the lost source when it returns: make sure that it stays down, and run 'keelsonctl replica forget' first",
+          )
+        }
         await this.#startFeed(state, request.value.endpoints)
         return {}
       case 'demote':
@@ -187,9 +193,9 @@ export class ReplicaLeader implements Disposable {
       )
     }
     await local.changeState(state, {
+      ...withoutRemote,
       phase: ReplicaPhase.FEEDING,
       endpoints,
-      remoteClusterId: 0n,
       fromFlag: false,
       stopReason: '',
     })
@@ -225,7 +231,7 @@ export class ReplicaLeader implements Disposable {
     if (kind === 'follow') await follower.run(signal)
     else if (kind === 'feed') await feeder.run(signal)
     else if (kind === 'guard') await guardFence(context, signal)
-    else await liftFencesForever(context, signal)
+    else await watchSource(context, signal)
   }
 
   async #countClientsPeriodically(task: Task): Promise<void> {

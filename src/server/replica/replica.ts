@@ -18,7 +18,7 @@ import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
-import { acceptsWrites, hasRemote, hasSource, isGuarding } from '../../state/cluster/replica-state.ts'
+import { acceptsWrites, hasRemote, hasSource, isGuarding, standaloneState } from '../../state/cluster/replica-state.ts'
 import type { Member } from '../member/member.ts'
 import type { KeysPort } from '../member/member-port.ts'
 import type { ReplicaPort } from '../member/replica-port.ts'
@@ -58,14 +58,13 @@ export class Replica implements ReplicaPort {
   readonly #proxiedKeys: ProxiedKeys
   #remote: RemoteCluster | undefined
   #leader: { readonly term: number; readonly tasks: ReplicaLeader } | undefined
-  #lastState: ReplicaState
+  #lastState: ReplicaState | undefined
 
   constructor(member: Member, options: ReplicaOptions) {
     const local = new LocalCluster(member, options.clock)
     const remote = (): RemoteCluster => this.#getRemote()
     this.#options = options
     this.#local = local
-    this.#lastState = local.state
     this.#writes = new WriteRouter(local, remote)
     this.#reads = new SourceReads(local, remote)
     this.#leases = new SourceLeases(local, remote)
@@ -82,7 +81,10 @@ export class Replica implements ReplicaPort {
   onChange(): void {
     const { state, member } = this.#local
     if (member.stopping) return
-    if (state.version !== this.#lastState.version) this.#onNewState(this.#lastState, state)
+    if (this.#lastState === undefined) {
+      // After a snapshot, this member inherits the watches of its predecessor, which would receive no more events.
+      if (this.keys !== undefined) this.#options.interruptStreams()
+    } else if (state.version !== this.#lastState.version) this.#onNewState(this.#lastState, state)
     this.#lastState = state
     if (this.#leader !== undefined && (!member.isLeader || this.#leader.term !== member.raftTerm)) this.#stopLeading()
     if (member.isLeader && (hasRemote(state) || this.#leader !== undefined)) this.#getLeader().onStateChange()
@@ -181,7 +183,8 @@ export class Replica implements ReplicaPort {
     const { logger, entropy, onFatal } = this.#options
     const local = this.#local
     const remote = (): RemoteCluster => this.#getRemote()
-    const openRemote = (endpoints: readonly string[]): RemoteCluster => this.#openRemote(endpoints, () => 0n)
+    const openRemote = (endpoints: readonly string[]): RemoteCluster =>
+      this.#openRemote(endpoints, () => standaloneState)
     this.#leader ??= {
       term: local.member.raftTerm,
       tasks: new ReplicaLeader({ local, remote, openRemote, logger, entropy, onFatal }),
@@ -207,13 +210,14 @@ export class Replica implements ReplicaPort {
     if (this.#local.member.stopping) throw new RequestError('Stopped')
     const endpoints = this.#endpoints()
     if (this.#remote?.endpoints.join() !== endpoints.join()) this.#closeRemote()
-    this.#remote ??= this.#openRemote(endpoints, () => this.#local.state.remoteClusterId)
+    this.#remote ??= this.#openRemote(endpoints, () => this.#local.state)
     return this.#remote
   }
 
-  #openRemote(endpoints: readonly string[], clusterId: () => bigint): RemoteCluster {
+  #openRemote(endpoints: readonly string[], state: () => ReplicaState): RemoteCluster {
     const { network, clock } = this.#options
-    return new RemoteCluster({ endpoints, clusterId, network, clock })
+    const known = { clusterId: () => state().remoteClusterId, memberUrls: () => state().memberUrls }
+    return new RemoteCluster({ endpoints, ...known, network, clock })
   }
 
   #closeRemote(): void {

@@ -82,6 +82,7 @@ export class WriteRouter {
     const { state } = local
     if (!hasSource(state) || isPaused(state)) return undefined
     this.#checkAllowed(request, caller)
+    if (request.case === 'leaseRevoke') await this.#checkRevoke(request.value.id, caller)
     const forwarded = await this.#forward(request, state, deadlineMs)
     if (forwarded === undefined) return undefined
     await this.#waitForCopy(forwarded, state)
@@ -96,6 +97,19 @@ export class WriteRouter {
     if (alarm !== undefined) throw alarm
     const denial = member.auth.enabled ? checkCommandPermission(member.machine, caller, request) : undefined
     if (denial !== undefined) throw new RequestError(denial)
+  }
+
+  /** Revoking a lease deletes its keys, and the copy may not have them all. */
+  async #checkRevoke(id: bigint, caller: Caller | undefined): Promise<void> {
+    const { auth } = this.#local.member.machine
+    if (auth.grantsFor(caller) === undefined) return
+    const { keys } = await readFromSource(this.#local, this.#remote, (member) =>
+      member.call(LeaseService.methods.leaseTimeToLive, { id, keys: true }),
+    )
+    for (const key of keys) {
+      const denial = auth.checkRangeAccess(caller, 'write', key)
+      if (denial !== undefined) throw new RequestError(denial)
+    }
   }
 
   async #forward(request: DataWrite, state: ReplicaState, deadlineMs: number): Promise<ForwardedWrite | undefined> {
@@ -124,7 +138,7 @@ export class WriteRouter {
     await local.linearize()
     if (local.state.version !== sentIn.version) return true
     // The fence of an aborted promotion may not have been lifted yet.
-    const alarms = await readFromSource(local, this.#remote(), (member) => member.listAlarms())
+    const alarms = await readFromSource(local, this.#remote, (member) => member.listAlarms())
     return describeOtherAlarms(alarms, sentIn).length === 0
   }
 

@@ -23,6 +23,7 @@ export class MemberLeases implements LeasesPort {
   readonly #parts: MemberParts
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
+  readonly #source: LeaseSource
 
   constructor(
     parts: MemberParts,
@@ -32,6 +33,7 @@ export class MemberLeases implements LeasesPort {
     this.#parts = parts
     this.#auth = auth
     this.#requestSpans = requestSpans
+    this.#source = source
     // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
     const mayLag = parts.regions?.mayLag ?? ((): boolean => consensus.offeredIndex > machine.appliedIndex)
     this.lessor = new Lessor({
@@ -80,7 +82,13 @@ export class MemberLeases implements LeasesPort {
   async timeToLive(id: bigint, keys: boolean, call: Call): ReturnType<LeasesPort['timeToLive']> {
     const query = (): ReturnType<LeasesPort['timeToLive']> => this.calls.timeToLive(id, keys)
     if (!this.#auth.enabled) return query()
-    if (keys) return this.#auth.withLease(call, id, 'read', query)
+    if (keys) {
+      const lease = await this.#auth.withLease(call, id, 'read', query)
+      // On a replica the keys come from the source, and this member may not have checked them all.
+      const unchecked = this.#source() === undefined ? [] : (lease?.keys ?? [])
+      for (const key of unchecked) await this.#auth.require(call, { read: key, rangeEnd: '' })
+      return lease
+    }
     await this.#auth.require(call, 'authenticated')
     return query()
   }

@@ -1,6 +1,11 @@
 /** Applies the commands of a cluster that follows or feeds another, and rejects the commands that its phase forbids. */
 import type { Reason } from '../../../base/errors.ts'
-import type { ReplicaState, ReplicaStateChange, SourceChanges } from '../../../generated/keelson/replica.ts'
+import {
+  ReplicaPhase,
+  type ReplicaState,
+  type ReplicaStateChange,
+  type SourceChanges,
+} from '../../../generated/keelson/replica.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import {
   acceptsWrites,
@@ -61,10 +66,14 @@ export function applySourceChanges(
   hooks: Pick<StateMachineHooks, 'onUsersReplaced'>,
 ): Outcome<CopyResult> {
   const { store, leases, auth, membership } = replicated
-  const { stateVersion, events, revokedLeases, compactRevision, contactTimeMs } = changes
+  const { stateVersion, events, revokedLeases, compactRevision, contactTimeMs, memberUrls } = changes
   const state = membership.replica
   const isOtherState = stateVersion !== 0 && stateVersion !== state.version
   const isOutOfOrder = events[0] !== undefined && events[0].kv?.modRevision !== store.revision + 1
+  if (state.phase === ReplicaPhase.DIVERGED && changes.auth !== undefined) {
+    hooks.onUsersReplaced(auth.replace(changes.auth))
+    return { ok: { mismatch: undefined } }
+  }
   if (!isCopying(state) || isOtherState || isOutOfOrder) return { failed: 'ReplicaStateChanged' }
   for (const { id, ttlSeconds } of changes.leases) leases.set(id, ttlSeconds)
   for (const { kv } of events) {
@@ -78,6 +87,7 @@ export function applySourceChanges(
     if (compactRevision > 0) store.applyCompaction(compactRevision)
     if (changes.auth !== undefined) hooks.onUsersReplaced(auth.replace(changes.auth))
     if (contactTimeMs > 0) membership.setReplica({ ...state, contactTimeMs })
+    if (memberUrls.length > 0) membership.setReplica({ ...membership.replica, memberUrls })
     return { mismatch }
   })
 }

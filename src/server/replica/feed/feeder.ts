@@ -19,7 +19,12 @@ import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Sender } from './sender.ts'
 
 /** The change that ends a feed or a guard. */
-export const withoutRemote = { phase: ReplicaPhase.PRIMARY, endpoints: [], remoteClusterId: 0n } as const
+export const withoutRemote = {
+  phase: ReplicaPhase.PRIMARY,
+  endpoints: [],
+  memberUrls: [],
+  remoteClusterId: 0n,
+} as const
 
 export const restoreAdvice =
   "run 'keelsonctl replica feed', then restore a new etcd from a new snapshot of this cluster"

@@ -61,6 +61,8 @@ export class Sender {
       }
       watch.create({ ...options, key: '\0', rangeEnd: openEnd, startRevision: this.revision + 1 })
       await this.leases.load()
+      // A deposed leader would find leases that its successor granted, and revoke them with their keys.
+      await local.linearize()
       signal.throwIfAborted()
       onStarted()
       return await runUntilFailure(signal, [

@@ -14,6 +14,7 @@ import type { LeaderContext } from '../leader-context.ts'
 import { surveyIntervalMs } from '../progress.ts'
 import type { RemoteMember, WatchStream } from '../remote/remote-member.ts'
 import { runUntilFailure } from '../tasks.ts'
+import { copyAuthForever } from './copy-auth.ts'
 import { Survey } from './survey.ts'
 
 const MiB = 1024 * 1024
@@ -77,6 +78,7 @@ export class Copier {
       (scope) => this.#proposeEvents(scope),
       (scope) => this.#measureLag(scope),
       (scope) => this.survey.repeat(scope),
+      (scope) => copyAuthForever(this.#context, this.source, scope),
     ])
   }
 

@@ -65,17 +65,6 @@ export async function liftAbortedFences(
   }
 }
 
-/** A diverged replica copies nothing, but an aborted promotion may still have left a fence. */
-export async function liftFencesForever(context: LeaderContext, signal: AbortSignal): Promise<never> {
-  for (;;) {
-    const source = await context.remote.member()
-    await liftAbortedFences(context, source)
-    context.progress.onContact(await source.readRevision())
-    context.onHealthy()
-    await context.local.sleep(surveyIntervalMs, signal)
-  }
-}
-
 /**
  * Keeps the former source fenced. `etcdctl alarm disarm` lifts every alarm, and a source that was lost at the promotion
  * comes back without one.

@@ -124,6 +124,7 @@ export class Follower {
     await source.setFence(fenceId, true)
     const revision = await source.readRevision()
     using scope = new Scope(signal, stopped)
+    await local.waitUntil(() => local.revision >= revision, scope)
     await Promise.all([survey.copyLeases(scope), survey.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
     const alarms = await this.#checkSource(source)

@@ -34,7 +34,7 @@ export class ProxiedKeys implements KeysPort {
   range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
     const { auth } = this.#local.member
     const read = async (): Promise<RangeResult> =>
-      toRangeResult(await readFromSource(this.#local, this.#remote(), (member) => member.range(request as never)))
+      toRangeResult(await readFromSource(this.#local, this.#remote, (member) => member.range(request as never)))
     return auth.enabled && call !== undefined ? auth.range(call, request, read) : read()
   }
 
@@ -42,7 +42,7 @@ export class ProxiedKeys implements KeysPort {
     const { auth } = this.#local.member
     const read = async (): Promise<TxnResult> =>
       toTxnResult(
-        await readFromSource(this.#local, this.#remote(), (member) => member.call(KvService.methods.txn, request)),
+        await readFromSource(this.#local, this.#remote, (member) => member.call(KvService.methods.txn, request)),
       )
     return auth.enabled ? auth.readTxn(call, request, read) : read()
   }
@@ -58,7 +58,7 @@ export class ProxiedKeys implements KeysPort {
   }
 
   openWatch(sink: WatchSink): WatchStream {
-    const opening = readFromSource(this.#local, this.#remote(), (member) => member.watch())
+    const opening = readFromSource(this.#local, this.#remote, (member) => member.watch())
     return new ProxiedWatch(opening, sink, this.#onWatchFailed)
   }
 }

@@ -26,13 +26,13 @@ export function toClientError(error: unknown): RequestError {
  */
 export async function readFromSource<T>(
   local: LocalCluster,
-  remote: RemoteCluster,
+  remote: () => RemoteCluster,
   read: (member: RemoteMember) => Promise<T>,
 ): Promise<T> {
   const deadlineMs = local.newDeadlineMs()
   for (;;) {
     try {
-      return await read(await remote.member())
+      return await read(await remote().member())
     } catch (error) {
       const isOutage = error instanceof NotSent || isTransient(error)
       if (!isOutage || local.clock.monotonicMs() >= deadlineMs || local.member.stopping) throw toClientError(error)

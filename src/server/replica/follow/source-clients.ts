@@ -76,7 +76,18 @@ export class SourceClientCounter {
     const located =
       this.#located?.memberList === memberList ? this.#located : { memberList, members: await remote.locateMembers() }
     this.#located = located
+    await this.#storeMemberUrls(located.members)
     return located.members
+  }
+
+  /** `--follow` may name only some members, but the others must be found when those are down. */
+  async #storeMemberUrls(members: readonly MemberAddress[]): Promise<void> {
+    const { local } = this.#context
+    const stored = local.state.memberUrls
+    const found = members.flatMap(({ endpoint }) => endpoint ?? [])
+    // A member that is down at the moment keeps its URL.
+    const memberUrls = [...new Set(found.length === members.length ? found : [...stored, ...found])].sort()
+    if (memberUrls.join() !== stored.join()) await local.copy({ memberUrls })
   }
 
   /** Sums the members' counts, without this replica's own streams. */

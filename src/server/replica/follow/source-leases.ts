@@ -55,7 +55,7 @@ export class SourceLeases {
     }
     const result = await local.whileState(
       (now) => followsSameSource(state, now) && local.member.isLeader,
-      readFromSource(local, this.#remote(), call),
+      readFromSource(local, this.#remote, call),
     )
     if (result === undefined) throw new RequestError('LeaderChanged')
     return result

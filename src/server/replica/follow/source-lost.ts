@@ -1,4 +1,5 @@
 import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
+import { hasSource } from '../../../state/cluster/replica-state.ts'
 import { defaultRevisionBump } from '../../member/start/import-backup.ts'
 import { NotSent, ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
@@ -8,14 +9,14 @@ import { nextFenceId } from './fence.ts'
 /**
  * Promotes without a fence. Clients may have seen revisions that were never copied, so the revision jumps far ahead and
  * everything before it counts as compacted. No revision is reused, and watchers relist.
- * @throws ReplicaError if any endpoint of the source has a quorum
+ * @throws ReplicaError if any known member of the source has a quorum
  */
 export async function promoteWithoutSource(
   { local, remote, progress }: LeaderContext,
   signal: AbortSignal,
 ): Promise<void> {
   const results = await Promise.allSettled(
-    remote.endpoints.map(async (endpoint) => {
+    [...remote.endpoints, ...remote.fallbackUrls].map(async (endpoint) => {
       using member = await remote.connect(endpoint)
       return member.endpoint
     }),
@@ -32,6 +33,7 @@ export async function promoteWithoutSource(
   }
   signal.throwIfAborted()
   const { state } = local
+  if (!hasSource(state)) throw new ReplicaError('another command has promoted this cluster in the meantime')
   const contactTimeMs = Math.max(state.contactTimeMs, progress.contactTimeMs)
   const change = {
     phase: ReplicaPhase.PRIMARY,

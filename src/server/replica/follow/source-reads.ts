@@ -35,7 +35,7 @@ export class SourceReads {
     const held = local.revision
     const request = local.whileState(
       isCopying,
-      readFromSource(local, this.#remote(), (member) => member.readRevision()),
+      readFromSource(local, this.#remote, (member) => member.readRevision()),
     )
     this.#requestInFlight = Promise.allSettled([request])
     const revision = await request

@@ -1,14 +1,9 @@
-/** Copies the source's state that produces no watch events: leases, the compact revision, users and roles. */
-import { Role, User } from '../../../generated/authpb/auth.ts'
+/** Copies the source's state that produces no watch events: leases and the compact revision. It also lifts stale fences. */
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
-import type { SourceAuth, SourceChangesInit, SourceLease } from '../../../generated/keelson/replica.ts'
-import { AuthStore } from '../../../state/auth/auth-store.ts'
-import { RowCounter } from '../../../storage/engine/applied.ts'
-import { spaceRange } from '../../../storage/engine/keyspace.ts'
-import type { BackupState } from '../../member/start/import-backup.ts'
+import type { SourceChangesInit, SourceLease } from '../../../generated/keelson/replica.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { surveyIntervalMs } from '../progress.ts'
-import { type AuthStatus, isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
+import type { RemoteMember } from '../remote/remote-member.ts'
 import { forEachLimited, SerialQueue } from '../tasks.ts'
 import { liftAbortedFences } from './fence.ts'
 
@@ -24,8 +19,6 @@ export class Survey {
   /** An older lease list must not be applied after a newer one. */
   readonly #leaseCopies = new SerialQueue()
   #nextLeaseListMs = 0
-  /** The auth status for which a snapshot was last downloaded. */
-  #downloadedAuth: AuthStatus | undefined
 
   constructor(context: LeaderContext, source: RemoteMember) {
     this.#context = context
@@ -38,7 +31,6 @@ export class Survey {
       await liftAbortedFences(this.#context, this.#source)
       if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases({ signal })
       await this.copyCompaction(signal)
-      await this.#copyAuth(signal)
       const contactTimeMs = local.clock.wallMs()
       if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
       onHealthy()
@@ -100,35 +92,5 @@ export class Survey {
       signal.throwIfAborted()
       await this.#context.local.copy(toChanges(items.slice(start, start + leasesPerEntry)))
     }
-  }
-
-  /** Only a snapshot contains the password hashes. */
-  async #copyAuth(signal: AbortSignal): Promise<void> {
-    const { local, logger } = this.#context
-    const status = await this.#source.readAuthStatus()
-    if (isSameAuth(status, local.member.machine.auth)) return
-    if (this.#downloadedAuth !== undefined && isSameAuth(status, this.#downloadedAuth)) return
-    logger.info('users or roles have changed at the source; downloading a snapshot to copy them')
-    await using snapshot = await this.#source.connection.readSnapshot({ signal })
-    const auth = await readAuth(snapshot)
-    signal.throwIfAborted()
-    await local.copy({ auth })
-    this.#downloadedAuth = status
-  }
-}
-
-async function readAuth(snapshot: BackupState): Promise<SourceAuth> {
-  const store = new AuthStore(new RowCounter())
-  await store.restore(snapshot)
-  const readRows = async (space: 'users' | 'roles'): Promise<Buffer[]> => {
-    const values: Buffer[] = []
-    for await (const rows of snapshot.scan(spaceRange(space))) values.push(...rows.map(({ value }) => value))
-    return values
-  }
-  return {
-    enabled: store.enabled,
-    revision: store.revision,
-    users: (await readRows('users')).map((row) => User.decode(row)),
-    roles: (await readRows('roles')).map((row) => Role.decode(row)),
   }
 }

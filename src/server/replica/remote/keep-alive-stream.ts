@@ -1,42 +1,97 @@
+/**
+ * Renews any number of leases on one stream.
+ *
+ * etcd serves a stream's renewals in order, and blocks on an expired lease until that lease is revoked. The stream
+ * carries the renewals of all clients, so those behind a blocked renewal move to a new stream.
+ */
+import { RequestError } from '../../../base/errors.ts'
 import type { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Stream } from './connection.ts'
 
 type LeaseStream = Stream<typeof LeaseService.methods.leaseKeepAlive>
 
-interface PendingRenewal {
+interface Renewal {
+  readonly id: bigint
   readonly resolve: (ttlSeconds: number) => void
   readonly reject: (error: unknown) => void
 }
 
-/** Renews any number of leases on one stream. The server responds in the order of the requests. */
-export class KeepAliveStream {
-  readonly #opening: Promise<LeaseStream>
-  readonly #pending: PendingRenewal[] = []
-  /** False once the stream has failed, along with all its pending renewals. */
-  isOpen = true
+/** How long a renewal may block the ones behind it. */
+const blockedMs = 500
+/** How long a blocked renewal then waits alone. */
+const abandonMs = 7_000
 
-  constructor(opening: Promise<LeaseStream>) {
-    this.#opening = opening
-    this.#readResponses().catch((error: unknown) => {
-      this.isOpen = false
-      for (const { reject } of this.#pending.splice(0)) reject(error)
-    })
+export class KeepAlives {
+  readonly #clock: Clock
+  readonly #open: () => Promise<LeaseStream>
+  #current: KeepAliveStream | undefined
+
+  constructor(clock: Clock, open: () => Promise<LeaseStream>) {
+    this.#clock = clock
+    this.#open = open
   }
 
-  async renew(id: bigint): Promise<number> {
-    const stream = await this.#opening
-    return new Promise((resolve, reject) => {
-      if (!this.isOpen) return reject(new Error('the keep-alive stream has closed'))
-      this.#pending.push({ resolve, reject })
-      stream.write({ id })
-    })
+  /** Returns the lease's TTL in seconds, or 0 if the lease does not exist. */
+  renew(id: bigint): Promise<number> {
+    return new Promise((resolve, reject) => this.#send({ id, resolve, reject }))
   }
 
-  async #readResponses(): Promise<never> {
-    using stream = await this.#opening
-    for (;;) {
+  #send(renewal: Renewal): void {
+    if (this.#current?.isAccepting !== true) {
+      this.#current = new KeepAliveStream(this.#clock, this.#open(), (moved) => this.#send(moved))
+    }
+    this.#current.send(renewal)
+  }
+}
+
+class KeepAliveStream {
+  readonly #clock: Clock
+  readonly #resend: (renewal: Renewal) => void
+  readonly #pending: Renewal[] = []
+  #stream: LeaseStream | undefined
+  #timer: Timer | undefined
+  /** False once the stream is blocked or has failed. */
+  isAccepting = true
+
+  constructor(clock: Clock, opening: Promise<LeaseStream>, resend: (renewal: Renewal) => void) {
+    this.#clock = clock
+    this.#resend = resend
+    this.#readResponses(opening).catch((error: unknown) => this.#fail(error))
+  }
+
+  send(renewal: Renewal): void {
+    this.#pending.push(renewal)
+    this.#stream?.write({ id: renewal.id })
+    if (this.#pending.length === 1) this.#restartTimer()
+  }
+
+  async #readResponses(opening: Promise<LeaseStream>): Promise<void> {
+    using stream = await opening
+    this.#stream = stream
+    for (const { id } of this.#pending) stream.write({ id })
+    while (this.isAccepting || this.#pending.length > 0) {
       const { ttl } = await stream.read()
       this.#pending.shift()?.resolve(Math.max(0, ttl))
+      this.#restartTimer()
     }
+  }
+
+  #restartTimer(): void {
+    this.#timer?.cancel()
+    if (this.#pending.length > 0) this.#timer = this.#clock.setTimer(blockedMs, () => this.#onBlocked())
+  }
+
+  #onBlocked(): void {
+    this.isAccepting = false
+    for (const renewal of this.#pending.splice(1)) this.#resend(renewal)
+    this.#timer = this.#clock.setTimer(abandonMs, () => this.#fail(new RequestError('Timeout')))
+  }
+
+  #fail(error: unknown): void {
+    this.isAccepting = false
+    this.#timer?.cancel()
+    this.#stream?.[Symbol.dispose]()
+    for (const { reject } of this.#pending.splice(0)) reject(error)
   }
 }

@@ -5,12 +5,14 @@ import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.
 import type { Clock } from '../../../platform/io/clock.ts'
 import { NotSent } from '../errors.ts'
 import type { Network } from './connection.ts'
-import { explainRemoteError, type OwnStreams, RemoteMember } from './remote-member.ts'
+import { explainRemoteError, isAccessDenied, type OwnStreams, RemoteMember } from './remote-member.ts'
 
 export interface RemoteClusterOptions {
   readonly endpoints: readonly string[]
   /** The ID that the cluster must have, or 0n for any. */
   readonly clusterId: () => bigint
+  /** Further URLs of the same cluster, for when none of the endpoints responds. */
+  readonly memberUrls?: () => readonly string[]
   readonly network: Network
   readonly clock: Clock
 }
@@ -26,6 +28,8 @@ export interface MemberAddress {
 
 /** After all endpoints have failed, requests fail for this long without another attempt. */
 const failureCacheMs = 100
+/** The same after a failed login, which costs the remote member a password hash. */
+const deniedCacheMs = 3_000
 
 export class RemoteCluster implements Disposable {
   readonly endpoints: readonly string[]
@@ -41,6 +45,11 @@ export class RemoteCluster implements Disposable {
     this.#options = options
     this.endpoints = options.endpoints
     this.network = options.network
+  }
+
+  /** The known URLs of the cluster other than its endpoints. */
+  get fallbackUrls(): readonly string[] {
+    return (this.#options.memberUrls?.() ?? []).filter((url) => !this.endpoints.includes(url))
   }
 
   [Symbol.dispose](): void {
@@ -67,7 +76,7 @@ export class RemoteCluster implements Disposable {
    * @throws NotSent
    */
   async connect(endpoint: string): Promise<RemoteMember> {
-    const member = new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams)
+    const member = await this.#open(endpoint)
     try {
       await member.readRevision()
       const expected = this.#options.clusterId()
@@ -89,7 +98,10 @@ export class RemoteCluster implements Disposable {
   async locateMembers(): Promise<MemberAddress[]> {
     const shared = await this.member()
     const { members } = await shared.call(ClusterService.methods.memberList, {})
-    const urls = [...new Set([...members.flatMap(({ clientUrls }) => clientUrls), ...this.endpoints])]
+    // etcd advertises localhost by default. From here, that may be an unrelated etcd with the same default IDs.
+    const isUsable = (url: string): boolean => members.length > 1 && (!isLocal(url) || isLocal(shared.endpoint))
+    const advertised = members.flatMap(({ clientUrls }) => clientUrls.filter(isUsable))
+    const urls = [...new Set([...advertised, ...this.endpoints])]
     const results = await Promise.allSettled(urls.map((url) => this.#identify(url)))
     const found = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
     return members
@@ -100,30 +112,51 @@ export class RemoteCluster implements Disposable {
       })
   }
 
+  async #open(endpoint: string): Promise<RemoteMember> {
+    return new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams, this.#options.clock)
+  }
+
   async #identify(endpoint: string) {
-    using member = new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams)
+    using member = await this.#open(endpoint)
     return { endpoint, ...(await member.call(MaintenanceService.methods.status, {})) }
   }
 
-  /** Tries all endpoints at once, and keeps the first that works. */
   async #choose(): Promise<RemoteMember> {
     this.#current?.[Symbol.dispose]()
-    let chosen: RemoteMember | undefined
-    const attempts = this.endpoints.map(async (endpoint) => {
-      const member = await this.connect(endpoint)
-      chosen ??= member
-      if (member !== chosen) member[Symbol.dispose]()
-      return chosen
-    })
-    try {
-      this.#current = await Promise.any(attempts)
-      if (this.#closed) this.#current[Symbol.dispose]()
-      return this.#current
-    } catch (cause) {
-      const errors: unknown[] = cause instanceof AggregateError ? cause.errors : [cause]
-      const error = new NotSent(errors.map(explainRemoteError).join('; '), { cause })
-      this.#failure = { error, untilMs: this.#options.clock.monotonicMs() + failureCacheMs }
-      throw error
+    const errors: unknown[] = []
+    const isDenied = (): boolean => errors.some((error) => error instanceof NotSent && isAccessDenied(error.cause))
+    for (const urls of [this.endpoints, this.fallbackUrls]) {
+      try {
+        this.#current = await this.#connectToAny(isDenied() ? [] : urls)
+        if (this.#closed) this.#current[Symbol.dispose]()
+        return this.#current
+      } catch (cause) {
+        errors.push(...(cause instanceof AggregateError ? cause.errors : [cause]))
+      }
     }
+    const error = new NotSent(errors.map(explainRemoteError).join('; '), { cause: errors[0] })
+    this.#failure = {
+      error,
+      untilMs: this.#options.clock.monotonicMs() + (isDenied() ? deniedCacheMs : failureCacheMs),
+    }
+    throw error
   }
+
+  /** Tries all URLs at once, and keeps the first that works. */
+  #connectToAny(urls: readonly string[]): Promise<RemoteMember> {
+    let chosen: RemoteMember | undefined
+    return Promise.any(
+      urls.map(async (url) => {
+        const member = await this.connect(url)
+        chosen ??= member
+        if (member !== chosen) member[Symbol.dispose]()
+        return chosen
+      }),
+    )
+  }
+}
+
+/** True if the URL leads to the machine that dials it. */
+function isLocal(url: string): boolean {
+  return /^(unixs?:|https?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])?(:|\/|$))/i.test(url)
 }

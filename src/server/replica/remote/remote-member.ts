@@ -18,9 +18,10 @@ import {
 } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type WatchCreateRequestInit, WatchService } from '../../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
 import { hasReason, NotSent, ReplicaError } from '../errors.ts'
 import type { Connection, Stream } from './connection.ts'
-import { KeepAliveStream } from './keep-alive-stream.ts'
+import { KeepAlives } from './keep-alive-stream.ts'
 
 export type WatchStream = Stream<typeof WatchService.methods.watch>
 
@@ -40,15 +41,19 @@ export class RemoteMember implements Disposable {
   readonly endpoint: string
   readonly connection: Connection
   readonly #ownStreams: OwnStreams
-  #keepAlive: KeepAliveStream | undefined
+  readonly #keepAlives: KeepAlives
   /** Known after `readRevision`. */
   clusterId = 0n
   memberId = 0n
 
-  constructor(endpoint: string, connection: Connection, ownStreams: OwnStreams) {
+  constructor(endpoint: string, connection: Connection, ownStreams: OwnStreams, clock: Clock) {
     this.endpoint = endpoint
     this.connection = connection
     this.#ownStreams = ownStreams
+    this.#keepAlives = new KeepAlives(clock, () => {
+      ownStreams.keepAlivesStarted++
+      return this.#openCounted(LeaseService.methods.leaseKeepAlive, 'keepAlives')
+    })
   }
 
   [Symbol.dispose](): void {
@@ -118,11 +123,7 @@ export class RemoteMember implements Disposable {
 
   /** Returns the lease's TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number> {
-    if (this.#keepAlive?.isOpen !== true) {
-      this.#ownStreams.keepAlivesStarted++
-      this.#keepAlive = new KeepAliveStream(this.#openCounted(LeaseService.methods.leaseKeepAlive, 'keepAlives'))
-    }
-    return this.#keepAlive.renew(id)
+    return this.#keepAlives.renew(id)
   }
 
   async listLeases(): Promise<bigint[]> {
