@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
@@ -26,6 +27,8 @@ export function replicaOptions(
     const problem = managed ? undefined : checkSingleFounder(initialCluster, discovery !== undefined)
     if (problem !== undefined) throw new Error(problem)
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
+    // Otherwise every interrupted first start would leave another snapshot, until the disk is full.
+    await removeDownloads(realFiles, config)
     return openBase({ ...common, endpoints, ownClusterId })
   }
   return {

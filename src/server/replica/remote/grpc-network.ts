@@ -1,13 +1,16 @@
 /** Connects to the remote cluster through the client's transport. It is imported on first use, because it loads gRPC. */
 import { mkdir } from 'node:fs/promises'
+import { createSecureContext } from 'node:tls'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
 import { Code } from '../../../base/errors.ts'
+import { formatByteSize } from '../../../base/format-size.ts'
 import { hardMaxRequestBytes } from '../../../base/request-size.ts'
 import { readTlsFiles, type TlsOptions } from '../../../client/endpoint.ts'
 import { callError, RpcError, wasNeverProcessed } from '../../../client/errors.ts'
 import { Snapshot } from '../../../client/snapshot.ts'
 import { isReady, type Link, Transport } from '../../../client/transport.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
+import { errorCode } from '../../../platform/io/files.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../../../tools/backup/snapshot-store.ts'
 import { scrapeMetrics } from '../../../tools/proxy/checks.ts'
 import type { RemoteAccess } from '../../config/follow.ts'
@@ -47,7 +50,19 @@ export class GrpcNetwork implements Network {
 
   /** The files are read for each connection, so that renewed certificates take effect without a restart. */
   #readTls(): TlsOptions | undefined {
-    return this.#access.tlsFiles && readTlsFiles(this.#access.tlsFiles)
+    const { tlsFiles } = this.#access
+    if (tlsFiles === undefined) return undefined
+    try {
+      const tls = readTlsFiles(tlsFiles)
+      // The transport would reject a bad key pair too, but without naming the files.
+      createSecureContext({ cert: tls.cert, key: tls.key })
+      return tls
+    } catch (error) {
+      const flags = Object.entries({ cacert: tlsFiles.ca, cert: tlsFiles.cert, key: tlsFiles.key })
+        .filter(([, path]) => path !== undefined)
+        .map(([name, path]) => `--follow-${name}=${path}`)
+      throw new Error(`cannot load the TLS files (${errorMessage(error)}): check ${flags.join(' ')}`)
+    }
   }
 }
 
@@ -127,6 +142,12 @@ class GrpcConnection implements Connection {
     try {
       await mkdir(this.#temporaryDirectory, { recursive: true })
       return await openSnapshotCopy(await writeTemporaryCopy(chunks(), this.#temporaryDirectory))
+    } catch (error) {
+      if (errorCode(error) !== 'ENOSPC' && errorCode(error) !== 'EDQUOT') throw error
+      const size = snapshot.bytes === undefined ? '' : ` of ${formatByteSize(snapshot.bytes)}`
+      throw new Error(
+        `no space left in ${this.#temporaryDirectory} for the snapshot${size}: the data directory needs room for the snapshot as well as the store`,
+      )
     } finally {
       clearTimeout(stall)
       signal?.removeEventListener('abort', cancel)

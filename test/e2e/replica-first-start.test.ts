@@ -1,0 +1,35 @@
+/** First starts with `--follow` that fail. */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { freePorts } from '../support/free-port.ts'
+import { KeelsonProcess } from '../support/keelson-process.ts'
+import { testDirectory } from '../support/temporary-directory.ts'
+
+/** Follows a source that is down, and returns the log. */
+async function failToFollow(dataDir: string, args: readonly string[] = []): Promise<string> {
+  const [port] = await freePorts(1)
+  await using keelson = KeelsonProcess.spawn({ dataDir, args: [`--follow=https://127.0.0.1:${port}`, ...args] })
+  assert.equal((await keelson.ended()).code, 1)
+  return keelson.transcript()
+}
+
+test('a first start deletes the download of an interrupted start before it contacts the source', async (t) => {
+  const dataDir = testDirectory(t)
+  const leftover = join(dataDir, 'member', 'downloads', 'keelson-snapshot-old')
+  await mkdir(leftover, { recursive: true })
+  await writeFile(join(leftover, 'snapshot'), 'partial')
+  assert.match(await failToFollow(dataDir), /cannot follow/)
+  assert.equal(existsSync(leftover), false)
+})
+
+test('the error for a missing or invalid TLS file names its flag', async (t) => {
+  const dataDir = testDirectory(t)
+  const file = join(testDirectory(t), 'client.pem')
+  assert.match(await failToFollow(dataDir, [`--follow-cacert=${file}`]), /ENOENT.*check --follow-cacert=.*client\.pem/)
+  await writeFile(file, 'not PEM')
+  const log = await failToFollow(dataDir, [`--follow-cert=${file}`, `--follow-key=${file}`])
+  assert.match(log, /cannot load the TLS files.*check --follow-cert=.* --follow-key=/)
+})
