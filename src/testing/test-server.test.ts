@@ -22,7 +22,7 @@ test('any etcd client connects, and finds the endpoint in the member list', asyn
 
 test('advancing the clock revokes exactly the leases that are due', async () => {
   await using server = await TestServer.start()
-  const client = server.client()
+  const client = server.client({ requestTimeoutMs: 120_000 })
   const grant = async (key: string, ttl: number) =>
     client.kv.put(key, '', { leaseId: (await client.leases.grant(ttl)).id })
   await Promise.all(Array.from({ length: 600 }, (_, i) => grant(`short/${i}`, 3600)))

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { Client, compare, op } from '../../src/client/index.ts'
 import { AlarmAction, AlarmType, MaintenanceService } from '../../src/generated/etcdserverpb/maintenance.ts'
+import { LeaseRow } from '../../src/generated/keelson/etcd_files.ts'
 import { ReplicaPhase } from '../../src/generated/keelson/replica.ts'
 import { snapshotFileChunks } from '../../src/tools/backup/snapshot-store.ts'
 import { changeEverything } from '../support/archive.ts'
@@ -128,6 +129,16 @@ test('a cluster moves from etcd to three members and back without a failed write
     const lease = await etcd.client.leases.grant(600)
     assert.equal((await client.leases.keepAliveOnce(lease.id)).ttlSeconds, 600)
     await assertSameState(etcd.client, client)
+  })
+
+  await t.test('a lease ID that is granted again at the source gets its new TTL', async () => {
+    await client.leases.grant(700, { id: 42n })
+    await etcd.client.leases.revoke(42n)
+    await etcd.client.leases.grant(800, { id: 42n })
+    // A TTL query would go to the source, so the copy is read from a snapshot.
+    await eventually('the TTL is copied', async () => {
+      return (await saveSnapshot(client)).includes(LeaseRow.encode({ id: 42n, ttl: 800 })) || undefined
+    })
   })
 
   await t.test('users are changed only at the source', async () => {

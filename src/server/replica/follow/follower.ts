@@ -78,7 +78,7 @@ export class Follower {
     if (!ignoreClients) await this.#requireNoClients(signal)
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(describeHashMismatch(hashes))
-    await survey.copyLeases({ signal: stopped, rereadTtls: true })
+    await survey.copyLeases(stopped, Number.POSITIVE_INFINITY)
     const revision = await source.readRevision()
     await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
@@ -125,7 +125,7 @@ export class Follower {
     const revision = await source.readRevision()
     using scope = new Scope(signal, stopped)
     await local.waitUntil(() => local.revision >= revision, scope)
-    await Promise.all([survey.copyLeases(scope), survey.copyCompaction(scope.signal)])
+    await Promise.all([survey.copyLeases(scope.signal), survey.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
     const alarms = await this.#checkSource(source)
     const isFenced = alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)

@@ -10,6 +10,7 @@ import { liftAbortedFences } from './fence.ts'
 /** The largest share of the time that listing leases may take, because a long list is expensive for the source. */
 const leaseListShare = 0.1
 const leasesPerEntry = 5_000
+const rereadsPerSurvey = 16
 /** How often the time of the last contact is stored, for a later leader to report. */
 const contactIntervalMs = 10_000
 
@@ -19,6 +20,8 @@ export class Survey {
   /** An older lease list must not be applied after a newer one. */
   readonly #leaseCopies = new SerialQueue()
   #nextLeaseListMs = 0
+  /** The highest lease ID whose TTL has been read again in the current round. */
+  #lastReread: bigint | undefined
 
   constructor(context: LeaderContext, source: RemoteMember) {
     this.#context = context
@@ -29,7 +32,7 @@ export class Survey {
     const { local, onHealthy } = this.#context
     for (;;) {
       await liftAbortedFences(this.#context, this.#source)
-      if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases({ signal })
+      if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases(signal, rereadsPerSurvey)
       await this.copyCompaction(signal)
       const contactTimeMs = local.clock.wallMs()
       if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
@@ -40,9 +43,10 @@ export class Survey {
 
   /**
    * Makes this cluster's leases match the source's. If the source is fenced, they match exactly afterwards.
-   * @param options `rereadTtls` also detects a lease that was revoked and granted again with another TTL
+   * @param reread how many known leases have their TTL read again, in turn. A client may revoke a lease and grant the
+   * same ID with another TTL between two surveys.
    */
-  copyLeases({ signal, rereadTtls = false }: { signal: AbortSignal; rereadTtls?: boolean }): Promise<void> {
+  copyLeases(signal: AbortSignal, reread = 0): Promise<void> {
     const { local } = this.#context
     const { leases } = local.member.machine
     return this.#leaseCopies.run(async () => {
@@ -53,10 +57,7 @@ export class Survey {
       const startMs = local.clock.monotonicMs()
       const listed = await this.#source.listLeases()
       this.#nextLeaseListMs = startMs + (local.clock.monotonicMs() - startMs) / leaseListShare
-      const changed = await this.#readTtls(
-        rereadTtls ? listed : listed.filter((id) => !leases.get(id)?.ttlSeconds),
-        signal,
-      )
+      const changed = await this.#readTtls(this.#selectForReading(listed, reread), signal)
       await local.waitUntil(() => local.revision >= revision, { signal })
       const existing = new Set(listed)
       const revoked = known.filter((id) => !existing.has(id))
@@ -74,6 +75,15 @@ export class Survey {
     const { local } = this.#context
     await local.waitUntil(() => local.revision >= compactRevision, { signal })
     if (compactRevision > local.compactRevision) await local.copy({ compactRevision })
+  }
+
+  #selectForReading(listed: readonly bigint[], reread: number): bigint[] {
+    const { leases } = this.#context.local.member.machine
+    const unknown = listed.filter((id) => !leases.get(id)?.ttlSeconds)
+    const last = reread >= listed.length ? undefined : this.#lastReread
+    const due = BigInt64Array.from(listed.filter((id) => last === undefined || id > last)).sort()
+    this.#lastReread = due.length > reread ? (due[reread - 1] ?? last) : undefined
+    return [...new Set([...unknown, ...due.subarray(0, Math.min(reread, due.length))])]
   }
 
   /** Returns the leases that still exist and whose TTL differs from the copy's. */
