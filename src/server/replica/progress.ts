@@ -3,7 +3,7 @@ import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
 
 /** How often the leader samples the primary's revision, and surveys the remote cluster. */
-export const surveyIntervalMs = 1_000
+export const remotePollIntervalMs = 1_000
 
 /** Writes wait until the copy has caught up, so a promotion or a demotion starts only below this lag. */
 export const pauseLagMs = 1_000
@@ -41,7 +41,7 @@ export class Progress {
 
   /** The time that the last sampled revision needed to reach the copy, or the time since it did if samples are overdue. */
   get lagMs(): number {
-    const overdueMs = this.#clock.monotonicMs() - this.#reachedSampleMs - this.#lastDelayMs - surveyIntervalMs
+    const overdueMs = this.#clock.monotonicMs() - this.#reachedSampleMs - this.#lastDelayMs - remotePollIntervalMs
     return Math.round(this.#lastDelayMs + Math.max(0, overdueMs))
   }
 

@@ -88,8 +88,8 @@ export class FastCommitter {
   }
 
   /**
-   * A vote counts only if the voter can point a future candidate to the current configuration; see `missesConfChange`
-   * in `recovery.ts`.
+   * A vote counts only if the voter's commit index covers the latest config change. A future candidate then learns
+   * from that index that the change is committed; see `missesConfChange` in `recovery.ts`.
    */
   knowsConfiguration({ commit }: Ballot): boolean {
     return commit >= this.#leading.pendingConfIndex

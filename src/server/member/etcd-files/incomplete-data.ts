@@ -11,7 +11,7 @@ import { etcdLogFiles } from './etcd-wal.ts'
 
 /**
  * Checks a directory that Keelson has not used before.
- * @returns the etcd data to import, or undefined if there is none that a new member would hide
+ * @returns the etcd data to import, or undefined if there is none, or only an unused database without a WAL
  * @throws Error that names the missing part
  */
 export async function requireCompleteEtcdData(

@@ -95,8 +95,8 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
 }
 
 /**
- * Bumps the revision of a member that keeps its own state. `revision` is the current revision. Takes effect at the next
- * start.
+ * Bumps the revision of an existing store, for `--force-new-cluster`. `revision` is the current revision. Takes effect
+ * at the next start.
  */
 export async function skipRevisions(engine: Engine, revision: number): Promise<void> {
   const applied = defined(await readApplied(engine), 'the engine has an applied record')

@@ -13,7 +13,7 @@ import { type Event, keyValueBytes } from '../../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../../state/mvcc/watch-stream.ts'
 import { HistoryMismatch, hasReason, ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
 import { runUntilFailure, SerialQueue } from '../tasks.ts'
 import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
@@ -76,7 +76,10 @@ export class Sender {
     }
   }
 
-  /** Sends the leases and the compaction that produce no events, and checks that nobody else has written to the target. */
+  /**
+   * Sends the changes that produce no watch events: lease grants, lease revocations and compaction. Then checks that no
+   * other client has written to the target.
+   */
   reconcile(signal: AbortSignal): Promise<void> {
     return this.#steps.run(async () => {
       signal.throwIfAborted()
@@ -171,7 +174,7 @@ export class Sender {
     for (;;) {
       await this.reconcile(signal)
       this.#context.onHealthy()
-      await this.#context.local.sleep(surveyIntervalMs, signal)
+      await this.#context.local.sleep(remotePollIntervalMs, signal)
     }
   }
 
@@ -182,7 +185,7 @@ export class Sender {
       const sampleMs = local.clock.monotonicMs()
       await local.waitUntil(() => this.revision >= revision, { signal })
       progress.onReached(sampleMs)
-      await local.sleep(surveyIntervalMs, signal)
+      await local.sleep(remotePollIntervalMs, signal)
     }
   }
 }

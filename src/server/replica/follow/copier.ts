@@ -11,7 +11,7 @@ import { keyValueBytes } from '../../../state/mvcc/key-value.ts'
 import { HistoryMismatch, ReplicaError } from '../errors.ts'
 import { checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember, WatchStream } from '../remote/remote-member.ts'
 import { runUntilFailure } from '../tasks.ts'
 import { copyAuthForever } from './copy-auth.ts'
@@ -160,7 +160,7 @@ export class Copier {
         throw new ReplicaError(`${this.source.endpoint} has not sent revision ${held + 1} for ${stallMs / 1000} s`)
       }
       progress.onReached(sampleMs)
-      await local.sleep(surveyIntervalMs, signal)
+      await local.sleep(remotePollIntervalMs, signal)
     }
   }
 }

@@ -6,7 +6,7 @@ import { RowCounter } from '../../../storage/engine/applied.ts'
 import { spaceRange } from '../../../storage/engine/keyspace.ts'
 import type { BackupState } from '../../member/start/import-backup.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import { type AuthStatus, isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 
 export async function copyAuthForever(
@@ -26,7 +26,7 @@ export async function copyAuthForever(
       await local.copy({ auth })
       downloadedFor = status
     }
-    await local.sleep(surveyIntervalMs, signal)
+    await local.sleep(remotePollIntervalMs, signal)
   }
 }
 

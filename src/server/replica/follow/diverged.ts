@@ -1,5 +1,5 @@
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import { runUntilFailure } from '../tasks.ts'
 import { copyAuthForever } from './copy-auth.ts'
 import { liftAbortedFences } from './fence.ts'
@@ -15,7 +15,7 @@ export async function watchSource(context: LeaderContext, signal: AbortSignal): 
       await liftAbortedFences(context, source)
       context.progress.onContact(await source.readRevision())
       context.onHealthy()
-      await context.local.sleep(surveyIntervalMs, scope)
+      await context.local.sleep(remotePollIntervalMs, scope)
     }
   }
   return runUntilFailure(signal, [liftFences, (scope) => copyAuthForever(context, source, scope)])

@@ -16,7 +16,7 @@ import { ReplicaPhase, type ReplicaState } from '../../../generated/keelson/repl
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { isCopying, isGuarding } from '../../../state/cluster/replica-state.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
 
 const attemptBits = 24n
@@ -92,6 +92,6 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
     }
     progress.onContact(revision)
     context.onHealthy()
-    await local.sleep(surveyIntervalMs, signal)
+    await local.sleep(remotePollIntervalMs, signal)
   }
 }

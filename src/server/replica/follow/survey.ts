@@ -2,7 +2,7 @@
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { SourceChangesInit, SourceLease } from '../../../generated/keelson/replica.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { surveyIntervalMs } from '../progress.ts'
+import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
 import { forEachLimited, SerialQueue } from '../tasks.ts'
 import { liftAbortedFences } from './fence.ts'
@@ -37,7 +37,7 @@ export class Survey {
       const contactTimeMs = local.clock.wallMs()
       if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
       onHealthy()
-      await local.sleep(surveyIntervalMs, signal)
+      await local.sleep(remotePollIntervalMs, signal)
     }
   }
 
