@@ -190,7 +190,7 @@ export const errorTable = {
   NotPrimary: { code: Code.Unavailable, text: 'keelson: this cluster is no longer the primary: retry the request' },
   SourceUnavailable: {
     code: Code.Unavailable,
-    text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status'",
+    text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status' and this member's log",
   },
   AuthChangeOnReplica: {
     code: Code.FailedPrecondition,

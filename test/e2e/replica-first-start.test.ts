@@ -1,11 +1,14 @@
-/** First starts with `--follow` that fail. */
+/** First starts of a replica's members that go wrong. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Client } from '../../src/client/index.ts'
+import { startCluster } from '../support/cluster.ts'
 import { freePorts } from '../support/free-port.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { startReplica } from '../support/replica.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 /** Follows a source that is down, and returns the log. */
@@ -32,4 +35,17 @@ test('the error for a missing or invalid TLS file names its flag', async (t) => 
   await writeFile(file, 'not PEM')
   const log = await failToFollow(dataDir, [`--follow-cert=${file}`, `--follow-key=${file}`])
   assert.match(log, /cannot load the TLS files.*check --follow-cert=.* --follow-key=/)
+})
+
+test('a joined member logs why it cannot connect to the source', async (t) => {
+  await using source = await startCluster({ members: 1 })
+  await using replica = await startReplica(source.endpoints.map((endpoint) => endpoint.replace(/^(?!http)/, 'http://')))
+  const missing = join(testDirectory(t), 'ca.crt')
+  const member = await replica.newMember([`--join=${replica.member(0).peerUrl}`, `--follow-cacert=${missing}`])
+  const running = await member.start()
+  await running.waitForLine(({ msg }) => msg === 'promoted to a voter')
+  await using client = new Client({ endpoints: replica.endpoints.slice(1) })
+  await assert.rejects(client.put('k', 'v'))
+  const warning = await running.waitForLine(({ msg }) => msg === 'this member cannot connect to the remote cluster')
+  assert.match(String(warning['error']), /--follow-cacert/)
 })

@@ -215,9 +215,12 @@ export class Replica implements ReplicaPort {
   }
 
   #openRemote(endpoints: readonly string[], state: () => ReplicaState): RemoteCluster {
-    const { network, clock } = this.#options
+    const { network, clock, logger } = this.#options
+    // The status shows only the leader's connection, so the log is the only place for another member's failure.
+    const onOutage = ({ message }: Error): void =>
+      logger.warn('this member cannot connect to the remote cluster', { error: message })
     const known = { clusterId: () => state().remoteClusterId, memberUrls: () => state().memberUrls }
-    return new RemoteCluster({ endpoints, ...known, network, clock })
+    return new RemoteCluster({ endpoints, ...known, onOutage, network, clock })
   }
 
   #closeRemote(): void {

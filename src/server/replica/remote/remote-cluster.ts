@@ -13,6 +13,8 @@ export interface RemoteClusterOptions {
   readonly clusterId: () => bigint
   /** Further URLs of the same cluster, for when none of the endpoints responds. */
   readonly memberUrls?: () => readonly string[]
+  /** Called once per outage, when no URL works. */
+  readonly onOutage?: (error: NotSent) => void
   readonly network: Network
   readonly clock: Clock
 }
@@ -128,6 +130,7 @@ export class RemoteCluster implements Disposable {
     for (const urls of [this.endpoints, this.fallbackUrls]) {
       try {
         this.#current = await this.#connectToAny(isDenied() ? [] : urls)
+        this.#failure = undefined
         if (this.#closed) this.#current[Symbol.dispose]()
         return this.#current
       } catch (cause) {
@@ -135,6 +138,7 @@ export class RemoteCluster implements Disposable {
       }
     }
     const error = new NotSent(errors.map(explainRemoteError).join('; '), { cause: errors[0] })
+    if (this.#failure === undefined && !this.#closed) this.#options.onOutage?.(error)
     this.#failure = {
       error,
       untilMs: this.#options.clock.monotonicMs() + (isDenied() ? deniedCacheMs : failureCacheMs),
