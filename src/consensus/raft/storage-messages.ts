@@ -26,7 +26,8 @@ export function storageAppend(core: Core, write: StorageWrite): Message | undefi
   if (entries.length === 0 && hardState === undefined && snapshot === undefined && waiting.length === 0) {
     return undefined
   }
-  // The acknowledgements go first, so that they still find the terms of the new entries in memory.
+  // The waiting messages go before `response`, because stepping `response` removes the new entries from the unstable
+  // log, and the leader's own acknowledgement still looks up their terms.
   const response = storageAppendResponse(core, write)
   const message = draftMessage('MsgStorageAppend', appendThread)
   message.from = core.id
@@ -53,7 +54,7 @@ export function storageAppend(core: Core, write: StorageWrite): Message | undefi
  * term are ignored.
  *
  * For the same reason the message is attached to *every* write while any entry is unstable. A term change always causes
- * a write, of the term itself, and that write acknowledges the entries that the ignored message no longer can.
+ * a write, because the new term must be stored. That write's message replaces the ignored acknowledgement.
  */
 export function storageAppendResponse(core: Core, { snapshot }: StorageWrite): Message | undefined {
   const unstable = !core.log.unstable.isEmpty

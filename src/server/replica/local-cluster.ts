@@ -117,7 +117,7 @@ export class LocalCluster {
   }
 
   /**
-   * Commits a change of the state `from`. Only the leader may call it.
+   * Commits `change`, provided that the replica's state is still `from`. Only the leader may call it.
    * @throws RequestError `ReplicaStateChanged` if another change came first. After other errors, the change may still
    * take effect.
    */

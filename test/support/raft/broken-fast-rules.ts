@@ -9,7 +9,7 @@ import { FastCommitter } from '../../../src/consensus/raft/fast/committer.ts'
 import { FastPath } from '../../../src/consensus/raft/fast/fast-path.ts'
 import { FastRecovery } from '../../../src/consensus/raft/fast/recovery.ts'
 import { Slots } from '../../../src/consensus/raft/fast/slots.ts'
-import { LeaderStarts } from '../../../src/consensus/raft/fast/starts.ts'
+import { TermStartEntries } from '../../../src/consensus/raft/fast/starts.ts'
 import { FastVoter } from '../../../src/consensus/raft/fast/voter.ts'
 
 export type Replace = <T, Name extends keyof T>(prototype: T, name: Name, method: T[Name]) => void
@@ -28,15 +28,15 @@ export const brokenFastRules = {
   'fast-vote-without-start': (replace) => replace(FastVoter.prototype, 'hasLeadersStart', () => true),
   'fast-volatile-slots': (replace) => replace(Slots.prototype, 'takeUnwritten', () => []),
   'fast-split-start': (replace) => {
-    replace(LeaderStarts.prototype, 'complete', unchanged)
-    const { admit } = LeaderStarts.prototype
-    replace(LeaderStarts.prototype, 'admit', function (this: LeaderStarts, entries) {
+    replace(TermStartEntries.prototype, 'complete', unchanged)
+    const { admit } = TermStartEntries.prototype
+    replace(TermStartEntries.prototype, 'admit', function (this: TermStartEntries, entries) {
       admit.call(this, entries)
       return entries
     })
   },
-  'fast-commit-inside-start': (replace) => replace(LeaderStarts.prototype, 'committable', unchanged),
-  'fast-acknowledge-zero': (replace) => replace(LeaderStarts.prototype, 'hasUncommitted', () => false),
+  'fast-commit-inside-start': (replace) => replace(TermStartEntries.prototype, 'committable', unchanged),
+  'fast-acknowledge-zero': (replace) => replace(TermStartEntries.prototype, 'hasUncommitted', () => false),
   'fast-forget-truncated': (replace) => replace(Slots.prototype, 'keepReplaced', () => 0),
   'fast-no-recovery': (replace) => replace(FastRecovery.prototype, 'recover', () => []),
   'fast-open-during-change': (replace) => {

@@ -5,7 +5,7 @@
  *   slots, for larger groups:         proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer
  *
  * `Proposer`, `FastVoter`, `FastCommitter` and `OfferSender` exist only if the fast path is enabled. `Slots`,
- * `LeaderStarts` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do nothing
+ * `TermStartEntries` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do nothing
  * if there are no slots and no marked entries.
  */
 import type { Core, LeaderState } from '../core.ts'
@@ -26,12 +26,12 @@ import {
 import { Proposer } from './proposer.ts'
 import { FastRecovery } from './recovery.ts'
 import { Slots } from './slots.ts'
-import { LeaderStarts } from './starts.ts'
+import { TermStartEntries } from './starts.ts'
 import { FastVoter } from './voter.ts'
 
 export class FastPath {
   readonly slots: Slots
-  readonly starts: LeaderStarts
+  readonly starts: TermStartEntries
   readonly recovery: FastRecovery
   readonly proposer: Proposer | undefined
   readonly offerReceiver: OfferReceiver
@@ -47,7 +47,7 @@ export class FastPath {
     this.#core = core
     this.#options = options
     this.slots = new Slots(core.log, durable)
-    this.starts = new LeaderStarts(core.log)
+    this.starts = new TermStartEntries(core.log)
     this.recovery = new FastRecovery(core, this.slots, this.#counters)
     this.offerReceiver = new OfferReceiver(core, this.#counters)
     if (options === undefined) return
@@ -87,7 +87,7 @@ export class FastPath {
     return isPairMajority(this.#core.tracker.config.voters)
   }
 
-  /** Sets `Message.fast`: a follower reports that it has the fast path enabled, and a leader that it is open. */
+  /** Sets `Message.fast`. From a follower it means "fast path enabled", and from a leader "fast path open". */
   setFastFlag(message: MessageDraft): void {
     if (this.#options === undefined) return
     const { type } = message

@@ -9,7 +9,7 @@ import { defined } from '../../../base/assert.ts'
 import type { Entry, Index } from '../entry.ts'
 import type { Log } from '../log.ts'
 
-export class LeaderStarts {
+export class TermStartEntries {
   readonly #log: Log
   /** An upper bound on the index of recovered entries, so that most commits need not read the log. */
   #recoveredUpTo: Index

@@ -42,7 +42,10 @@ export class FetchServer {
     }
   }
 
-  /** The members of an added region cannot coordinate before they have a member list, so the sender picks one. */
+  /**
+   * True if this member is already supplying a snapshot to another member of `member`'s region. The members of an added
+   * region have no member list yet and cannot agree on a receiver, so this member serves only the first that asks.
+   */
   #isServingNeighborOf(member: MemberId): boolean {
     const region = this.#ports.regions().find(({ members }) => members.some(({ id }) => id === member))
     if (region === undefined || region.id === this.#settings.region) return false

@@ -127,11 +127,12 @@ export class Copier {
   }
 
   async #proposeEvents(signal: AbortSignal): Promise<never> {
-    const { local } = this.#context
+    const { local, progress } = this.#context
     for (;;) {
       await local.waitUntil(() => this.#queue.length > 0, { signal })
       const { mismatch } = await local.copy({ events: this.#takeEntry() })
       if (mismatch !== undefined) throw new HistoryMismatch(mismatch)
+      progress.onContact(Math.max(progress.remoteRevision, local.revision))
     }
   }
 

@@ -185,7 +185,8 @@ export class Follower {
     const isUsable = (): boolean => this.#copier?.source.connection.isReady === true
     await local.waitUntil(isUsable, { signal, timeoutMs: connectMs })
     if (this.#copier !== undefined) return this.#copier
-    throw new ReplicaError(`the source is unavailable: ${progress.error || 'still connecting'}`)
+    const remedy = "wait for it, or run 'keelsonctl replica promote --source-lost' if it will not return"
+    throw new ReplicaError(`the source is unavailable (${progress.error || 'still connecting'}): ${remedy}`)
   }
 
   async #diverge(stopReason: string): Promise<void> {
