@@ -88,8 +88,9 @@ export class KeepAlive implements AsyncDisposable {
           attempt = 0
           renewed = false
           const lastsMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
-          // The server may have restarted the TTL as soon as the request was sent. Counting from the response would let
-          // a lock's holder continue after the next holder has started. A first renewal of unknown TTL has no deadline.
+          // Count the TTL from when the request was sent, because the server may have restarted it that early. Counting
+          // from the response would let a lock's holder continue after the next holder has started. The exception is
+          // the first renewal if no `ttlSeconds` was given: no watchdog runs yet, and it counts from the response.
           const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
           this.#resetWatchdog(lastsMs, elapsedMs)
           this.#options.onRenewed?.(renewal)

@@ -141,8 +141,8 @@ export class Core {
   /**
    * Ticks without a leader after which this member campaigns. The timeout doubles with each failed election, because
    * votes wait for disk writes: with slow disks, each new candidate would otherwise preempt the previous one just
-   * before its votes arrive, forever. There is no backoff without pre-vote, because elections then also fail whenever
-   * no majority is reachable, which is no reason to wait longer.
+   * before its votes arrive, forever. The timeout doubles only with pre-vote. Without it, a partitioned member also
+   * fails one election after another, and a longer timeout would only delay its recovery.
    */
   get campaignTimeoutTicks(): number {
     const doubled = this.settings.preVote ? this.leaderlessTerms - 1 : 0

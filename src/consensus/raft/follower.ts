@@ -29,7 +29,8 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
     acknowledge(core, from, log.committed)
     return
   }
-  // The last committed entry matches too, even if the leader has recovered it under another term.
+  // If the append follows the last committed entry, use this log's term for that entry. A committed entry always
+  // matches, but the leader's copy may have another term if the leader recovered it from the fast path.
   const previous = { term: index === log.committed ? log.knownTerm(index) : logTerm, index }
   if (index < log.lastIndex && log.matches(previous)) assertKeepsSharedEntries(core, entries)
   const lastNew = log.tryAppend(previous, core.fast.beforeAppend(previous, entries))

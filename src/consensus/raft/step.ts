@@ -86,14 +86,15 @@ function onEarlierTerm(core: Core, message: Message): void {
       core.send(newMessage({ type: 'MsgPreVoteResp', to: from, term: core.term, reject: true }))
       return
     case 'MsgVote':
-      // This member's vote requests announce its term only to the voters it knows. A voter it does not know yet may be
-      // the only one that can win.
+      // A candidate sends vote requests only to the voters in its configuration, so a voter that is not in it yet never
+      // learns the higher term from them. Send that voter the term, because it may be the only member that can win.
       if (core.role === 'candidate' && !core.tracker.voters().includes(from)) {
         core.send(newMessage({ type: 'MsgVoteResp', to: from, term: core.term, reject: true }))
       }
       return
     case 'MsgPreVoteResp':
-      // A rejection carries the voter's own term, which a pre-vote does not raise.
+      // A pre-vote does not raise the voter's term, so even a current rejection can carry an earlier term. Its commit
+      // index is still useful.
       learnCommit(core, message)
       return
     case 'MsgStorageAppendResp':
@@ -107,10 +108,12 @@ function onEarlierTerm(core: Core, message: Message): void {
 }
 
 /**
- * Sends this member's term to a stale leader. If `to` has become leader again in the meantime, an acknowledgement of
- * index 0 would make it resend its log from the start. That log may hold recovered entries under their original term,
- * which would look like a conflict here and truncate acknowledged entries. In that case a rejection is sent instead,
- * which the leader ignores.
+ * Sends this member's term to a stale leader, normally in an acknowledgement of index 0.
+ *
+ * If `to` has become leader again in the meantime, that acknowledgement would make it resend its log from the start.
+ * Its log may hold this member's recovered entries under their original term, which would look like a conflict here and
+ * truncate acknowledged entries. So while this member has uncommitted recovered entries, it sends the term in a
+ * rejection instead, which a current leader ignores.
  */
 function sendCurrentTerm(core: Core, to: MemberId): void {
   core.send(newMessage({ type: 'MsgAppResp', to, reject: core.fast.starts.hasUncommitted() }))

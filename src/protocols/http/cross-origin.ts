@@ -46,7 +46,8 @@ export function isPossibleRebinding({ isAuthDisabled, ownHosts }: OriginRules, r
 }
 
 /**
- * True for a browser navigation of unknown origin. Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses.
+ * True for a browser navigation without `Sec-Fetch-Site`, which could be another site loading this URL in a frame.
+ * Browsers send that header only to HTTPS and loopback addresses, so elsewhere the navigation's origin is unknown.
  */
 export function mayBeEmbedded({ headers }: IncomingMessage): boolean {
   return headers['upgrade-insecure-requests'] !== undefined && headers['sec-fetch-site'] === undefined

@@ -8,7 +8,8 @@ import { unsentBytesMax as bodyBytesMax } from './http2/sender.ts'
 
 /**
  * Reading pauses at this many unsent bytes, which means that the client sends requests without reading the responses.
- * Response bodies alone stay below this limit, so a client on a slow link can still renew its leases.
+ * Response bodies alone stay below this limit, so a large response on a slow link does not pause reading, and the
+ * client's lease renewals still arrive.
  */
 const unsentBytesMax = bodyBytesMax + 1024 * 1024
 /** Time for the client to read our GOAWAY. If we closed while it was still sending, TCP would reset the connection. */

@@ -123,7 +123,7 @@ function clientUrls(config: Config): Url[] {
 
 /**
  * With `--console=auto`, the console is enabled only if the listeners are on loopback. A Unix socket does not count as
- * loopback, because its file mode excludes local users who could reach the console on a TCP port.
+ * loopback: its file mode can keep local users out, and a console on a TCP port would let those users in.
  */
 export function isConsoleEnabled(config: Config, mount: Mount): boolean {
   if (config.console !== 'auto') return config.console !== 'off'

@@ -52,7 +52,8 @@ export function checkFollowFlag(
   // A member that has just joined has no state yet.
   if (follow === undefined || appliedIndex === 0) return
   if (membership.replica === standaloneState) {
-    // Its first start could not know this, and a voter that can never restart would cost the cluster its redundancy.
+    // A member that joined could not know at its first start that the cluster is not a replica. It may be a voter by
+    // now, so only warn: failing on every restart would cost the cluster its redundancy.
     if (joinUrls.length > 0 && !managed) {
       logger.warn('ignoring --follow, because the cluster that this member joined is not a replica')
       return

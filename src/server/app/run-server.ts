@@ -95,7 +95,8 @@ async function runOnce(
   logger.info('closed etcd server', { name: config.name, 'data-dir': config.dataDir })
   if (!clean) return { code: 1 }
   if (restartsInProcess) return { quarantine: undefined }
-  // It is not a failure if a StatefulSet's pod is removed while it shuts down.
+  // Removal is a failure only if it interrupted startup, and never for a managed member, which the controller may
+  // remove from the cluster while its pod shuts down.
   return { code: reason.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
 }
 

@@ -6,9 +6,9 @@ import type { Packet, RegionId } from './tiers/ports.ts'
 const remoteWaitTimeouts = 3
 
 /**
- * Chooses where a joining member, which has no member list yet, requests its first snapshot. It prefers a neighbor.
- * Otherwise it takes the leader of the region with the lowest id. All members of an added region thus make the same
- * choice, and that leader serves only one of them.
+ * Chooses where a joining member, which has no member list yet, requests its first snapshot. It prefers a neighbor (a
+ * member of its own region). Otherwise it takes the leader of the region with the lowest id. All members of an added
+ * region thus ask the same leader, which serves only one of them. The others then fetch from that neighbor.
  */
 export class FirstSnapshot {
   readonly #clock: Pick<Clock, 'monotonicMs'>

@@ -71,7 +71,8 @@ export class GlobalView extends RawNode {
     const { index, term: logTerm } = this.#last
     let term = logTerm
     const entries = committed.map((entry) => {
-      // An entry committed on the fast path may have a later term on the member that it was fetched from.
+      // An entry committed on the fast path can have different terms on different members, so a fetched entry may have
+      // a later term than the entries that follow it. Take the maximum, because terms in a log must not decrease.
       term = Math.max(term, entry.term)
       return toMemberEntry(entry, term)
     })

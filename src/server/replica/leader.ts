@@ -108,7 +108,7 @@ export class ReplicaLeader implements Disposable {
     const { signal } = this.#term
     await abortable(this.#options.local.linearize(), signal)
     if (request.case === 'status') return abortable(this.#readStatus(request.value), signal)
-    // A command that was running when the source was lost may wait for it for a long time.
+    // `promote --source-lost` may run alongside another command, which could be stuck waiting for the lost source.
     if (request.case === 'promote' && request.value.sourceLost) return abortable(this.#runCommand(request), signal)
     if (this.#command !== undefined) throw new ReplicaError(`'replica ${this.#command}' is still running: wait for it`)
     this.#command = request.case
@@ -175,7 +175,7 @@ export class ReplicaLeader implements Disposable {
     throw wrongPhase('promote', context.local.state, 'rebuild it from empty data directories')
   }
 
-  /** The target normally does not exist yet. If it does, a wrong one is rejected before anything changes. */
+  /** The target is normally created later. If it already responds, it is checked before the state changes. */
   async #startFeed(state: ReplicaState, endpoints: readonly string[]): Promise<void> {
     const { local, logger, openRemote } = this.#options
     const { member } = local
@@ -242,7 +242,7 @@ export class ReplicaLeader implements Disposable {
     }
   }
 
-  /** A failure becomes part of the count. */
+  /** Never throws: a failure is recorded in `clients.latest.errors`. */
   async #countClients({ follower: { clients }, scope }: Task): Promise<void> {
     try {
       await clients.count(scope.signal)

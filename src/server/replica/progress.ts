@@ -39,7 +39,10 @@ export class Progress {
     this.#reachedSampleMs = clock.monotonicMs()
   }
 
-  /** The time that the last sampled revision needed to reach the copy, or the time since it did if samples are overdue. */
+  /**
+   * How long the copy took to reach the last sampled revision. If it has not reached another sample within one poll
+   * interval since then, the time beyond that interval is added.
+   */
   get lagMs(): number {
     const overdueMs = this.#clock.monotonicMs() - this.#reachedSampleMs - this.#lastDelayMs - remotePollIntervalMs
     return Math.round(this.#lastDelayMs + Math.max(0, overdueMs))

@@ -192,7 +192,10 @@ export class Replica implements ReplicaPort {
     return this.#leader.tasks
   }
 
-  /** Closing the connection closes the leader's streams, which the next leader would count as the source's clients. */
+  /**
+   * Also closes the connection to the source, unless reads and watches are proxied over it. The next leader would count
+   * any streams left open here as clients of the source.
+   */
   #stopLeading(): void {
     if (this.#leader === undefined) return
     this.#leader.tasks[Symbol.dispose]()

@@ -99,7 +99,10 @@ export class WriteRouter {
     if (denial !== undefined) throw new RequestError(denial)
   }
 
-  /** Revoking a lease deletes its keys, and the copy may not have them all. */
+  /**
+   * Revoking a lease deletes its keys, so the caller needs write permission on each. The keys are read from the source,
+   * because this cluster may not have copied them all yet.
+   */
   async #checkRevoke(id: bigint, caller: Caller | undefined): Promise<void> {
     const { auth } = this.#local.member.machine
     if (auth.grantsFor(caller) === undefined) return

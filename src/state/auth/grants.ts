@@ -4,8 +4,8 @@
  *   granted    [a,c) [b,d) [d,f) x        merged   [a,f) x
  *   requested  [b,e)                      inside one merged range: allowed
  *
- * A single key is a range that ends right after that key. No other key lies in between, so `x` merges with a range that
- * starts at `x\0` and covers nothing else.
+ * The single key `x` is stored as the range [x, x\0). That range covers only `x`, because `x\0` is the next possible
+ * key. Like any adjacent ranges, it merges with a range that starts at `x\0`.
  */
 import { openEnd } from '../../base/bytes.ts'
 import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'

@@ -224,8 +224,8 @@ export class Membership implements Members {
     // except at the initial protocol level: early 0.1 builds apply it, and all members must agree.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
-    // Such a leader may also need a lower level than its predecessor did. Release 0.1 never runs above `defaultLevel`,
-    // so all members agree to ignore that proposal.
+    // Such a leader may also propose a level below the current one. Above `defaultLevel`, ignore that proposal too,
+    // except during a downgrade. Release 0.1 would apply it, but never runs at those levels, so all members agree.
     const lowersLevel = this.protocolLevel > defaultLevel && decodeLevel(version) < this.protocolLevel
     if (from !== undefined && lowersLevel && !this.downgrade.enabled) return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)

@@ -22,7 +22,8 @@ export class ChangeSliceCache {
   }
 
   /**
-   * Returns a slice containing `revision`, which must be neither compacted nor in the future. The caller must pin it.
+   * Returns a slice containing `revision`, which must be neither compacted nor in the future. The caller must hold a
+   * pin, so that compaction does not delete the rows while they are read.
    */
   async at(revision: number): Promise<ChangeSlice> {
     const { compactRevision } = this.#state

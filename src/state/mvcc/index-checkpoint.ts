@@ -70,8 +70,8 @@ export function* writeIndex({
   block.number(revision)
   block.number(compactRevision + 1)
   yield block.bytes
-  // A key with a revision to write keeps its slot until the end. Any slot allocated in the meantime belongs to a new
-  // key.
+  // Slot numbers are stable while the checkpoint is written: every key that it includes keeps its slot. A slot that is
+  // allocated in the meantime belongs to a key that is newer than the checkpoint, and is omitted.
   const positions = new Int32Array(index.slots.highWaterMark).fill(-1)
   let keys = 0
   let revisions = 0

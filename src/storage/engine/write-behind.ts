@@ -96,8 +96,8 @@ export class WriteBehind implements AsyncDisposable {
   #flushedIndex: number
   #syncedIndex: number
   /**
-   * An upper bound on the index of the applied record in its separate row. A note must have a higher index: see
-   * `readApplied`.
+   * The applied record is stored either in its own row or as a note on a revision row. This is an upper bound on the
+   * index in its own row. A note is used only for a higher index, because on a tie `readApplied` ignores the note.
    */
   #appliedRowIndex: number
   #pendingBytes = 0

@@ -17,7 +17,8 @@ export async function saveBase(
   generation: number,
   signal: AbortSignal,
 ): Promise<SegmentHeader> {
-  // Read the auth version before the snapshot, so that the follower's first survey detects a change in between.
+  // Read the auth version before the snapshot. If users or roles change in between, the archiver's first poll of the
+  // source finds a different version and archives the change.
   const authVersion = await readAuthVersion(client, signal)
   const { clusterId } = await readStatus(client, signal)
   const base = newBaseName(generation)

@@ -1,8 +1,9 @@
 /**
  * Appends segments to one generation.
  *
- * Records collect in memory until `cut`. The finished segments wait in a queue, so that the archiver keeps following,
- * with accurate arrival times, while the store is down. When the queue is full, the follower disconnects.
+ * Records collect in memory until `cut`. The finished segments wait in a queue, so that while the store is down the
+ * archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the archiver
+ * stops receiving changes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
@@ -106,7 +107,8 @@ export class ChainWriter implements ChangeSink {
   async flush(): Promise<void> {
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
       const { header: last, digest: previous } = this.#stored
-      // If another archiver has since deleted this generation, the next name is free again and would not conflict.
+      // Another archiver is normally detected by a conflict on the next segment's name. There is no conflict if that
+      // archiver has deleted this generation, so also check that the last segment still exists.
       const lastName = segmentName(last.generation, last.number)
       if (!(await this.#archive.exists(lastName))) throw new ArchiveInUse(this.#archive, lastName)
       const header = { ...last, ...pickPosition(next.position), number: last.number + 1, previous, sealed: next.sealed }

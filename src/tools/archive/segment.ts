@@ -51,7 +51,10 @@ export interface StateChange {
   /** All leases that exist. Any other is revoked. */
   readonly leases?: readonly string[]
   readonly compactRevision?: number
-  /** The archiver was disconnected since this record's time, so the revisions up to this one have no accurate time. */
+  /**
+   * The source's revision when the archiver reconnected after an outage that began at this record's time. The revisions
+   * written during the outage have no accurate time.
+   */
   readonly outageUntilRevision?: number
   /** The complete contents of etcd's auth buckets, in base64. */
   readonly auth?: Readonly<Record<string, readonly (readonly [key: string, value: string])[]>>
@@ -118,7 +121,8 @@ export function decodeSegment(bytes: Buffer): Segment {
     digest: digest.toString('hex'),
     records: async () => {
       const body = content.subarray(bodyAt)
-      // The last four bytes of gzip data hold the uncompressed size. With one chunk, the thread runs without pauses.
+      // The last four bytes of gzip data hold the uncompressed size. If the output fits into one chunk, the zlib thread
+      // never has to wait for the event loop between chunks.
       const chunkSize = body.readUInt32LE(body.length - 4) + 64
       return [...decodeRecords(await promisify(gunzip)(body, { chunkSize }))]
     },

@@ -104,7 +104,7 @@ export class FastPathAdmission {
     const { ticks, transferee } = this.#leading
     const isResponsive = (voter: MemberId): boolean =>
       voter === id || ticks - (this.#responses.get(voter)?.tick ?? 0) <= settings.electionTicks
-    // An offer replaces the message with the commit index, so it costs nothing under load.
+    // An offer is sent instead of the message that would carry the commit index, so offers cost nothing under load.
     if (this.#core.fast.usesOffers()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
     if (transferee !== noMember) return 'transfer'
     if (!isFastQuorum(tracker.config.voters, isResponsive)) return 'quorum'

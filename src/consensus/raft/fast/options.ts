@@ -17,11 +17,15 @@ export interface FastPathOptions {
    * than it was proposed in.
    */
   readonly idOf: (data: Buffer) => string | undefined
-  /** True if the network latency to this member is lower than the cost of fast votes. If unset, no member is near. */
+  /**
+   * True if the round trip to member `id` is so short that saving it is not worth the cost of fast votes. If unset, no
+   * member is near.
+   */
   readonly isNear?: ((id: MemberId) => boolean) | undefined
   /**
-   * True if all members understand offers. A group of two or three voters then uses them instead of slots. If unset,
-   * slots are always used.
+   * True if all members understand offers, which let a follower commit an entry before the leader does (see
+   * `early-commit.ts`). A group of two or three voters then uses offers instead of slots. If unset, slots are always
+   * used.
    */
   readonly supportsOffers?: (() => boolean) | undefined
 }

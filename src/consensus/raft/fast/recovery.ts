@@ -1,9 +1,11 @@
 /**
  * Lets a new leader recover the entries that were committed by fast votes but are missing from its log.
  *
- * Only the last term of the winner's log matters. Entries committed in earlier terms lie in or before that term's
- * start, the first entries that its leader appended (see `starts.ts`). A leader of a later term cannot have committed
- * anything, or this member would not have won.
+ * Let T be the term of the last entry in the new leader's log. Only fast commits of term T can be missing:
+ *
+ * - The leader of T recovered the commits of earlier terms when it was elected. Those entries are replicated atomically
+ *   (see `starts.ts`), so a log with any entry of term T has them all.
+ * - A leader of a later term cannot have committed anything, or this member would not have won.
  */
 import type { Core } from '../core.ts'
 import { type Entry, type EntryId, type Index, isConfChange, type MemberId, type Slot } from '../entry.ts'

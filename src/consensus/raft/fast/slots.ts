@@ -45,8 +45,9 @@ export class Slots {
   }
 
   /**
-   * Saves as slots the fast entries that appending `entries` is about to truncate from the log. The leader of their
-   * term may have counted this copy in a fast quorum, and the leader that replaces them may fail.
+   * Finds the fast entries that appending `entries` will truncate from the log, and saves them as slots. They may be
+   * committed, because the leader of their term may have counted this member's copy in a fast quorum. If the current
+   * leader fails before it commits `entries`, the next leader needs these slots to recover the truncated entries.
    * @returns the number of entries saved
    */
   keepReplaced(entries: readonly Entry[]): number {

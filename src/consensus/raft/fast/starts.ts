@@ -44,9 +44,12 @@ export class TermStartEntries {
   }
 
   /**
-   * Returns `index`, or the index before the start that contains it. Part of a start may be known to be committed, from
-   * the term it was recovered from. But the start can still be replaced, and its leader does not yet know the index
-   * that reads must wait for.
+   * Lowers a commit index so that it does not split a start: if the entry at `index` is a recovered entry, returns the
+   * index before that start.
+   *
+   * Some recovered entries may already be known to have been committed in their original term. They must still wait
+   * for the no-op entry. Until it commits, a later leader can replace the start, and the start's leader does not know
+   * the index that reads must wait for.
    */
   committable(index: Index): Index {
     if (index > this.#recoveredUpTo) return index

@@ -46,8 +46,8 @@ export class FastVoter {
   }
 
   /**
-   * True if the log contains the current leader's start. It then covers everything that earlier terms committed, so a
-   * vote above it overwrites no evidence that is still needed.
+   * True if the log contains the entries that start the current leader's term. The log then holds everything that
+   * earlier terms committed, so a new vote beyond the log cannot overwrite an old vote that recovery still needs.
    */
   hasLeadersStart(): boolean {
     return this.#core.log.lastId.term === this.#core.term

@@ -10,8 +10,8 @@ export class FrameReader {
   /** The number of preface bytes received. */
   #prefaceSeen = 0
   /**
-   * An incomplete frame. The first `#partialBytes` bytes are filled, and the buffer fits the frame header until the
-   * header is complete, and then the whole frame.
+   * An incomplete frame, of which `#partialBytes` bytes have arrived. The buffer has the size of a frame header at
+   * first, and the size of the whole frame once the header is complete.
    */
   #partial: Buffer = Buffer.alloc(0)
   #partialBytes = 0

@@ -74,8 +74,9 @@ function rejectEmptyKey(key: string): void {
 }
 
 /**
- * A transaction can only compare the mod revision with an interval. If the key is outside the guessed interval but
- * satisfies the conditions, the write is retried with the interval around the key's actual revision.
+ * The conditions may hold for several intervals of mod revisions, but a transaction can test only one. So the first
+ * attempt guesses the key's revision and tests the interval around it. If that fails although the key's actual revision
+ * satisfies the conditions, the write is retried with the interval around the actual revision.
  * @throws `HttpError` 412 with the key's current ETag
  */
 async function writeConditionally(

@@ -7,8 +7,8 @@ import type { StateMachine } from '../state/state-machine.ts'
 import { cachedValueHeapBytes, type Footprint, type MemoryBudget } from './memory-budget.ts'
 
 /**
- * The fraction by which tombstones that cannot be compacted yet may exceed the budget. The excess is taken from the
- * memory for requests.
+ * Tombstones that cannot be compacted yet do not count against the budget, up to this fraction of it. Their memory is
+ * taken from the memory for requests.
  */
 const tombstoneAllowance = 0.15
 

@@ -58,7 +58,7 @@ export class SpaceQuota {
   /** True until the proposed alarm is seen. It may still be applied after a timeout. */
   #awaitingAlarm = false
   #hasCompacted = false
-  /** When a compaction finished whose freed space has not been checked or acted on yet. */
+  /** The start of the delay before disarming, usually the end of a compaction. Undefined if no check is pending. */
   #spaceFreedMs: number | undefined
   #disarming = false
 

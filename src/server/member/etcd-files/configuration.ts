@@ -76,8 +76,9 @@ export function parseConfState(json: string): Configuration {
 }
 
 /**
- * Returns the members in `listed` that belong to the configuration. Unlisted ids are dropped, because the log also
- * contains changes that etcd rejected, such as a new member with another member's URLs.
+ * Returns the members that are both in `listed` and in the configuration. An id that is only in the configuration is
+ * dropped, because the configuration comes from the log, which also contains changes that etcd rejected, such as a new
+ * member with another member's URLs.
  */
 export function filterConfiguredMembers(
   { voters, learners }: Configuration,

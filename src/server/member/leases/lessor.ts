@@ -20,7 +20,7 @@ import type { CommandRequest } from '../member-port.ts'
 import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 
-/** Returns the way to the source while another cluster owns the leases, and otherwise undefined. */
+/** Returns the port that forwards lease calls to a replica's source, or undefined if this cluster owns its leases. */
 export type LeaseSource = () => Pick<ReplicaPort, 'renew' | 'timeToLive'> | undefined
 
 export interface LessorOptions {

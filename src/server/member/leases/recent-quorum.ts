@@ -2,9 +2,11 @@
  * Bounds how long a leader may have been deposed without knowing it.
  *
  * If a quorum confirms a request sent at time t, every successor starts after t and gives each lease its full TTL plus
- * an election timeout. That covers all renewals made here until t plus an election timeout. The check is needed because
- * an isolated leader takes up to two election timeouts to step down, and after a leadership transfer the successor
- * starts immediately.
+ * an election timeout. A renewal that this leader grants up to an election timeout after t is therefore safe: no
+ * successor expires the lease before the renewed TTL has passed.
+ *
+ * The check is needed because an isolated leader takes up to two election timeouts to step down, and after a leadership
+ * transfer the successor starts immediately.
  */
 import type { Clock } from '../../../platform/io/clock.ts'
 

@@ -59,8 +59,8 @@ export interface Proposal extends PendingRequest {
   /** The term of the latest attempt, or 0 while waiting for the core to accept it. */
   term: number
   /**
-   * The sequence in its proposal id. If it started without an id, this is the next sequence at that time, which is
-   * never higher than the one it gets later.
+   * The sequence number in the proposal id. For a proposal that started without an id, this is the sequence number that
+   * was next at the start, and so a lower bound on any that the proposal is given later.
    */
   readonly sequence: number
   /** True if an earlier copy was sent and may still take effect. */

@@ -1,7 +1,7 @@
 /**
- * Reacts to a stalled disk (`disk-stall-detector.ts`). The stall is logged, and a leader that is held back transfers
- * leadership to a member that is not. Followers would never start an election, because they still receive its
- * heartbeats.
+ * Reacts to a stalled disk (`disk-stall-detector.ts`). The stall is logged. If committed entries are waiting for the
+ * leader's disk, the leader transfers leadership to another member. Followers would never start an election themselves,
+ * because the stalled leader still sends heartbeats.
  *
  * If all disks stall in turn, leadership must not circulate forever. The wait therefore doubles after each transfer,
  * and resets after ten minutes without one.

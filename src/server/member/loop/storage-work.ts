@@ -128,8 +128,8 @@ export class StorageWork {
 
   /**
    * Syncs the commit index before applying a membership change. The commit index is normally not synced on its own. But
-   * a removed member exits once the change is applied, and a restart that lost the commit index would wait for that
-   * member's vote.
+   * a removed member exits once the change is applied. If this member then restarted with an older commit index, it
+   * would return to the old configuration and wait for the removed member's vote.
    */
   #applyOnceDurable(entries: readonly Entry[]): Promise<void> {
     const { log, apply } = this.#options

@@ -110,7 +110,7 @@ export class MemberChanges {
     })
   }
 
-  /** Adds a member through `make` and also returns the new member. */
+  /** Adds a member through `execute` and also returns the new member. */
   async add(
     peerUrls: readonly string[],
     isLearner: boolean,
@@ -123,7 +123,8 @@ export class MemberChanges {
   }
 
   /**
-   * Serves `make` on the peer port. Errors lose their cause on the wire, so the guard's reason is sent in the response.
+   * Serves `execute` on the peer port. Errors lose their cause on the wire, so the guard's reason is sent in the
+   * response.
    */
   async handlePeerRequest(request: Buffer): Promise<Buffer> {
     try {

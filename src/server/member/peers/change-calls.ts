@@ -1,6 +1,6 @@
 /**
- * The peer RPCs that change membership. Members only send each other `memberChange`. The other two translate their
- * request into the same change.
+ * The peer RPCs that change membership. A member forwards a change to the leader with `memberChange`. `memberAdd` and
+ * `memberPromote` take etcd's request messages, and convert them into such a change.
  */
 import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'

@@ -1,4 +1,4 @@
-/** Connects the peer transport to the current member. It outlives the member when a snapshot replaces it. */
+/** Connects the peer transport to the current `Member`. Installing a snapshot replaces `Member`, but not `Peers`. */
 
 import { toError } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
@@ -215,8 +215,8 @@ export class Peers implements PeerLink {
     const report = (ok: boolean, error?: Error): void => {
       this.#sending.delete(message.to)
       span?.end(error)
-      // Report to the current member. It may have replaced the sender and requested its own snapshot for this peer,
-      // which was skipped. Without a report, its Raft core would wait for the rest of the term.
+      // `member` may have been replaced during the transfer, so report to the current one. If the new member also tried
+      // to send this peer a snapshot, `#sending` blocked it, and its Raft core would wait all term for a report.
       this.#options.member()?.consensus.reportSnapshot(message.to, ok)
     }
     const logFields = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }

@@ -8,8 +8,8 @@
  * 2. All other members are removed permanently, as if they had been removed one by one.
  * 3. The log restarts after the resulting state. The cluster keeps its id.
  *
- * After the first change the member cannot rejoin its old peers, so the next start completes an interrupted attempt
- * regardless of its flags. Starting again with the flag has no further effect.
+ * Once these steps have changed any data, the member cannot rejoin its old peers. If they are interrupted, the next
+ * start therefore completes them, even without the flag. Starting again with the flag has no further effect.
  */
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'

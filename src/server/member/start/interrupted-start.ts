@@ -18,7 +18,7 @@ const maxInitialWalBytes = 1 << 20
 
 /**
  * Removes a WAL that contains only the member identity, if the state shows that the bootstrap record should have
- * followed. (A member that joined a cluster legitimately has such a WAL until the leader contacts it.)
+ * followed. Such a WAL is normal for a member that has joined a cluster and not yet been contacted by the leader.
  * @returns whether the WAL was removed
  */
 export async function removeUnfinishedLog(files: Files, { member, wal }: DataDirectory): Promise<boolean> {

@@ -202,7 +202,7 @@ async function joinWithRetry(client: PeerClient, options: JoinOptions): Promise<
   }
 }
 
-/** If an earlier attempt was interrupted after the member was added, it is found in the list. */
+/** Adds this member as a learner, unless the member list shows that an interrupted earlier attempt added it. */
 async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOptions): Promise<JoinInfo> {
   const { advertisePeerUrls } = options.config
   const sorted = [...advertisePeerUrls].sort().join()

@@ -7,8 +7,8 @@
  * 1. DATA/member.restoring/ is filled with the state and then the WAL, both durable (`initialize-member.ts`).
  * 2. It is renamed to DATA/member/, which commits the restore.
  *
- * A member does not start while `member.restoring` exists, and the next restore discards it. It is built inside the
- * data directory because that is often a mounted volume, which cannot be renamed.
+ * A member does not start while `member.restoring` exists, and the next restore discards that directory. The restore
+ * cannot stage and rename DATA itself, because DATA is often a mount point.
  */
 import { join } from 'node:path'
 import type { Clock } from '../../../platform/io/clock.ts'

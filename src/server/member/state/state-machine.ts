@@ -235,8 +235,8 @@ export class StateMachine {
   }
 
   /**
-   * The uncompressed size of the key history and the leases, plus the membership record. The record keeps the size
-   * above 0, because JSON output omits a zero and clients expect the field.
+   * The uncompressed size of the key history and the leases, plus the membership record. The record is included so that
+   * the size is never 0: JSON output would omit a zero, and clients expect the field.
    */
   get logicalBytes(): number {
     return this.store.rowBytes + this.leases.size * leaseRowBytes + this.#confStateRecord.length

@@ -3,8 +3,8 @@
  * Thousands of writes may arrive while a snapshot is transferred and installed. If the log were truncated right away,
  * the member would need one snapshot after another.
  *
- * After the transfer, the pin moves along with the member, and lasts while the member makes progress. A member that
- * advances more slowly than the log grows makes no progress, so the pinned part of the log stays bounded.
+ * After the transfer, the pin moves along with the member, and lasts while the member makes progress. Advancing more
+ * slowly than the log grows does not count as progress, so the pinned part of the log stays bounded.
  */
 import type { Clock } from '../../../platform/io/clock.ts'
 

@@ -119,9 +119,9 @@ export async function recoverStateSwap(options: {
     await engine.close()
     return applied?.index ?? 0
   }
-  // The swap was committed if the marker is beyond the old state. Markers from the member's own log truncation never
-  // are. `state.next` must also reach the marker, because a snapshot that was received but not needed can be older and
-  // must not be swapped in.
+  // The swap was committed if the WAL's marker has a higher index than the old state. Only step 3 writes such a marker:
+  // log truncation marks an index that the state already has. `state.next` must also reach the marker's index, because
+  // a snapshot that was received but not needed can be older and must not be swapped in.
   const decided =
     !(await exists(current)) ||
     (logMark !== undefined && (await indexIn(current)) < logMark && (await indexIn(next)) >= logMark)

@@ -58,7 +58,10 @@ export async function sendStateSnapshot(
 
 /** The ratio of pause time to work time while clients write. */
 const pausePerWork = 3
-/** How long throttling continues after a write. Kept short because the receiver itself writes once when it starts. */
+/**
+ * How long throttling continues after a write. Kept short so that a single write, such as the one that the receiver
+ * makes when it starts, does not slow the transfer in an otherwise idle cluster.
+ */
 const throttleAfterWriteMs = 50
 
 /**

@@ -1,9 +1,10 @@
 /**
  * Early commit between regions; see `consensus/raft/early-commit.ts` for the rules.
  *
- * The leader holds an append back until its own write is durable, and marks it as *decisive*: the append itself is the
- * offer. The follower records the commit in the same write that stores the entries, which saves it a second round in
- * its local group. The Raft cores are unaware of this and commit as usual.
+ * The leader holds an append back until its own write is durable, and marks it as *decisive*. The mark tells the
+ * follower that the leader has stored the entries, so no separate offer message is needed. The follower records the
+ * commit in the same write that stores the entries, which saves it a second round in its local group. The Raft cores
+ * are unaware of this and commit as usual.
  */
 import { EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import { type Index, isConfChange } from '../../../consensus/raft/entry.ts'

@@ -107,8 +107,8 @@ export class Failover {
     // Neighbors whose disks stalled on the same write report it with their next status.
     if (this.#diskStalledTicks <= this.#settings.globalHeartbeatTicks + 1) return
     const successors = this.successors()
-    // This member cannot store a vote. A successor that cannot win without that vote would only depose it, and leave
-    // the region without a leader that can step down globally.
+    // With a stalled disk this member cannot vote, so the successors must form a majority on their own. Otherwise the
+    // transfer would depose this member and elect nobody, leaving no region leader to give up the global leadership.
     if (this.#local.isStalled && successors.length < majoritySize(this.#local.confState.voters.length)) return
     this.#transfer(successors[0], 'the disk is not responding')
   }

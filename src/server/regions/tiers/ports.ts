@@ -72,7 +72,7 @@ export interface TierPorts {
   readonly disk: LocalDisk
   /** Best effort. */
   send(to: MemberId, packet: Packet): void
-  /** True if the transport has a connection to the member, which outlasts the installation of a snapshot. */
+  /** True if the transport has a connection to the member. A member that is installing a snapshot stays connected. */
   isConnected(id: MemberId): boolean
   /** As of `committed.appliedIndex()`. */
   regions(): readonly DesiredRegion[]

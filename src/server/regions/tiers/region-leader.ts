@@ -95,8 +95,8 @@ export class RegionLeader {
     })
     const { region } = settings
     const { voters } = store.confState
-    // The other regions still follow this region's previous leader, and would ignore an ordinary candidate for a global
-    // election timeout.
+    // If this region led the global group, the other regions still follow it, and would ignore an ordinary vote request
+    // until a global election timeout has passed. Campaign as in a leadership transfer, which they do not ignore.
     if (store.lead.leadingRegion === region || (voters.length === 1 && voters[0] === region)) {
       this.node.step(newMessage({ type: 'MsgTimeoutNow', to: region, from: region, term: this.node.term }))
     }
@@ -234,7 +234,7 @@ export class RegionLeader {
     this.#updateRole()
     for (const state of readStates)
       this.#earlyCommitLeader?.holdReadResponse(state, (index) => this.#respondToRead({ ...state, index }))
-    // Queue the write first, because decisive appends must wait behind it.
+    // Queue the write first, because an append that allows early commit (a decisive append) must wait for the write.
     for (const message of messages) if (message.to === appendThread) this.#store(message)
     for (const message of messages) if (message.to !== appendThread) this.#deliver(message)
     this.#earlyCommitLeader?.releaseReadResponses()

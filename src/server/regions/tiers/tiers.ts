@@ -211,8 +211,8 @@ export class Tiers {
     this.#onAnnouncement(self, announcement)
     const listeners = new Set<MemberId>()
     for (const { members } of this.#ports.regions()) for (const { id } of members) listeners.add(id)
-    // A region that was offline may not have the global leader in its member list, yet can get the new list only from
-    // that leader.
+    // Also announce to the region leaders that have announced themselves. If this region was offline, its member list
+    // may lack the global leader, which is the only source of the new list.
     for (const { regionLeader } of this.peers.announcements.values()) listeners.add(regionLeader)
     listeners.delete(self)
     for (const id of listeners) {

@@ -50,8 +50,8 @@ export async function checkTarget(local: LocalCluster, target: RemoteMember): Pr
 }
 
 /**
- * The checks for a cluster that is not the target yet. They reject the former source, whose leases ran out behind the
- * fence and would expire as soon as it is lifted.
+ * Checks a cluster before it is accepted as the target. The former source is rejected: the TTLs of its leases ran out
+ * while it was fenced, so it would revoke those leases as soon as the fence is lifted.
  * @throws HistoryMismatch
  */
 export async function checkNewTarget(local: LocalCluster, target: RemoteMember): Promise<number> {

@@ -10,7 +10,7 @@ import {
 import type { Event } from '../../../state/mvcc/key-value.ts'
 import { HistoryMismatch } from '../errors.ts'
 
-/** etcd's default `--max-txn-ops`. A nested transaction may have only the operations that its ancestors leave. */
+/** etcd's default `--max-txn-ops`. For a nested transaction, the operations of its ancestors count too. */
 const txnOpsMax = 128
 /** Four levels of 32 stay within that limit, and hold more operations than fit into a request. */
 const fanOut = 32

@@ -61,7 +61,8 @@ export class Sender {
       }
       watch.create({ ...options, key: '\0', rangeEnd: openEnd, startRevision: this.revision + 1 })
       await this.leases.load()
-      // A deposed leader would find leases that its successor granted, and revoke them with their keys.
+      // Catch up before reconciling. A deposed leader with stale state would not know the leases that its successor has
+      // granted on the target, and would revoke them there with their keys.
       await local.linearize()
       signal.throwIfAborted()
       onStarted()
@@ -148,7 +149,10 @@ export class Sender {
     local.notify()
   }
 
-  /** A range deletion can remove more keys than a transaction can list. */
+  /**
+   * True if `revision` left no key between the first and the last deleted key. The deletes can then be sent as one
+   * range deletion, which matters because they may be too many to list in a transaction.
+   */
   async #isWholeRange(deletes: readonly Event[], revision: number): Promise<boolean> {
     const range = { key: deletes[0]?.kv.key ?? '', rangeEnd: `${deletes.at(-1)?.kv.key}\0`, countOnly: true }
     try {

@@ -1,6 +1,7 @@
 /**
- * Keeps the target's leases alive. An expiry there would delete keys in a revision of its own, so the feed deletes the
- * keys itself, and revokes a lease only once it is empty.
+ * Keeps the target's leases alive. If a lease with keys expired there, the target would delete the keys in an extra
+ * revision, and its history would diverge from this cluster's. The feed therefore deletes the keys itself, and revokes
+ * a lease only once it has no keys.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
@@ -119,7 +120,7 @@ export class TargetLeases {
       due.map(async ([id, lease]) => {
         const ttlSeconds = await this.#target.renew(id)
         if (ttlSeconds > 0) this.#onRenewed(lease, ttlSeconds)
-        // The lease has expired. If it had keys, the target's revision shows that.
+        // The lease has expired. If it had keys, their deletion is detected as an unexpected revision at the target.
         else if (this.#leases.get(id) === lease) this.#leases.delete(id)
       }),
     )

@@ -67,7 +67,8 @@ export class Copier {
 
   async #copy(signal: AbortSignal, onVerified: () => void): Promise<never> {
     const { revision } = this.#context.local
-    // The watch is opened first. If it is still alive after the comparison, both have reached the same server.
+    // Open the watch before comparing the histories. If the watch is still alive afterwards, the comparison ran against
+    // the same server that delivers the events.
     using watch = await this.source.watch({ key: '\0', rangeEnd: openEnd, startRevision: revision + 1 })
     await this.#readSourceRevision()
     await checkSameHistory(this.#context.local, this.source, revision)
@@ -105,7 +106,8 @@ export class Copier {
       for (const changes of splitRevisions(events)) {
         const revision = changes[0]?.kv?.modRevision
         if (revision !== last + 1) {
-          // A new watch reads the revision from the source's disk, so only a gap at its start is permanent.
+          // A retry opens a new watch, which reads the missing revision from the source's disk. The gap is therefore
+          // permanent only if it is at the start of a watch.
           const Failure = last === resumedAt ? HistoryMismatch : ReplicaError
           throw new Failure(`the source's watch skipped from revision ${last} to ${revision}`)
         }

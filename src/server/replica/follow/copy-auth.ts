@@ -14,7 +14,8 @@ export async function copyAuthForever(
   source: RemoteMember,
   signal: AbortSignal,
 ): Promise<never> {
-  // If the snapshot's auth status differs from the reported one, downloading it again would not help.
+  // The source's status that caused the last download. The snapshot may not match that status, but downloading it again
+  // would not help until the status changes.
   let downloadedFor: AuthStatus | undefined
   for (;;) {
     const status = await source.readAuthStatus()

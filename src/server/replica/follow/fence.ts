@@ -77,7 +77,7 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
     // The fence of an aborted attempt does not count, because a delayed request may still lift it.
     const alarms = await source.listAlarms()
     if (!alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)) {
-      // A deposed leader may not know that the guard has ended.
+      // Refresh the state first: a deposed leader may not know that the source should no longer be fenced.
       await local.linearize()
       signal.throwIfAborted()
       if (isGuarding(local.state)) await source.setFence(fenceId, true)

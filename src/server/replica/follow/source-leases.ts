@@ -23,9 +23,10 @@ export class SourceLeases {
   }
 
   /**
-   * A fenced source still renews leases. Its response is passed on only if a ReadIndex afterwards shows that the cluster
-   * still follows: a promotion then comes later, and restarts the lease with its full TTL. Otherwise a deposed leader
-   * would promise time that the promoted cluster does not count.
+   * A fenced source still renews leases, but a promoted cluster never learns of those renewals. A deposed leader that
+   * missed the promotion could therefore acknowledge a renewal that has no effect. To prevent this, the source's
+   * response is returned only after a ReadIndex confirms that this cluster still follows the source. Any promotion then
+   * comes after the renewal, and restarts the lease with its full TTL.
    */
   async renew(id: bigint): Promise<number> {
     const local = this.#local
@@ -49,7 +50,8 @@ export class SourceLeases {
     const { state } = local
     if (!local.member.isLeader) throw new RequestError('NoLeader')
     if (!hasSource(state)) {
-      // A demotion is in progress, and its last renewal at the target must come after every renewal here.
+      // A demotion is in progress. It renews all leases at the target one last time, and the target would miss any
+      // renewal acknowledged here after that. So wait until the demotion is over, and make the caller retry.
       await local.waitBefore(local.newDeadlineMs(), () => !isPaused(local.state))
       throw new RequestError('LeaderChanged')
     }

@@ -19,7 +19,10 @@ export class SourceReads {
     this.#remote = remote
   }
 
-  /** Also resolves once copying ends. After a promotion this cluster has everything, and a diverged one proxies reads. */
+  /**
+   * Resolves once the copy has reached the source's revision, or once copying ends. No wait is needed after that: a
+   * promoted cluster is itself the primary, and a diverged replica proxies reads to the source.
+   */
   catchUp(): Promise<void> {
     this.#nextGroup ??= this.#requestInFlight.then(() => {
       this.#nextGroup = undefined
@@ -40,7 +43,8 @@ export class SourceReads {
     this.#requestInFlight = Promise.allSettled([request])
     const revision = await request
     if (revision === undefined) return
-    // A source that is behind its copy has been restored. The leader will notice, and the copy must not serve the read.
+    // If the source's revision is below `held`, the source was restored from a backup, so the copy must not serve the
+    // read. The read then waits until the leader detects this and stops copying, or until its deadline.
     await local.waitBefore(
       deadlineMs,
       () => !isCopying(local.state) || (revision >= held && local.revision >= revision),

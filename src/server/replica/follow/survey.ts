@@ -51,7 +51,8 @@ export class Survey {
     const { leases } = local.member.machine
     return this.#leaseCopies.run(async () => {
       signal.throwIfAborted()
-      // A lease that is granted after the source has made its list is missing from the list, but must not be removed.
+      // Record the local leases before requesting the source's list, and remove only those. A lease that is granted
+      // after the source has made its list is also missing from the list, but must be kept.
       const known = Array.from(leases.list(), ({ id }) => id)
       const revision = await this.#source.readRevision()
       const startMs = local.clock.monotonicMs()

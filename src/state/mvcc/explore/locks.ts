@@ -55,7 +55,8 @@ async function findAcquisition(reader: KeyspaceReader, name: string, created: nu
   for await (const slots of reader.slices(prefixSpan(`${name}/`))) {
     for (const slot of slots) {
       if (!/^[0-9a-f]+$/.test(index.slots.keyOf(slot).slice(name.length + 1))) continue
-      // A session reuses its key, so later claims may follow the deletion.
+      // A session reuses its key for later claims, so the key's latest deletion may not be the right one. Walk back to
+      // a claim older than the holder's, and take the deletion that ended it.
       let deleted = 0
       for (let record = reader.recordAt(slot, reader.revision); record !== none; ) {
         const revision = index.mainRevisionOf(slot, record)

@@ -166,8 +166,8 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
 }
 
 /**
- * Loads a key. If the key is missing or access is denied, checks for a folder of that name: a user who may read only
- * `a/` is denied the key `a`.
+ * Loads a key. If the key is missing or access is denied, checks for a folder of that name. A denial does not rule out
+ * a folder: a user whose permission covers only the prefix `a/` cannot read the key `a`.
  */
 async function loadKey(
   { path, revision, deleted }: TreeLocation,
