@@ -16,18 +16,18 @@ const packages = {
  */
 export function buildEtcd(module: string, output: string, names: readonly (keyof typeof packages)[]): void {
   if (names.every((name) => existsSync(join(output, name)))) {
-    console.log(`${output} exists already`)
+    process.stdout.write(`${output} exists already\n`)
     return
   }
   if (spawnSync('go', ['version']).error !== undefined) {
-    console.error('cannot build etcd: install Go and put it on the PATH')
+    process.stderr.write('cannot build etcd: install Go and put it on the PATH\n')
     process.exit(1)
   }
   // Build in a temporary directory and rename it atomically, so that concurrent or interrupted runs are harmless.
   const temporary = `${output}.${process.pid}`
   mkdirSync(temporary, { recursive: true })
   for (const name of names) {
-    console.log(`building ${name} for ${basename(output)} (about a minute)`)
+    process.stdout.write(`building ${name} for ${basename(output)} (about a minute)\n`)
     const args = ['build', '-mod=readonly', '-trimpath', '-o', join(temporary, name), packages[name]]
     const { status } = spawnSync('go', args, {
       cwd: fileURLToPath(new URL(module, import.meta.url)),
@@ -37,11 +37,11 @@ export function buildEtcd(module: string, output: string, names: readonly (keyof
     })
     if (status !== 0) {
       rmSync(temporary, { recursive: true })
-      console.error(`cannot build ${name}: see the output of go build above`)
+      process.stderr.write(`cannot build ${name}: see the output of go build above\n`)
       process.exit(1)
     }
   }
   rmSync(output, { recursive: true, force: true })
   renameSync(temporary, output)
-  console.log(`built into ${output}`)
+  process.stdout.write(`built into ${output}\n`)
 }
