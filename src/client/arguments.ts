@@ -40,7 +40,7 @@ export const must = {
     accepts: (value) => Array.isArray(value) && value.every((each) => typeof each === 'string'),
   },
   /** For an option whose conversion reports a more specific error. */
-  convert: { expected: 'convertible', accepts: () => true },
+  unchecked: { expected: 'convertible', accepts: () => true },
 } as const satisfies Record<string, Rule>
 
 /** Returns a rule that accepts only the given strings. */

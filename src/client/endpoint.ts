@@ -32,7 +32,7 @@ export function readTlsFiles(files: {
   key?: string | undefined
   insecureSkipVerify?: boolean | undefined
 }): TlsOptions {
-  const rules = { ca: must.convert, cert: must.convert, key: must.convert, insecureSkipVerify: must.boolean }
+  const rules = { ca: must.unchecked, cert: must.unchecked, key: must.unchecked, insecureSkipVerify: must.boolean }
   checkOptions('readTlsFiles', files, rules)
   const read = (path: string | undefined) => (path === undefined ? undefined : readFileSync(path))
   return {

@@ -1,9 +1,9 @@
 /**
  * The typed errors that a call can fail with.
  *
- * A server error arrives as a status code and a message. The message identifies the row of the error table (two members
- * of one release may differ in the code, but never in the message), so it becomes a `RequestError` with a `reason`. Any
- * other message, such as one from a proxy or the transport, becomes an `RpcError`.
+ * A server error arrives as a status code and a message. If the message is in the error table, the error becomes a
+ * `RequestError` with a `reason`. Any other error, such as one from a proxy or the transport, becomes an `RpcError`.
+ * The lookup uses the message because two members of one release may send different status codes for the same error.
  */
 import type * as grpc from '@grpc/grpc-js'
 import { toError } from '../base/error-message.ts'

@@ -79,7 +79,7 @@ export interface DeleteResult {
 }
 
 export const putRules: OptionRules<PutOptions> = {
-  leaseId: must.convert,
+  leaseId: must.unchecked,
   prevKv: must.boolean,
   ignoreValue: must.boolean,
   ignoreLease: must.boolean,
@@ -89,7 +89,7 @@ export const getRules: OptionRules<GetOptions> = {
   ...rangeRules,
   revision: must.integer,
   limit: must.integer,
-  sortBy: must.convert,
+  sortBy: must.unchecked,
   order: oneOf('ascending', 'descending'),
   serializable: must.boolean,
   keysOnly: must.boolean,

@@ -39,7 +39,7 @@ export class Leases {
 
   /** @param options `id`: the lease id to use instead of one chosen by the server */
   async grant(ttlSeconds: number, options: { readonly id?: bigint | undefined } & CallOptions = {}): Promise<Lease> {
-    checkOptions('leases.grant', options, { id: must.convert, ...callRules })
+    checkOptions('leases.grant', options, { id: must.unchecked, ...callRules })
     const request = { ttl: checkArgument('ttlSeconds', ttlSeconds, must.integer), id: wireLease(options.id) }
     const { header, id, ttl, error } = await this.#transport.call(LeaseService.methods.leaseGrant, request, options)
     if (error !== '') throw new Error(error)

@@ -42,7 +42,7 @@ export class Maintenance {
   async disarm(alarm?: AlarmMember, options: CallOptions = {}): Promise<Alarms> {
     checkOptions('maintenance.disarm', options, callRules)
     if (alarm !== undefined) {
-      checkOptions('an alarm', alarm, { memberId: must.convert, alarm: must.integer })
+      checkOptions('an alarm', alarm, { memberId: must.unchecked, alarm: must.integer })
       const memberId = wireId('member', alarm.memberId)
       return this.#alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm: alarm.alarm }, options)
     }

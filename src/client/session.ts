@@ -25,7 +25,7 @@ export interface SessionOptions {
 
 const sessionRules: OptionRules<SessionOptions & CallOptions> = {
   ttlSeconds: must.integer,
-  leaseId: must.convert,
+  leaseId: must.unchecked,
   ...callRules,
 }
 

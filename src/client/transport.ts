@@ -69,9 +69,9 @@ export interface CallOptions {
 }
 
 const clientRules: OptionRules<ClientOptions> = {
-  endpoints: must.convert,
+  endpoints: must.unchecked,
   tls: must.object,
-  credentials: must.convert,
+  credentials: must.unchecked,
   token: must.string,
   dialTimeoutMs: must.number,
   requestTimeoutMs: must.number,
@@ -378,7 +378,7 @@ function checkClientOptions(options: ClientOptions): void {
   if (!must.object.accepts(credentials)) {
     throw new TypeError(`credentials must be { user, password }, got ${typeof credentials}`)
   }
-  checkOptions('credentials', credentials, { user: must.string, password: must.convert })
+  checkOptions('credentials', credentials, { user: must.string, password: must.unchecked })
   checkArgument('credentials.user', credentials.user, must.string)
   checkPassword(credentials.password)
 }

@@ -13,7 +13,7 @@ export interface HistoryRow extends RevisionKey {
   readonly row: Buffer
 }
 
-/** Yields all rows up to the replay's point, in revision order. */
+/** Yields all rows up to the replay's target time or revision, in revision order. */
 export async function* readHistory(replay: Replay, label: string): AsyncGenerator<readonly HistoryRow[]> {
   const reader = new RowReader()
   for await (const rows of replay.base.bolt.scan('key')) {
@@ -39,7 +39,10 @@ export async function* readHistory(replay: Replay, label: string): AsyncGenerato
   }
 }
 
-/** Returns the keys in `range` at the replay's point. `keep` converts each key-value pair and takes ownership of it. */
+/**
+ * Returns the keys in `range` at the replay's target time or revision. `keep` converts each key-value pair and takes
+ * ownership of it.
+ */
 export async function readKeys<T>(replay: Replay, range: KeyRange, keep: (kv: KeyValue) => T): Promise<Map<string, T>> {
   const keys = new Map<string, T>()
   for await (const rows of readHistory(replay, 'reading the archive')) {

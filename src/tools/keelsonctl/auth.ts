@@ -4,7 +4,7 @@ import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { omitZeroValues } from './shared/json.ts'
-import { sentenceReport } from './shared/sentence.ts'
+import { messageReport } from './shared/message-report.ts'
 
 const { methods } = AuthService
 
@@ -23,7 +23,7 @@ const enable = command({
       await makeRoot(client)
       return client.call(methods.authEnable, {})
     })
-    await session.print(sentenceReport(methods.authEnable, response, ['Authentication Enabled\n']))
+    await session.print(messageReport(methods.authEnable, response, ['Authentication Enabled\n']))
   },
 })
 
@@ -45,7 +45,7 @@ const disable = command({
     session.rejectFormats('fields', 'table')
     if (args.length > 0) throw badArguments('auth disable command does not accept any arguments')
     const response = await (await session.client()).call(methods.authDisable, {})
-    await session.print(sentenceReport(methods.authDisable, response, ['Authentication Disabled\n']))
+    await session.print(messageReport(methods.authDisable, response, ['Authentication Disabled\n']))
   },
 })
 
@@ -61,7 +61,7 @@ const status = command({
     const { enabled, authRevision } = response
     const sentence = [`Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`]
     await session.print(
-      sentenceReport(methods.authStatus, response, sentence, omitZeroValues({ enabled, authRevision })),
+      messageReport(methods.authStatus, response, sentence, omitZeroValues({ enabled, authRevision })),
     )
   },
 })

@@ -2,7 +2,7 @@
 import { DowngradeAction, MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
-import { sentenceReport } from './shared/sentence.ts'
+import { messageReport } from './shared/message-report.ts'
 import type { Session } from './shared/session.ts'
 
 const validate = command({
@@ -47,5 +47,5 @@ async function sendDowngrade(session: Session, name: string, action: DowngradeAc
   const response = await (await session.client()).call(method, { action, version: target })
   const { version } = response
   const sentence = [`Downgrade ${name} success, cluster version ${version}\n`]
-  await session.print(sentenceReport(method, response, sentence, { version }))
+  await session.print(messageReport(method, response, sentence, { version }))
 }

@@ -11,7 +11,7 @@ import { parseRangeFlags } from './get.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'
-import { sentenceReport } from './shared/sentence.ts'
+import { messageReport } from './shared/message-report.ts'
 import type { OutputChunk } from './shared/session.ts'
 
 const { methods } = AuthService
@@ -31,7 +31,7 @@ const add = command({
     const [name] = args
     if (name === undefined || args.length > 1) throw badArguments('role add command requires role name as its argument')
     const response = await (await session.client()).call(methods.roleAdd, { name })
-    await session.print(sentenceReport(methods.roleAdd, response, [`Role ${name} created\n`]))
+    await session.print(messageReport(methods.roleAdd, response, [`Role ${name} created\n`]))
   },
 })
 
@@ -47,7 +47,7 @@ const remove = command({
       throw badArguments('role delete command requires role name as its argument')
     }
     const response = await (await session.client()).call(methods.roleDelete, { role })
-    await session.print(sentenceReport(methods.roleDelete, response, [`Role ${role} deleted\n`]))
+    await session.print(messageReport(methods.roleDelete, response, [`Role ${role} deleted\n`]))
   },
 })
 
@@ -62,7 +62,7 @@ const get = command({
     if (role === undefined || args.length > 1) throw badArguments('role get command requires role name as its argument')
     const response = await (await session.client()).call(methods.roleGet, { role })
     const { perm } = response
-    const report = sentenceReport(methods.roleGet, response, formatPermissions(role, perm), {
+    const report = messageReport(methods.roleGet, response, formatPermissions(role, perm), {
       perm: perm.map(({ permType, key, rangeEnd }) => {
         return omitZeroValues({ permType, key: keyBytes(key), range_end: keyBytes(rangeEnd) })
       }),
@@ -86,7 +86,7 @@ const list = command({
     const { roles } = response
     const lines = roles.map((name) => `${name}\n`)
     await session.print({
-      ...sentenceReport(methods.roleList, response, lines, { roles }),
+      ...messageReport(methods.roleList, response, lines, { roles }),
       fields: (hex) =>
         `${headerFields(response.header, hex)}"Roles" :${roles.map((each) => ` ${quote(each)}`).join('')}\n`,
     })
@@ -107,7 +107,7 @@ const grantPermission = command({
     }
     const perm = { permType: parsePermissionType(type), ...wireRange(key, parseRangeFlags(flags, rangeEnd)) }
     const response = await (await session.client()).call(methods.roleGrantPermission, { name, perm })
-    await session.print(sentenceReport(methods.roleGrantPermission, response, [`Role ${name} updated\n`]))
+    await session.print(messageReport(methods.roleGrantPermission, response, [`Role ${name} updated\n`]))
   },
 })
 
@@ -128,7 +128,7 @@ const revokePermission = command({
     const end = range.rangeEnd === openEnd ? '<open ended>' : `${keyBytes(range.rangeEnd)})`
     const what = range.rangeEnd === '' ? `key ${key}` : `range [${key}, ${end}`
     const sentence = [`Permission of ${what} is revoked from role ${role}\n`]
-    await session.print(sentenceReport(methods.roleRevokePermission, response, sentence))
+    await session.print(messageReport(methods.roleRevokePermission, response, sentence))
   },
 })
 

@@ -4,7 +4,7 @@ import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { formatPermissions } from './role.ts'
 import { command, type Group } from './shared/command.ts'
-import { sentenceReport } from './shared/sentence.ts'
+import { messageReport } from './shared/message-report.ts'
 import type { Session } from './shared/session.ts'
 
 const { methods } = AuthService
@@ -30,7 +30,7 @@ const add = command({
     const [name, givenPassword] = noPassword ? [given, ''] : splitUser(given, flags['new-user-password'])
     const password = givenPassword ?? (await readPassword(session, name, flags.interactive))
     const response = await (await session.client()).call(methods.userAdd, { name, password, options: { noPassword } })
-    await session.print(sentenceReport(methods.userAdd, response, [`User ${name} created\n`]))
+    await session.print(messageReport(methods.userAdd, response, [`User ${name} created\n`]))
   },
 })
 
@@ -46,7 +46,7 @@ const remove = command({
       throw badArguments('user delete command requires user name as its argument')
     }
     const response = await (await session.client()).call(methods.userDelete, { name })
-    await session.print(sentenceReport(methods.userDelete, response, [`User ${name} deleted\n`]))
+    await session.print(messageReport(methods.userDelete, response, [`User ${name} deleted\n`]))
   },
 })
 
@@ -64,7 +64,7 @@ const get = command({
     const { roles } = response
     if (!flags.detail || session.format !== 'simple') {
       const sentence = [`User: ${name}\n`, `Roles:${roles.map((role) => ` ${role}`).join('')}\n`]
-      return session.print(sentenceReport(methods.userGet, response, sentence, { roles }))
+      return session.print(messageReport(methods.userGet, response, sentence, { roles }))
     }
     await session.out(`User: ${name}\n`)
     for (const role of roles) {
@@ -85,7 +85,7 @@ const list = command({
     const response = await (await session.client()).call(methods.userList, {})
     const { users } = response
     const lines = users.map((name) => `${name}\n`)
-    await session.print(sentenceReport(methods.userList, response, lines, { users }))
+    await session.print(messageReport(methods.userList, response, lines, { users }))
   },
 })
 
@@ -102,7 +102,7 @@ const passwd = command({
     }
     const password = await readPassword(session, name, flags.interactive)
     const response = await (await session.client()).call(methods.userChangePassword, { name, password })
-    await session.print(sentenceReport(methods.userChangePassword, response, ['Password updated\n']))
+    await session.print(messageReport(methods.userChangePassword, response, ['Password updated\n']))
   },
 })
 
@@ -119,7 +119,7 @@ const grantRole = command({
     }
     const response = await (await session.client()).call(methods.userGrantRole, { user, role })
     const sentence = [`Role ${role} is granted to user ${user}\n`]
-    await session.print(sentenceReport(methods.userGrantRole, response, sentence))
+    await session.print(messageReport(methods.userGrantRole, response, sentence))
   },
 })
 
@@ -136,7 +136,7 @@ const revokeRole = command({
     }
     const response = await (await session.client()).call(methods.userRevokeRole, { name, role })
     const sentence = [`Role ${role} is revoked from user ${name}\n`]
-    await session.print(sentenceReport(methods.userRevokeRole, response, sentence))
+    await session.print(messageReport(methods.userRevokeRole, response, sentence))
   },
 })
 

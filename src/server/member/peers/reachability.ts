@@ -8,7 +8,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../base/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 
-/** Peers retry at least once a second, and at once when this member connects to them. */
+/** Three checks are enough: a peer redials at least once a second, and immediately when this member connects to it. */
 const checksUntilUnreachable = 3
 const checksBetweenWarnings = 60
 export const reachabilityCheckMs = 1_000

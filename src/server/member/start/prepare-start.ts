@@ -25,7 +25,7 @@ import { type BackupState, defaultRevisionBump, importBackup } from './import-ba
 import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
 import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'
-import { releaseWalDir } from './restore-directories.ts'
+import { removeWalDirClaim } from './restore-directories.ts'
 
 export interface BootstrapMembership {
   readonly initialCluster: readonly InitialMember[]
@@ -48,8 +48,8 @@ export interface StartConfig {
   /** The value of `--follow`, if it is given. */
   readonly follow?: readonly string[] | undefined
   /**
-   * The membership that a cluster granted to this volume. If set, the first start uses it instead of the settings
-   * above.
+   * Set on Kubernetes if the cluster has already added this member. The first start then uses these IDs and members
+   * instead of the settings above.
    */
   readonly admitted?: JoinInfo
 }
@@ -123,7 +123,7 @@ async function recoverState({ files, directory, logger, config }: PrepareOptions
   const { member, wal } = directory
   const { current, next } = stateDirectories(member)
   await files.remove(join(wal, walStagingName))
-  await releaseWalDir({ files, dataDir: directory.path, walDir: wal })
+  await removeWalDirClaim({ files, dataDir: directory.path, walDir: wal })
   const done = await recoverStateSwap({
     files,
     directory: member,

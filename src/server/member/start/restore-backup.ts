@@ -26,7 +26,7 @@ import {
   claimWalDir,
   clearDirectory,
   type RestoreDirectories,
-  releaseWalDir,
+  removeWalDirClaim,
 } from './restore-directories.ts'
 
 export interface RestoreOptions extends RestoreDirectories {
@@ -71,7 +71,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
     const restored = await build(options, state, stagingPath)
     await files.rename(stagingPath, join(dataDir, 'member'))
     await files.syncDirectory(dataDir)
-    await releaseWalDir(options)
+    await removeWalDirClaim(options)
     return restored
   } catch (error) {
     await (existed.data ? clearDirectory(files, dataDir) : files.remove(dataDir))

@@ -40,7 +40,7 @@ export async function checkEmptyWalDir({ files, dataDir, walDir }: RestoreDirect
   throw new Error(`wal-dir ${JSON.stringify(walDir)} exists`)
 }
 
-/** Claims and empties a separate WAL directory. Its contents belong to the restore until `releaseWalDir`. */
+/** Claims and empties a separate WAL directory. Its contents belong to the restore until `removeWalDirClaim`. */
 export async function claimWalDir({ files, dataDir, walDir }: RestoreDirectories): Promise<void> {
   if (walDir === '') return
   const claim = claimFileName(dataDir)
@@ -53,7 +53,7 @@ export async function claimWalDir({ files, dataDir, walDir }: RestoreDirectories
 }
 
 /** Also called at startup, in case a restore was interrupted just before this step. */
-export async function releaseWalDir({ files, dataDir, walDir }: RestoreDirectories): Promise<void> {
+export async function removeWalDirClaim({ files, dataDir, walDir }: RestoreDirectories): Promise<void> {
   const claim = join(walDir, claimFileName(dataDir))
   if (walDir === '' || (await files.stat(claim)) === undefined) return
   await files.unlink(claim)

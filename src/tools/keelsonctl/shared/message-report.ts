@@ -7,7 +7,7 @@ import { headerJson } from './messages.ts'
 import type { OutputChunk, Report } from './session.ts'
 
 /** @param more JSON fields in addition to the header */
-export function sentenceReport<M extends MethodDefinition>(
+export function messageReport<M extends MethodDefinition>(
   method: M,
   response: ResponseOf<M> & { readonly header: ResponseHeader | undefined },
   sentence: readonly OutputChunk[],
