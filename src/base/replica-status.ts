@@ -4,7 +4,7 @@ import { ReplicaPhase, ReplicaPhaseName, type ReplicaStatus } from '../generated
 /** The part that the remote cluster plays for this cluster. */
 export type RemoteRole = 'source' | 'target' | 'former source'
 
-export function getPhaseName({ phase }: ReplicaStatus): string {
+export function getPhaseName({ phase }: Pick<ReplicaStatus, 'phase'>): string {
   return ReplicaPhaseName[phase]?.toLowerCase() ?? `unknown (${phase})`
 }
 

@@ -6,11 +6,11 @@
  */
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
+import { getPhaseName } from '../../base/replica-status.ts'
 import { abortable, Scope } from '../../client/background.ts'
 import {
   type ReplicaLeaderRequest,
   ReplicaPhase,
-  ReplicaPhaseName,
   type ReplicaPromoteRequest,
   type ReplicaState,
   type ReplicaStatusInit,
@@ -267,7 +267,5 @@ function findTaskKind(state: ReplicaState): TaskKind | undefined {
 }
 
 function wrongPhase(command: string, { phase }: ReplicaState, remedy: string): ReplicaError {
-  return new ReplicaError(
-    `cannot ${command}, because this cluster is ${ReplicaPhaseName[phase]?.toLowerCase()}: ${remedy}`,
-  )
+  return new ReplicaError(`cannot ${command}, because this cluster is ${getPhaseName({ phase })}: ${remedy}`)
 }

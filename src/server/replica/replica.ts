@@ -4,11 +4,11 @@
  */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
+import { getPhaseName } from '../../base/replica-status.ts'
 import {
   ReplicaLeaderRequest,
   ReplicaLeaderResponse,
   ReplicaPhase,
-  ReplicaPhaseName,
   type ReplicaState,
   ReplicaStatus,
   type ReplicaStatusInit,
@@ -171,7 +171,7 @@ export class Replica implements ReplicaPort {
   #onNewState(before: ReplicaState, state: ReplicaState): void {
     const { logger, interruptStreams } = this.#options
     const { phase, stopReason, endpoints } = state
-    const fields = { state: ReplicaPhaseName[phase]?.toLowerCase(), endpoints, revision: this.#local.revision }
+    const fields = { state: getPhaseName(state), endpoints, revision: this.#local.revision }
     if (stopReason === '') logger.info('the replica state has changed', fields)
     else logger.warn('the replica state has changed', { ...fields, reason: stopReason })
     const isDivergedChanged = (before.phase === ReplicaPhase.DIVERGED) !== (phase === ReplicaPhase.DIVERGED)

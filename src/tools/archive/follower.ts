@@ -13,6 +13,7 @@
  *  4. Revisions that were written while the follower was disconnected are marked, because their arrival times are late.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import { Scope } from '../../client/background.ts'
 import { type Client, WatchCanceled } from '../../client/index.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
@@ -70,16 +71,12 @@ export class Follower {
       this.#report({ state: { outageUntilRevision: this.#catchUpRevision } }, {}, this.#position.timeMs)
     }
     this.#isVerified = this.#position.lastRowDigest === ''
-    const stop = new AbortController()
-    const abort = (): void => stop.abort(signal.reason)
-    signal.addEventListener('abort', abort)
+    const stop = new Scope(signal)
     const tasks = [this.#watch(stop.signal), this.#surveyForever(stop.signal)] as const
-    if (signal.aborted) abort()
     try {
       return await Promise.race(tasks)
     } finally {
       stop.abort()
-      signal.removeEventListener('abort', abort)
       await Promise.allSettled(tasks)
     }
   }
