@@ -86,6 +86,10 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'server',
     commands: {
       server: ['test/bench/main.ts', 'throughput and latency, compared with etcd'],
+      'go-client': [
+        'test/bench/go-client/main.ts',
+        'Kubernetes loads through the Go client, compared with etcd (needs Go)',
+      ],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],

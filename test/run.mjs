@@ -24,6 +24,7 @@ const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 /** Chaos, Kubernetes, other-language client and install tests, which use most of the suite's CPU time. */
 const long = [
   'test/k8s/',
+  'test/bench/go-client/',
   'test/chaos/archive',
   'test/chaos/chaos',
   'test/chaos/sudden-end',

@@ -70,7 +70,7 @@ Workloads that run only on request (--only compaction, --only leases and so on):
   api-server        10,000 ConfigMaps created and listed by a real kube-apiserver (\`npm run suite -- kubernetes\` builds one)
 
   --nodes N         cluster size; the load goes to the leader (1)
-  --only WORD       tables and rows whose name contains the word
+  --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row
   --seconds N       duration of each run (3)
   --rounds N        runs per row; the median is reported (3)
   --starts N        starts of each kind, and failovers (20)
@@ -144,9 +144,22 @@ interface Subjects {
   readonly directory: string
 }
 
+/** `--only NAME:PART,PART` selects parts of the workload with exactly that name. */
+const [onlyName = '', onlyParts] = options.only.split(':')
+
 function isAsked(name: string): boolean {
-  return name.includes(options.only)
+  return onlyParts === undefined ? name.includes(onlyName) : name === onlyName
 }
+
+function findLoad(name: string): (typeof loads)[number] {
+  const names = loads.map(({ connections, streams }) => `${connections}x${streams}`)
+  const load = loads[names.indexOf(name)]
+  if (load === undefined) throw new Error(`${onlyName} has no load "${name}", only ${names.join(', ')}`)
+  return load
+}
+
+const askedLoads =
+  (works.some(({ name }) => name === onlyName) ? onlyParts?.split(',').map(findLoad) : undefined) ?? loads
 
 async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
   const asked = works.filter(({ name }) => isAsked(name))
@@ -172,7 +185,7 @@ async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
     for (const subject of [keelson, etcd]) {
       if (subject !== undefined) await warmUp({ endpoint: subject.endpoint, path: work.method.path, bodyFile })
     }
-    for (const load of loads) {
+    for (const load of askedLoads) {
       const run = ({ endpoint, pids }: Subject) =>
         h2load({ endpoint, path: work.method.path, bodyFile, load, seconds }, pids)
       const ours: LoadResult[] = []
@@ -286,9 +299,8 @@ async function bench(): Promise<void> {
     await kubernetes({ nodes, seconds, rounds, neighbours, beside: options.beside })
     return
   }
-  const [table, parts] = options.only.split(':')
-  if (table === 'overheads') {
-    await overheads({ rounds, parts: parts?.split(','), beside: options.beside })
+  if (onlyName === 'overheads') {
+    await overheads({ rounds, parts: onlyParts?.split(','), beside: options.beside })
     return
   }
   if (options.only === 'fast-path') {

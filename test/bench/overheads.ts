@@ -5,11 +5,10 @@
 
 import { join, resolve } from 'node:path'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, median, ratio, Table } from './figures.ts'
 import { type Figures, overheadWorkloads, type Round, type Workload } from './overhead-workloads.ts'
-import { type Process, type Start, serverEnvironment } from './subjects.ts'
+import { keelsonStarter, type Process, type Start } from './subjects.ts'
 
 export interface OverheadsOptions {
   readonly rounds: number
@@ -27,14 +26,14 @@ export async function overheads({
   const asked = parts.map(findWorkload)
   const others = new Map<string, Start>()
   if (etcdMissing() === undefined) others.set('etcd', EtcdProcess.start)
-  if (beside !== undefined) others.set('beside', keelson({ program: resolve(beside, 'dist/cli/keelson.js') }))
+  if (beside !== undefined) others.set('beside', keelsonStarter({ program: resolve(beside, 'dist/cli/keelson.js') }))
   const titles = ['keelson', ...[...others.keys()].flatMap((name) => [name, 'ratio'])]
   const table = new Table(`Medians of ${rounds} rounds, and of the ratios round by round`, [
     { title: '', width: 62, align: 'left' },
     ...titles.map((title) => ({ title, width: 8 })),
   ])
   for (const work of asked) {
-    const [ours = [], ...theirs] = await runInterleaved(work, [keelson({}), ...others.values()], rounds)
+    const [ours = [], ...theirs] = await runInterleaved(work, [keelsonStarter(), ...others.values()], rounds)
     for (const row of Object.keys(ours[0] ?? {})) {
       const of = (runs: readonly Figures[]): number[] => runs.map((figures) => figures[row] ?? Number.NaN)
       const compared = theirs.flatMap((runs) => [
@@ -51,10 +50,6 @@ function findWorkload(name: string): Workload {
   if (work === undefined)
     throw new Error(`overheads has no part "${name}", only ${Object.keys(overheadWorkloads).join(', ')}`)
   return work
-}
-
-function keelson(build: { readonly program?: string }): Start {
-  return (dataDir, args) => KeelsonProcess.start({ dataDir, args, env: serverEnvironment, ...build })
 }
 
 /** @returns the results of each round, per server */

@@ -49,11 +49,15 @@ export function startEtcd(nodes: number, directory: string, args: readonly strin
 export function prepareKeelson(
   nodes: number,
   directory: string,
-  { args = [], ...options }: KeelsonOptions = {},
+  options: KeelsonOptions = {},
 ): Promise<() => Promise<Subject>> {
-  return prepare(nodes, directory, (dataDir, flags) => {
+  return prepare(nodes, directory, keelsonStarter(options))
+}
+
+export function keelsonStarter({ args = [], ...options }: KeelsonOptions = {}): Start {
+  return (dataDir, flags) => {
     return KeelsonProcess.start({ dataDir, args: [...flags, ...args], env: serverEnvironment, ...options })
-  })
+  }
 }
 
 export function prepareEtcd(
@@ -106,10 +110,19 @@ export async function findLeaderEndpoint(endpoints: readonly string[]): Promise<
 
 /** Total resident memory of these processes. */
 export function residentBytes(pids: readonly number[]): number {
+  return statusBytes(pids, 'VmRSS')
+}
+
+/** The part of `residentBytes` that no file backs, which the kernel cannot reclaim without swap. */
+export function anonymousBytes(pids: readonly number[]): number {
+  return statusBytes(pids, 'RssAnon')
+}
+
+function statusBytes(pids: readonly number[], field: string): number {
   let sum = 0
   for (const pid of pids) {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8')
-    sum += Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1] ?? Number.NaN) * 1024
+    sum += Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1] ?? Number.NaN) * 1024
   }
   return sum
 }

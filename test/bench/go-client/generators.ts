@@ -1,0 +1,133 @@
+/** Builds and runs the load generators in `test/bench/go`. The result types mirror the JSON that they print. */
+import { spawn } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import { cacheDirectory, installOnce, isInstalled, step } from '../../support/install.ts'
+
+export interface Throughput {
+  readonly count: number
+  readonly seconds: number
+  readonly perSecond: number
+}
+
+export interface Latency {
+  readonly p99Ms: number
+  readonly maxMs: number
+}
+
+interface Failures {
+  readonly failed: number
+}
+
+export interface KubeloadResult {
+  readonly fill?: Throughput & Failures
+  readonly renewals: Throughput & Latency & Failures
+}
+
+interface LargeResults {
+  readonly fill: Throughput & Latency
+  readonly 'bulk-fill': Throughput & Failures
+  readonly list: Throughput & Latency
+  readonly get: Throughput & Latency
+  readonly update: Throughput & Latency
+  /** Counts bytes. */
+  readonly snapshot: Throughput
+}
+
+/** A generator's flags, without the leading dash. */
+export type Flags = Readonly<Record<string, string | number | boolean>>
+
+const goModule = fileURLToPath(new URL('../go', import.meta.url))
+const sources = readdirSync(goModule, { recursive: true, encoding: 'utf8' })
+  .filter((name) => /\.(go|mod|sum)$/.test(name))
+  .sort()
+const binaries = cacheDirectory('bench', ...sources.map((name) => join(goModule, name)))
+
+/** Builds the generators into the cache, unless these sources have been built before. */
+export function buildGenerators(): void {
+  if (isInstalled(binaries)) return
+  // The same settings as in the build of etcd, so that both share Go's build cache.
+  const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
+  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './kubeload', './large']
+  if (!installOnce(binaries, () => step('go', args, { cwd: goModule, env }))) {
+    throw new Error(`cannot build the load generators in ${goModule}: they need Go on the PATH`)
+  }
+}
+
+/** A running generator. Its stderr goes to this process's stderr, and `signal` kills it. */
+class Generator {
+  readonly #child
+  readonly #lines: AsyncIterator<string>
+  /** Resolves to undefined after a clean exit. */
+  readonly #failure: Promise<Error | undefined>
+
+  constructor(program: string, flags: Flags, command: readonly string[], signal: AbortSignal) {
+    const args = [...Object.entries(flags).map(([name, value]) => `-${name}=${value}`), ...command]
+    const child = spawn(join(binaries, program), args, { signal, stdio: ['pipe', 'pipe', 'inherit'] })
+    this.#child = child
+    this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+    this.#failure = new Promise((resolve) => {
+      child.on('error', resolve)
+      child.stdin.on('error', resolve)
+      child.on('close', (code, exitSignal) => {
+        resolve(code === 0 ? undefined : new Error(`${program} ${args.join(' ')} exited with ${code ?? exitSignal}`))
+      })
+    })
+  }
+
+  writeLine(): void {
+    this.#child.stdin.write('\n')
+  }
+
+  async nextResult<Result>(): Promise<Result> {
+    const line = await this.#lines.next()
+    if (line.done === true) throw (await this.#failure) ?? new Error('a load generator exited without a result')
+    return JSON.parse(line.value)
+  }
+
+  /** Closes stdin and waits for the exit. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#child.stdin.end()
+    await this.#failure
+  }
+}
+
+export async function kubeload(flags: Flags, signal: AbortSignal): Promise<KubeloadResult> {
+  await using generator = new Generator('kubeload', flags, [], signal)
+  return await generator.nextResult()
+}
+
+export async function large<Command extends keyof LargeResults>(
+  command: Command,
+  flags: Flags,
+  signal: AbortSignal,
+): Promise<LargeResults[Command]> {
+  await using generator = new Generator('large', flags, [command], signal)
+  return await generator.nextResult()
+}
+
+/** Writes at a fixed rate until it is disposed. */
+export interface SteadyLoad extends AsyncDisposable {
+  /** Describes the requests that were sent since the previous call, or since the load started. */
+  endInterval(): Promise<Latency & Failures>
+}
+
+export async function startSteadyLoad(
+  command: 'steady-put' | 'steady-update',
+  flags: Flags,
+  signal: AbortSignal,
+): Promise<SteadyLoad> {
+  const generator = new Generator('large', flags, [command], signal)
+  const load: SteadyLoad = {
+    endInterval: () => {
+      generator.writeLine()
+      return generator.nextResult()
+    },
+    [Symbol.asyncDispose]: () => generator[Symbol.asyncDispose](),
+  }
+  // The first result shows that the generator has connected.
+  await load.endInterval()
+  return load
+}

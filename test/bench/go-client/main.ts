@@ -1,0 +1,182 @@
+/** `npm run bench -- go-client`: Kubernetes loads through the official Go client, which sends each request separately. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { etcdMissing } from '../../support/etcd-process.ts'
+import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
+import { buildGenerators } from './generators.ts'
+import { sixGigabytes, twentyGigabytes } from './large-stores.ts'
+import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
+import { growthRows, keys, leases, objects } from './workloads.ts'
+
+const help = `npm run bench -- go-client [flags]
+
+Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
+
+  leases-3   three members: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and after 12 s
+  leases-1   the same on one member
+  objects    200,000 objects of 5 KB on one member: create, list twice, get, update, anonymous memory
+  keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart
+  20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
+  6gb        6 GB on three members: compaction, snapshot and member replacement under load; without etcd
+
+  --only LIST    workloads to run (leases-3,leases-1,objects)
+  --pairs N      runs of each server (5; 1 for 20gb and 6gb)
+  --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
+  --no-etcd      measure only Keelson
+  --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
+  --scale F      multiplies all sizes and durations (1)
+  --help
+`
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string', default: 'leases-3,leases-1,objects' },
+    pairs: { type: 'string' },
+    beside: { type: 'string' },
+    'no-etcd': { type: 'boolean', default: false },
+    keys: { type: 'string', default: '10000000' },
+    scale: { type: 'string', default: '1' },
+    help: { type: 'boolean', default: false },
+  },
+})
+
+/** The figures of each pair, in the order of the servers: Keelson first. */
+type Results = readonly (readonly Figures[])[]
+
+interface Plan {
+  readonly servers: readonly Server[]
+  readonly pairs: number
+}
+
+interface Workload {
+  /** Too large for etcd, and slow enough to run only once by default. */
+  readonly huge?: true
+  readonly run: (name: string, plan: Plan) => Promise<unknown>
+}
+
+const workloads: Readonly<Record<string, Workload>> = {
+  'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
+  'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
+  objects: { run: (name, plan) => compare(name, plan, objects) },
+  keys: { run: compareKeyCounts },
+  '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
+  '6gb': { huge: true, run: (name, plan) => compare(name, plan, sixGigabytes) },
+}
+
+const scale = Number(options.scale)
+if (!(scale > 0 && Number.isFinite(scale))) exitWithUsageError(`--scale must be above 0, not "${options.scale}"`)
+const keyCounts = options.keys.split(',').map((text) => parseCount('--keys', text))
+const interruption = new AbortController()
+const titleColumn = { title: '', width: 40, align: 'left' } as const
+
+function exitWithUsageError(message: string): never {
+  console.error(`${message}; see --help`)
+  process.exit(2)
+}
+
+function parseCount(flag: string, text: string): number {
+  const count = Number(text)
+  if (!Number.isInteger(count) || count < 1) exitWithUsageError(`${flag} must be an integer above 0, not "${text}"`)
+  return count
+}
+
+function chooseServers({ huge }: Workload): Server[] {
+  const keelson = { name: 'keelson', build: {} }
+  if (options.beside !== undefined) {
+    const program = resolve(options.beside, 'dist/cli/keelson.js')
+    if (!existsSync(program)) exitWithUsageError(`--beside needs a build, but ${program} does not exist`)
+    return [keelson, { name: 'beside', build: { program } }]
+  }
+  if (huge || options['no-etcd']) return [keelson]
+  const missing = etcdMissing()
+  if (missing !== undefined) exitWithUsageError(`${missing}; --no-etcd measures only Keelson`)
+  return [keelson, { name: 'etcd', build: undefined }]
+}
+
+/** Runs the pairs, alternating which server goes first, and prints each pair and then the medians. */
+async function compare(name: string, { servers, pairs }: Plan, measure: (run: Run) => Promise<Figures>) {
+  const results: Figures[][] = []
+  for (let pair = 1; pair <= pairs; pair++) {
+    const startMs = performance.now()
+    const figures: Figures[] = []
+    const order = [...servers.entries()]
+    for (const [i, server] of pair % 2 === 1 ? order : order.toReversed()) {
+      figures[i] = await runIsolated(measure, { server, scale, signal: interruption.signal })
+    }
+    results.push(figures)
+    const seconds = formatInteger((performance.now() - startMs) / 1000)
+    printTable(`${name}: pair ${pair} of ${pairs}, in ${seconds} s`, servers, [figures])
+  }
+  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+  return results
+}
+
+async function compareKeyCounts(name: string, plan: Plan): Promise<void> {
+  let previous: { readonly title: string; readonly results: Results } | undefined
+  for (const count of keyCounts) {
+    const title = formatInteger(scaled({ scale }, count))
+    const results = await compare(`${name} (${title})`, plan, (run) => keys(run, count))
+    if (previous !== undefined) {
+      const columns = plan.servers.map((server) => ({ title: server.name, width: 10 }))
+      const table = new Table(`${name}: growth factor from ${previous.title} to ${title}`, [titleColumn, ...columns])
+      const before = previous.results
+      for (const row of Object.values(growthRows)) {
+        const factors = plan.servers.map((_, i) => median(column(results, i, row)) / median(column(before, i, row)))
+        table.row([row, ...factors.map((factor) => formatDecimal(factor))])
+      }
+    }
+    previous = { title, results }
+  }
+}
+
+function column(results: Results, server: number, row: string): number[] {
+  return results.map((pair) => pair[server]?.[row] ?? Number.NaN)
+}
+
+function printTable(heading: string, servers: readonly Server[], results: Results): void {
+  const ratioTitles = results.length === 1 ? ['ratio'] : ['ratio', 'lowest', 'highest']
+  const titles = [...servers.map(({ name }) => name), ...(servers.length > 1 ? ratioTitles : [])]
+  const table = new Table(heading, [titleColumn, ...titles.map((title) => ({ title, width: 10 }))])
+  for (const row of Object.keys(results[0]?.[0] ?? {})) {
+    const columns = servers.map((_, i) => column(results, i, row))
+    const [ours = [], theirs = []] = columns
+    const ratios = ours.map((figure, i) => figure / (theirs[i] ?? Number.NaN))
+    const spread = [median(ratios), Math.min(...ratios), Math.max(...ratios)]
+    // A median would hide failures and elections that occur in only a few runs.
+    const isEventCount = /(failed requests|elections)$/.test(row)
+    if (isEventCount) {
+      const totals = columns.map((counts) => formatInteger(counts.reduce((sum, count) => sum + count)))
+      table.row([results.length > 1 ? `${row}, total` : row, ...totals])
+    } else {
+      table.row([row, ...columns.map(median).map(formatFigure), ...spread.map((ratio) => formatDecimal(ratio))])
+    }
+  }
+}
+
+function formatFigure(figure: number): string {
+  return figure >= 100 ? formatInteger(figure) : formatDecimal(figure)
+}
+
+async function bench(): Promise<void> {
+  const selected = options.only.split(',').map((name) => {
+    const workload = Object.hasOwn(workloads, name) ? workloads[name] : undefined
+    if (workload === undefined) exitWithUsageError(`unknown workload "${name}"`)
+    const pairs = parseCount('--pairs', options.pairs ?? (workload.huge ? '1' : '5'))
+    return { name, workload, plan: { pairs, servers: chooseServers(workload) } }
+  })
+  buildGenerators()
+  // npm forwards a signal that the terminal has already delivered, so the handlers must survive the first one.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort())
+  console.log(`Node.js ${process.version}, scale ${scale}`)
+  try {
+    for (const { name, workload, plan } of selected) await workload.run(name, plan)
+  } catch (error) {
+    if (!interruption.signal.aborted) throw error
+    console.error('interrupted')
+    process.exit(130)
+  }
+}
+
+if (options.help) console.log(help)
+else await bench()

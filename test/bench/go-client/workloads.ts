@@ -1,0 +1,104 @@
+/** The workloads that run on both Keelson and etcd. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { defined } from '../../../src/base/assert.ts'
+import { methods, TestClient } from '../../support/client.ts'
+import { anonymousBytes, residentBytes } from '../subjects.ts'
+import { type Flags, kubeload, large, startSteadyLoad } from './generators.ts'
+import { type Figures, prepareCluster, type Run, scaled, startCluster } from './run.ts'
+
+export const MiB = 1024 * 1024
+export const objectBytes = 5000
+
+/** A range of a few long keys. A range of all keys would take long, because the response includes their count. */
+const firstWorkload = {
+  key: '/registry/pods/namespace-000/workload-00000',
+  rangeEnd: '/registry/pods/namespace-000/workload-00001',
+}
+
+/** The rows of `keys` that are compared between key counts. */
+export const growthRows = { fill: 'time to fill, s', restart: 'restart until a read is served, s' } as const
+
+/** Renews node leases for 10 s on fresh members, and for 10 s more after 12 s of load. */
+export async function leases(run: Run, members: number): Promise<Figures> {
+  const { endpoints } = await startCluster(run, members)
+  const flags = { endpoints: endpoints.join(','), nodes: scaled(run, 5000) }
+  const renew = (seconds: number, objects = 0) =>
+    kubeload({ ...flags, objects, seconds: seconds * run.scale }, run.signal)
+  const cold = await renew(10, scaled(run, 50_000))
+  const warmUp = await renew(2)
+  const warm = await renew(10)
+  const fill = defined(cold.fill, 'fresh members have no objects')
+  return {
+    'fill, objects/s': fill.perSecond,
+    'cold renewals/s': cold.renewals.perSecond,
+    'cold p99, ms': cold.renewals.p99Ms,
+    'warm renewals/s': warm.renewals.perSecond,
+    'warm p99, ms': warm.renewals.p99Ms,
+    'failed requests': fill.failed + cold.renewals.failed + warmUp.renewals.failed + warm.renewals.failed,
+  }
+}
+
+export async function objects(run: Run): Promise<Figures> {
+  const { endpoint, pids } = await startCluster(run, 1)
+  const flags = { endpoints: endpoint, objects: scaled(run, 200_000), size: objectBytes }
+  const create = await large('fill', flags, run.signal)
+  const firstList = await large('list', flags, run.signal)
+  const secondList = await large('list', flags, run.signal)
+  const get = await large('get', { ...flags, requests: scaled(run, 40_000) }, run.signal)
+  const update = await large('update', { ...flags, requests: scaled(run, 20_000) }, run.signal)
+  return {
+    'creates/s': create.perSecond,
+    'first list, objects/s': firstList.perSecond,
+    'second list, objects/s': secondList.perSecond,
+    'gets/s': get.perSecond,
+    'updates/s': update.perSecond,
+    'create p99, ms': create.p99Ms,
+    'get p99, ms': get.p99Ms,
+    'update p99, ms': update.p99Ms,
+    'anonymous memory after the run, MiB': anonymousBytes(pids) / MiB,
+  }
+}
+
+/** Fills one member with keys of 60 bytes and values of 32 bytes, puts at a fixed rate, and restarts the member. */
+export async function keys(run: Run, count: number): Promise<Figures> {
+  const start = await prepareCluster(run, 1)
+  const member = await start()
+  const flags = { endpoints: member.endpoint, objects: scaled(run, count), size: 32, 'long-keys': true }
+  const fill = await large('bulk-fill', flags, run.signal)
+  const residentFilled = residentBytes(member.pids)
+  const heapFilled = await heapBytes(run, member.endpoint)
+  const puts = await steadyPuts(run, flags)
+  await member.stop()
+
+  const startMs = performance.now()
+  const restarted = await start()
+  using client = new TestClient(restarted.endpoint)
+  const { kvs } = await client.call(methods.range, { ...firstWorkload, limit: 1 })
+  const restartMs = performance.now() - startMs
+  if (kvs.length === 0) throw new Error('keys are missing after the restart')
+  return {
+    [growthRows.fill]: fill.seconds,
+    'V8 heap in use after the fill, MiB': heapFilled / MiB,
+    'resident memory after the fill, MiB': residentFilled / MiB,
+    'p99 of 1,000 puts/s, ms': puts.p99Ms,
+    [growthRows.restart]: restartMs / 1000,
+    'resident memory after the restart, MiB': residentBytes(restarted.pids) / MiB,
+    'V8 heap in use after the restart, MiB': (await heapBytes(run, restarted.endpoint)) / MiB,
+    'failed requests': fill.failed + puts.failed,
+  }
+}
+
+async function steadyPuts(run: Run, flags: Flags) {
+  await using load = await startSteadyLoad('steady-put', { ...flags, rate: 1000 }, run.signal)
+  await pause(10_000 * run.scale, undefined, { signal: run.signal })
+  return await load.endInterval()
+}
+
+/** Includes garbage that V8 has not collected yet. NaN for etcd. */
+async function heapBytes({ server }: Run, endpoint: string): Promise<number> {
+  if (server.build === undefined) return Number.NaN
+  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text()
+  const value = /^nodejs_heap_size_used_bytes (\S+)$/m.exec(metrics)?.[1]
+  if (value === undefined) throw new Error(`the metrics of ${endpoint} have no nodejs_heap_size_used_bytes`)
+  return Number(value)
+}
