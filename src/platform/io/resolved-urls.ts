@@ -2,11 +2,11 @@
  * Compares URLs by resolved address. As in etcd, a member listed by name in one place and by address in another is the
  * same member.
  */
-import { lookup } from 'node:dns/promises'
-import { setTimeout as pause } from 'node:timers/promises'
 import { bracketHost, stripBrackets, stripPort } from '../../base/address.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { realClock, sleep } from './clock.ts'
+import { lookupAll } from './dns/lookup.ts'
 
 /**
  * Total attempts across all hosts, matching etcd's wait. A member's DNS name may appear only once it starts, as in
@@ -22,8 +22,9 @@ export interface UrlResolveOptions {
 }
 
 async function lookupAddress(host: string): Promise<string> {
-  // Prefer IPv4, as Go does.
-  return (await lookup(host, { order: 'ipv4first' })).address
+  // The resolver lists IPv4 addresses first, which matches Go's preference.
+  const [first] = await lookupAll(host, {})
+  return first.address
 }
 
 /**
@@ -33,7 +34,7 @@ async function lookupAddress(host: string): Promise<string> {
  */
 export async function resolveUrlHosts(
   urls: Iterable<string>,
-  { addressOf = lookupAddress, wait = pause }: UrlResolveOptions = {},
+  { addressOf = lookupAddress, wait = (ms) => sleep(realClock, ms) }: UrlResolveOptions = {},
 ): Promise<(url: string) => string> {
   let tries = 0
   const resolveWithRetry = async (host: string): Promise<string> => {

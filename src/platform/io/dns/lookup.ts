@@ -48,7 +48,11 @@ export function replaceDnsLookup(): void {
   syncBuiltinESMExports()
 }
 
-async function lookupAll(host: string, { family = 0 }: LookupOptions): Promise<[LookupAddress, ...LookupAddress[]]> {
+/** Resolves a host name through `resolver`. An IP address resolves to itself. */
+export async function lookupAll(
+  host: string,
+  { family = 0 }: LookupOptions,
+): Promise<[LookupAddress, ...LookupAddress[]]> {
   const wanted = family === 'IPv4' ? 4 : family === 'IPv6' ? 6 : family
   const isLiteral = isIP(host) !== 0
   const addresses = isLiteral ? [host] : await resolver.addressesToDial(host)

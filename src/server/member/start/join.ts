@@ -140,14 +140,14 @@ async function fetchClusterVersion(client: PeerClient, url: string, logger: Logg
  * members.
  */
 async function findSelf(client: PeerClient, options: JoinOptions): Promise<JoinInfo> {
-  const { config, logger } = options
+  const { config } = options
   const others = config.initialCluster.filter(({ name }) => name !== config.name).flatMap(({ peerUrls }) => peerUrls)
   const { clusterId, members } = await listFromAny(client, others, { ...options, linearizable: false })
   const details = `{ClusterID:${hexId(clusterId)} Members:[${members.map(({ id }) => hexId(id)).join(' ')}]}`
   if (members.length !== config.initialCluster.length) {
     throw new StartupError('membersDisagree', `error validating peerURLs ${details}: member count is unequal`)
   }
-  const match = await memberFinder(members, config.initialCluster, logger)
+  const match = await memberFinder(members, options)
   for (const { name, peerUrls } of config.initialCluster) {
     if (match(peerUrls) !== undefined) continue
     throw new StartupError(
@@ -170,8 +170,7 @@ async function findSelf(client: PeerClient, options: JoinOptions): Promise<JoinI
  */
 async function memberFinder(
   members: readonly NewMember[],
-  configured: readonly InitialMember[],
-  logger: Logger,
+  { config: { initialCluster: configured }, clock, logger }: JoinOptions,
 ): Promise<(urls: readonly string[]) => NewMember | undefined> {
   const finder = (normalize: (url: string) => string) => {
     const keyOf = (urls: readonly string[]): string => urls.map(normalize).sort().join()
@@ -180,7 +179,8 @@ async function memberFinder(
   const match = finder(canonicalUrl)
   if (configured.every(({ peerUrls }) => match(peerUrls) !== undefined)) return match
   try {
-    return finder(await resolveUrlHosts([...members, ...configured].flatMap(({ peerUrls }) => peerUrls)))
+    const urls = [...members, ...configured].flatMap(({ peerUrls }) => peerUrls)
+    return finder(await resolveUrlHosts(urls, { wait: (ms) => sleep(clock, ms) }))
   } catch (error) {
     logger.warn('cannot resolve the peer URLs; comparing them as strings', { error })
     return match
