@@ -13,6 +13,7 @@ const usage = `npm run sim -- --whole [--seconds 60] [--from SEED] [--jobs N] [-
 npm run sim -- --whole --seed SEED [--only 3,6|none] [--trace] [--shrink]       one run, or some of its faults
 npm run sim -- mutants [--mutant A,B] [--from SEED] [--jobs N]                  a failing seed for each mutant
 
+--fast-path limits a search to the seeds in which every member has the fast path on.
 --mutant NAME also breaks a rule in a search or a single run. See docs/internals/testing.md.`
 
 /** A mutant that survives this many seeds counts as undetected. */
@@ -24,7 +25,7 @@ type Options = ReturnType<typeof parseOptions>
 function parseOptions(args: string[]) {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
   const texts = { seed: text, only: text, from: text, seconds: text, jobs: text, mutant: text }
-  const flags = { whole: flag, mutants: flag, trace: flag, shrink: flag, 'keep-going': flag }
+  const flags = { whole: flag, mutants: flag, trace: flag, shrink: flag, 'keep-going': flag, 'fast-path': flag }
   const { values } = parseArgs({ args, options: { ...texts, ...flags } })
   const { seed, only, mutant } = values
   const alone = mutant === undefined ? [] : [mutant]
@@ -34,6 +35,9 @@ function parseOptions(args: string[]) {
   }
   if (seed === undefined && (only !== undefined || values.trace || values.shrink)) {
     throw new RangeError('--only, --trace and --shrink are about one run: name it with --seed')
+  }
+  if (values['fast-path'] && (seed !== undefined || values.mutants)) {
+    throw new RangeError('--fast-path selects the seeds of a search: use it without --seed and mutants')
   }
   if (seed !== undefined && values.mutants) {
     throw new RangeError(`--seed runs one mutant: npm run sim -- --whole --seed ${seed} --mutant NAME`)
@@ -82,6 +86,7 @@ async function search(options: Options): Promise<boolean> {
   await inParallel(options, async () => {
     using simulator = await Simulator.open(options.bundled)
     do {
+      while (options['fast-path'] && generatePlan(next).profile.fastPath !== 1) next++
       const outcome = await simulator.run({ seed: next++, mutant: options.mutant })
       totals.add(outcome)
       if (outcome.violation === undefined) continue
