@@ -137,3 +137,24 @@ for (const { name, mutant, profile, faults, everyMs, forMs, times } of findings)
     assert.fail(`these faults no longer bring out ${mutant}`)
   })
 }
+
+// A stale peer still lists a removed member in place of the new one. The lists have the same length but different URLs,
+// so the new member resolves them before it reports the mismatch.
+test('a new member that gets a stale member list exits, and joins after a restart', async () => {
+  const profile = { ...plain, members: 5, workloads: [], config: { strictReconfigCheck: false } }
+  const faults = ['isolate', 'removeMember', 'addVoter'] as const
+  for (let seed = 1; seed <= seedsMax; seed++) {
+    const planned = faults.map((name, i) => ({
+      number: i + 1,
+      name,
+      atMs: (i + 1) * 3_000,
+      forMs: 9_000,
+      seed: seed + i,
+    }))
+    const outcome = await simulator.run({ seed, plan: { profile, faults: planned } })
+    const log = formatRunLog(outcome)
+    assert.equal(outcome.violation, undefined, log)
+    if (/m6 gives up: .*no match.*m6 serves clients/s.test(log)) return
+  }
+  assert.fail('no new member got a stale member list')
+})

@@ -180,7 +180,7 @@ export class MemberProcess extends Process {
 
   #onFatal(error: unknown): void {
     this.#judge(error)
-    this.terminate(`gives up: ${String(error).slice(0, 160)}`)
+    this.terminate(`gives up: ${String(error).slice(0, 240)}`)
   }
 
   #judge(error: unknown): void {

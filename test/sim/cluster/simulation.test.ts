@@ -103,6 +103,17 @@ test('every mutant patch still applies to the sources', () => {
   )
 })
 
+for (const module of ['node:dns/promises', 'node:timers/promises']) {
+  test(`the simulator rejects a source that imports ${module}`, async () => {
+    const find = 'const joinTries ='
+    const patch = { file: 'src/server/member/start/join.ts', find, put: `import '${module}'; ${find}` }
+    await assert.rejects(
+      Simulator.openWorker(new URL('runner/worker.ts', import.meta.url), [patch]),
+      new RegExp(`join.ts imports ${module}, which is not simulated`),
+    )
+  })
+}
+
 test('a seed runs identically in another process, with tracing, and on a real RocksDB', async () => {
   const plan = plans.find(({ profile }) => profile.engine === 'rocksdb' && profile.members === 3)
   assert.ok(plan !== undefined)

@@ -3,7 +3,7 @@
  * the simulation or for mutants, and edits do not disturb a long search.
  */
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type PluginBuild } from 'esbuild'
 
@@ -100,6 +100,29 @@ export function patchedSources(patches: readonly Patch[]): Map<string, string> {
   return sources
 }
 
+/**
+ * Node.js modules that `platform/runtime.ts` does not redirect, each with the sources that may import it. Simulated time
+ * does not wait for real timers or DNS queries, so any other importer would appear to hang.
+ */
+const unsimulatedModules = [
+  // The simulation replaces the resolver that is built on these files.
+  { module: /^node:dns/, importers: 'src/platform/io/dns/' },
+  // Simulated time is frozen during calls to RocksDB.
+  { module: /^node:timers/, importers: 'src/storage/engine/rocksdb' },
+]
+
+function rejectUnsimulatedImports(plugin: PluginBuild): void {
+  for (const { module, importers } of unsimulatedModules) {
+    plugin.onResolve({ filter: module }, ({ path, importer }) => {
+      const file = relative(root, importer).replaceAll(sep, '/')
+      if (!file.startsWith('src/') || file.startsWith(importers)) return undefined
+      const text = `${file} imports ${path}, which is not simulated: use the clock or the resolver of src/platform/io`
+      return { errors: [{ text }] }
+    })
+  }
+}
+
+/** @throws Error if a patch does not apply, or if a source imports real timers or real DNS */
 export async function bundleWorker(entry: URL, outfile: string, patches: readonly Patch[]): Promise<void> {
   const sources = patchedSources([...seams, ...patches])
   const setup = (plugin: PluginBuild): void =>
@@ -118,7 +141,10 @@ export async function bundleWorker(entry: URL, outfile: string, patches: readonl
     target: 'node20',
     sourcemap: true,
     sourcesContent: false,
-    plugins: [{ name: 'patches', setup }],
+    plugins: [
+      { name: 'patches', setup },
+      { name: 'unsimulated imports', setup: rejectUnsimulatedImports },
+    ],
   })
   if (sources.size > 0) throw new Error(`patched, but no part of a member: ${[...sources.keys()].join(', ')}`)
 }
