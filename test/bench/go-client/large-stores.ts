@@ -18,6 +18,8 @@ const quotaFlag = `--quota-backend-bytes=${64 * GB}`
 /** Disk space per byte of values, with room for the log, for RocksDB's compactions and for a snapshot. */
 const diskPerValueByte = 1.5
 const sampleIntervalMs = 50
+/** Long enough that the polling takes little CPU time from the members. */
+const catchUpPollMs = 200
 const stepTimeoutMs = 30 * 60_000
 const updatesPerSecond = 500
 /** The share of the objects that is overwritten before the compaction. */
@@ -89,7 +91,7 @@ export async function sixGigabytes(run: Run): Promise<Figures> {
   // The load avoids the follower that is replaced, so that a failed request always indicates a loss of availability.
   const follower = await findFollower(cluster)
   const remaining = cluster.endpoints.filter((endpoint) => endpoint !== follower.endpoint)
-  const loadFlags = { ...flags, endpoints: remaining.join(','), rate: updatesPerSecond }
+  const loadFlags = { ...flags, endpoints: remaining.join(','), rate: scaled(run, updatesPerSecond) }
   await using load = await startSteadyLoad('steady-update', loadFlags, run.signal)
   const steps = {
     'load alone': () => pause(10_000 * run.scale, undefined, { signal: run.signal }),
@@ -133,11 +135,19 @@ async function findFollower(cluster: Subject): Promise<Follower> {
 /** Returns when the new member serves a linearizable read, for which it must have applied all committed entries. */
 async function replaceFollower(run: Run, client: TestClient, follower: Follower): Promise<void> {
   // A cluster rejects membership changes until its members have been connected for a few seconds.
-  await eventually('the follower is removed', () => client.call(methods.memberRemove, { id: follower.id }))
+  // A change that timed out may still have been applied, so each attempt lists the members first.
+  await eventually('the follower is removed', async () => {
+    const list = await client.call(methods.memberList, {})
+    return list.members.some(({ id }) => id === follower.id)
+      ? client.call(methods.memberRemove, { id: follower.id })
+      : list
+  })
   const [peerPort, port = 0] = await freePorts(2)
   const peerUrl = `http://127.0.0.1:${peerPort}`
-  const { members } = await eventually('a member is added', () => {
-    return client.call(methods.memberAdd, { peerUrls: [peerUrl] })
+  const { members } = await eventually('a member is added', async () => {
+    const list = await client.call(methods.memberList, {})
+    const added = list.members.some(({ peerUrls }) => peerUrls.includes(peerUrl))
+    return added ? list : client.call(methods.memberAdd, { peerUrls: [peerUrl] })
   })
   const name = 'replacement'
   const initialCluster = members.map((member) => `${member.name || name}=${member.peerUrls[0]}`)
@@ -158,6 +168,7 @@ async function replaceFollower(run: Run, client: TestClient, follower: Follower)
     ],
   })
   const read = async () => {
+    await pause(catchUpPollMs)
     // A new client for each attempt avoids gRPC's reconnection back-off.
     using reader = new TestClient(`127.0.0.1:${port}`)
     return await reader.call(methods.range, { key: 'none' })

@@ -25,7 +25,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
-  --scale F      multiplies all sizes and durations (1)
+  --scale F      multiplies all sizes and durations, and the update rate of 6gb (1)
   --help
 `
 

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 
 	"keelson.invalid/bench/internal/bulk"
 	"keelson.invalid/bench/internal/report"
@@ -122,6 +123,8 @@ func connect() ([]*clientv3.Client, error) {
 			Endpoints:          strings.Split(*endpoints, ","),
 			DialTimeout:        5 * time.Second,
 			MaxCallSendMsgSize: 8 << 20,
+			// The default logger prints a line for each failed request.
+			Logger: zap.NewNop(),
 		})
 		if err != nil {
 			return nil, err

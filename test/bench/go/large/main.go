@@ -28,6 +28,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 
 	"keelson.invalid/bench/internal/bulk"
 	"keelson.invalid/bench/internal/report"
@@ -62,7 +63,12 @@ func main() {
 	if *objects < 1 || *rate < 1 || *requests < 0 || *valueBytes < 0 {
 		log.Fatal("-objects and -rate must be at least 1, and -requests and -size at least 0")
 	}
-	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ","), DialTimeout: 5 * time.Second})
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints:   strings.Split(*endpoints, ","),
+		DialTimeout: 5 * time.Second,
+		// The default logger prints a line for each failed request.
+		Logger: zap.NewNop(),
+	})
 	if err != nil {
 		log.Fatalf("cannot connect to %s: %v", *endpoints, err)
 	}

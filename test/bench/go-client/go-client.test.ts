@@ -1,0 +1,33 @@
+/** Runs every workload of `npm run bench -- go-client` at a tiny scale, against Keelson only. */
+import assert from 'node:assert/strict'
+import { execFile, spawnSync } from 'node:child_process'
+import { readdir } from 'node:fs/promises'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+
+const root = fileURLToPath(new URL('../../..', import.meta.url))
+const hasGo = spawnSync('go', ['version']).status === 0
+const skip = process.platform === 'linux' && hasGo ? false : 'the benchmark needs Linux and Go'
+
+test('the Go client benchmark reports the figures of each workload and removes its data', { skip }, async () => {
+  await using scratch = await temporaryDirectory()
+  const flags = ['--only=leases-1,objects,keys,20gb,6gb', '--no-etcd', '--pairs=1', '--scale=0.0005']
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', ...flags],
+    { cwd: root, env: { ...process.env, TMPDIR: scratch.path } },
+  )
+  const rows = [
+    'fill, objects/s',
+    'second list, objects/s',
+    'V8 heap in use after the fill, MiB',
+    'whole run: peak anonymous memory, MiB',
+    'replacement: duration, s',
+  ]
+  for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
+  // tsx keeps its cache in the same directory.
+  const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('keelson-'))
+  assert.deepEqual(leftovers, [])
+})
