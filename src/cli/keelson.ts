@@ -57,7 +57,7 @@ if (commandLine.kind === 'exit') {
   const mayRestart = await isStartRepeatable(commandLine.config, filesRead)
   const advice = growHeap(commandLine.config.quotaBackendBytes, mayRestart)
   const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
-  if (advice !== undefined) logger.info('a larger heap would hold more keys', { advice })
+  if (advice !== undefined) logger.info('a larger heap would hold more leases and watchers', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)
   for (const { level, msg, fields } of commandLine.log) logger[level](msg, fields)
   // Imported lazily to keep `--version` and `--help` fast.

@@ -1,4 +1,4 @@
-/** A member with a small heap reaches NOSPACE before V8's limit, and can be brought back with deletes and compactions. */
+/** A member with little memory reaches NOSPACE before it runs out, and can be brought back with deletes and compactions. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -16,11 +16,14 @@ const batch = 1_000
 const all = { key: 'k', rangeEnd: 'l' }
 const keyOf = (i: number): string => `k${String(i).padStart(9, '0')}`
 
+/** Makes Node.js report a container's memory limit. Of 128 MiB, the member uses a fifth for keys and revisions. */
+const containerLimit = '--import=data:text/javascript,process.constrainedMemory=()=>128*2**20'
+
 async function smallMember(dataDir: string) {
   const server = await KeelsonProcess.start({
     dataDir,
     args: ['--unsafe-no-fsync', `--max-txn-ops=${batch}`],
-    env: { NODE_OPTIONS: '--max-old-space-size=64 --max-semi-space-size=8' },
+    env: { NODE_OPTIONS: `--max-old-space-size=64 --max-semi-space-size=8 ${containerLimit}` },
   })
   const client = new TestClient(server.endpoint)
   return {
@@ -93,7 +96,7 @@ test('small keys raise NOSPACE; then the member restarts, reads, deletes and rec
   await eventually('the alarm is disarmed', () => client.put('after', 'v'))
 })
 
-test('deletes under NOSPACE ask for a compaction before their history exhausts the heap', async () => {
+test('deletes under NOSPACE ask for a compaction before their history exhausts the memory', async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   const written = await member.fill(keyOf)

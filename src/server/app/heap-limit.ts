@@ -10,9 +10,9 @@ import { getHeapStatistics } from 'node:v8'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 
 const MiB = 1024 * 1024
-/** Memory used outside the heap: the value cache, RocksDB, and the columns of the key index. */
+/** Memory used outside the heap: at least the value cache and RocksDB. */
 const offHeapBytes = 768 * MiB
-/** Heap bytes needed per byte of quota when the store is full of very small keys. */
+/** Heap bytes needed per byte of quota when the store is full of very small keys with leases. */
 const heapPerQuotaByte = 2
 /** A smaller gain is not worth a restart. */
 const gainMin = 1.15

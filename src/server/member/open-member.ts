@@ -483,12 +483,11 @@ export function stateMachineOptions({
   clock,
   observe,
 }: Pick<OpenMemberOptions, 'config' | 'clock'> & { readonly observe?: MemberObserver | undefined }) {
-  const { valueCacheBytes, cachedValuesMax, watcherBytesMax } = createMemoryBudget(config)
+  const { valueCacheBytes, watcherBytesMax } = createMemoryBudget(config)
   return {
     watcherBytesMax,
     store: {
       valueCacheBytes,
-      cachedValuesMax,
       // etcd still serves HashKV at a revision that was just compacted. Matching that requires hashing the rows before
       // each compaction, which is cheap while there are few rows.
       hashedCompactionRows: config.compactHashCheckMs > 0 ? Number.POSITIVE_INFINITY : 100_000,

@@ -10,8 +10,10 @@
  *
  * A key's own row records its lease, and restoring the key attaches it again.
  */
+
 import { assert } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
+import { stringHeapBytes } from '../../base/string-size.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, parseIdKey, spaceRange } from '../../storage/engine/keyspace.ts'
@@ -95,6 +97,7 @@ export class Leases {
   revoke(id: bigint): Outcome<Lease> {
     const entry = this.#entriesById.get(id)
     if (entry === undefined) return { failed: 'LeaseNotFound' }
+    for (const key of this.keysOf(id)) this.#keySetBytes -= stringHeapBytes(key.length)
     this.#entriesById.delete(id)
     this.#countKeys(entry, -1)
     this.#counts.add('leases', -1)
@@ -120,24 +123,28 @@ export class Leases {
     const entry = this.#entriesById.get(id)
     assert(entry !== undefined, 'a key is attached only to an existing lease', id)
     const { keys } = entry
+    const countBefore = keyCount(entry)
     this.#countKeys(entry, -1)
     if (keys === undefined || keys === key) entry.keys = key
     else if (typeof keys === 'string') entry.keys = new LeaseKeys([keys, key])
     else keys.add(key)
     this.#countKeys(entry, 1)
+    this.#keySetBytes += (keyCount(entry) - countBefore) * stringHeapBytes(key.length)
   }
 
   /** Detaches `key`. Does nothing if the lease does not exist or the key is not attached to it. */
   detach(id: bigint, key: string): void {
     const entry = this.#entriesById.get(id)
     if (entry === undefined) return
+    const countBefore = keyCount(entry)
     this.#countKeys(entry, -1)
     if (entry.keys === key) entry.keys = undefined
     else if (entry.keys instanceof LeaseKeys) entry.keys.delete(key)
     this.#countKeys(entry, 1)
+    this.#keySetBytes -= (countBefore - keyCount(entry)) * stringHeapBytes(key.length)
   }
 
-  /** Estimated heap usage of all leases, including the leader's expiry tracking. */
+  /** Estimated heap usage of all leases and their keys, including the leader's expiry tracking. */
   get heapBytes(): number {
     return this.size * leaseHeapBytes + this.#keySetBytes
   }
@@ -149,8 +156,8 @@ export class Leases {
   }
 
   hasKeys(id: bigint): boolean {
-    const keys = this.#entriesById.get(id)?.keys
-    return keys instanceof LeaseKeys ? keys.size > 0 : keys !== undefined
+    const entry = this.#entriesById.get(id)
+    return entry !== undefined && keyCount(entry) > 0
   }
 
   /** A live, unordered view of the keys attached to a lease. Empty for an unknown lease. */
@@ -232,4 +239,9 @@ function decodeLease(id: bigint, row: Buffer): Lease {
 
 function assertSigned(id: bigint): void {
   assert(BigInt.asIntN(64, id) === id, 'a lease id is signed, as on the wire', id)
+}
+
+function keyCount({ keys }: LeaseEntry): number {
+  if (keys instanceof LeaseKeys) return keys.size
+  return keys === undefined ? 0 : 1
 }

@@ -46,7 +46,7 @@ function dumpIndex({ store, found }: Pick<TestStore, 'store' | 'found'>): unknow
   const slots: number[] = []
   index.collect({ from: '', to: undefined }, Number.POSITIVE_INFINITY, slots)
   const keys = slots.map((slot) => {
-    const records = Array.from({ length: (index.slots.historyOf(slot)?.length ?? 0) / 5 }, (_, i) => 5 * i)
+    const records = Array.from({ length: index.olderRecordsEnd(slot) / 5 }, (_, i) => 5 * i)
     const revisions = [...records, newestRecord].map((record) => [
       index.mainRevisionOf(slot, record),
       index.subRevisionOf(slot, record),

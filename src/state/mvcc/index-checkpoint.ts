@@ -23,8 +23,11 @@
  *
  * A key equal to the previous key continues that key's revisions. All numbers except leases and heads are varints.
  */
+
+import { recordNumbers } from './key-history.ts'
 import { type KeyIndex, newest, none } from './key-index.ts'
-import { commonPrefixLength, type LeafPart } from './key-tree.ts'
+import { commonPrefixLength } from './key-prefix.ts'
+import type { LeafPart } from './key-tree.ts'
 import { VarintReader, varintBytesMax, writeVarint } from './varint.ts'
 
 const beginTag = 1
@@ -34,7 +37,6 @@ const leavesTag = 4
 
 /** Revisions, or leaf keys, per block: about a millisecond of work. */
 const blockRevisions = 4096
-const revisionNumbers = 5
 const leaseBytes = 8
 const headBytes = 4
 
@@ -112,11 +114,11 @@ export function* writeIndex({
 
 /** The number of revisions that a slot's key had at `revision`, or 0 for a free slot. */
 function countRevisionsAt(index: KeyIndex, slot: number, revision: number): number {
-  if (index.slots.keyOf(slot) === '') return 0
+  if (index.mainRevisionOf(slot, newest) === 0) return 0
   const last = index.recordAt(slot, revision)
   if (last === none) return 0
-  const older = last === newest ? (index.slots.historyOf(slot)?.length ?? 0) : last
-  return older / revisionNumbers + 1
+  const older = last === newest ? index.olderRecordsEnd(slot) : last
+  return older / recordNumbers + 1
 }
 
 class BlockWriter {
@@ -162,17 +164,17 @@ class BlockWriter {
     const key = slots.keyOf(slot)
     const until = Math.min(count, from + blockRevisions - this.#written)
     this.#written += until - from
-    this.#reserve(key.length + (3 + (until - from) * revisionNumbers) * varintBytesMax + leaseBytes)
+    this.#reserve(key.length + (3 + (until - from) * recordNumbers) * varintBytesMax + leaseBytes)
     const shared = commonPrefixLength(this.#previousKey, key)
     this.#previousKey = key
     this.#number(shared)
     this.#number(key.length - shared)
     for (let i = shared; i < key.length; i++) this.#buffer[this.#at++] = key.charCodeAt(i)
     // The revision that was newest when the checkpoint started may have moved into the history.
-    const older = (slots.historyOf(slot)?.length ?? 0) / revisionNumbers
+    const older = this.#index.olderRecordsEnd(slot) / recordNumbers
     const lease = until > older ? slots.leaseOf(slot) : 0n
     this.#number((until - from) * 2 + (lease === 0n ? 0 : 1))
-    for (let i = from; i < until; i++) this.#revision(slot, i < older ? i * revisionNumbers : newest)
+    for (let i = from; i < until; i++) this.#revision(slot, i < older ? i * recordNumbers : newest)
     if (lease !== 0n) this.#at = this.#buffer.writeBigInt64LE(lease, this.#at)
     return until
   }

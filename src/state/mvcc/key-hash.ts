@@ -73,7 +73,7 @@ export class KeyHash {
     for (let probes = 0; probes < probesMax; probes++) {
       const slot = buckets[bucket] as number
       if (slot === empty) return -1
-      if (slot !== removed && buckets[bucket + 1] === hash && this.#slots.keyOf(slot) === key) return bucket
+      if (slot !== removed && buckets[bucket + 1] === hash && this.#slots.keys.compare(slot, key) === 0) return bucket
       bucket = (bucket + 2) & mask
     }
     return -1

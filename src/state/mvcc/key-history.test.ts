@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LongHistory } from './key-history.ts'
+import fc from 'fast-check'
+import { KeyHistories, recordNumbers } from './key-history.ts'
 import { compactStart, KeyIndex } from './key-index.ts'
 
-test('a long history leaves the heap, and still supports reads, undo and compaction', () => {
+test('a long history supports reads, undo and compaction', () => {
   const index = new KeyIndex()
   const slot = index.put('counter', 2, 0)
-  const heapBytesOfKey = index.footprint.heapBytes
   const last = 20_001
   for (let revision = 3; revision <= last + 1; revision++) index.putAt(slot, revision, 0)
   index.undo(slot)
-  assert.ok(index.slots.historyOf(slot) instanceof LongHistory)
-  assert.equal(index.footprint.heapBytes, heapBytesOfKey)
 
   for (const revision of [2, 4_100, 4_101, 12_345, 19_990, last]) {
     const dropped = { mains: [], subs: [], tombstones: [] }
@@ -23,4 +21,36 @@ test('a long history leaves the heap, and still supports reads, undo and compact
   const fresh = new KeyIndex()
   fresh.put('counter', 2, 0)
   assert.deepEqual(index.footprint, fresh.footprint)
+})
+
+test('histories match plain arrays while they grow, shrink and move', () => {
+  const slots = [0, 1, 2, 4095, 4096, 20_000]
+  const change = fc.tuple(fc.constantFrom('push', 'push', 'pop', 'dropFirst'), fc.constantFrom(...slots), fc.nat(150))
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 60, size: 'max' }), (changes) => {
+      const histories = new KeyHistories()
+      const model = new Map(slots.map((slot) => [slot, [] as number[]]))
+      let next = 2 ** 52
+      for (const [kind, slot, wanted] of changes) {
+        const numbers = model.get(slot) as number[]
+        const count = kind === 'push' ? wanted : Math.min(wanted, numbers.length / recordNumbers)
+        if (kind === 'dropFirst') histories.dropFirst(slot, numbers.splice(0, count * recordNumbers).length)
+        for (let i = 0; i < count && kind === 'pop'; i++) {
+          histories.pop(slot)
+          numbers.length -= recordNumbers
+        }
+        for (let i = 0; i < count && kind === 'push'; i++) {
+          const record = [next++, next++, next++, next++, next++] as const
+          histories.push(slot, ...record)
+          numbers.push(...record)
+        }
+        for (const [slot, want] of model) {
+          const got = Array.from({ length: histories.lengthOf(slot) }, (_, i) => histories.numberAt(slot, i))
+          assert.deepEqual(got, want)
+        }
+      }
+      for (const slot of slots) histories.dropFirst(slot, histories.lengthOf(slot))
+      assert.deepEqual([histories.heapBytes, histories.offHeapBytes], [0, 0])
+    }),
+  )
 })

@@ -1,69 +1,176 @@
 /**
- * The older revisions of one key, as a flat list of numbers (see `key-index.ts`).
+ * Stores the older revisions of each slot's key outside V8's heap, as a flat list of numbers (see `key-index.ts`).
  *
- * A short history is a plain array. V8 aborts the process when an array grows beyond about 112 million elements, and
- * copies the array each time it grows, so a long history moves into chunks outside the heap.
+ * A short history is a record in its page's arena, with a capacity that doubles as it grows. A long one has chunks of
+ * its own, so that neither growth nor compaction copies it.
  */
-export type History = number[] | LongHistory
+import { PageArena } from './page-arena.ts'
+import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 
-/** Five numbers per revision: 4,096 revisions. */
-const chunkNumbers = 20_480
+/** The numbers in one revision: main, sub, createRevision, version, rowBytes. */
+export const recordNumbers = 5
+const numberBytes = Float64Array.BYTES_PER_ELEMENT
 
-export class LongHistory {
-  #chunks: Float64Array[] = []
+/** The capacity of the largest history in an arena. */
+const shortNumbersMax = 64 * recordNumbers
+const chunkNumbers = 128 * recordNumbers
+/** The heap used by the objects of one chunk. */
+const chunkHeapBytes = 256
+/** Memory per byte of a short history, allowing for unused capacity and for holes in the arena. */
+const shortOverheadFactor = 1.6
+
+class LongHistory {
+  chunks: Float64Array[] = []
   /** Offset of the first number in the first chunk. */
   #start = 0
-  length = 0
 
-  at(index: number): number | undefined {
-    if (index >= this.length) return undefined
+  get(index: number): number {
     const position = this.#start + index
-    return this.#chunks[Math.floor(position / chunkNumbers)]?.[position % chunkNumbers]
+    return (this.chunks[Math.floor(position / chunkNumbers)] as Float64Array)[position % chunkNumbers] as number
   }
 
-  push(...numbers: number[]): void {
-    for (const value of numbers) {
-      const position = this.#start + this.length++
-      const at = Math.floor(position / chunkNumbers)
-      const chunk = this.#chunks[at] ?? new Float64Array(chunkNumbers)
-      this.#chunks[at] = chunk
-      chunk[position % chunkNumbers] = value
+  /** `index` must not be more than one past the last number. */
+  set(index: number, value: number): void {
+    const position = this.#start + index
+    const at = Math.floor(position / chunkNumbers)
+    if (at === this.chunks.length) this.chunks.push(new Float64Array(chunkNumbers))
+    ;(this.chunks[at] as Float64Array)[position % chunkNumbers] = value
+  }
+
+  dropFirst(count: number): void {
+    const position = this.#start + count
+    this.chunks = this.chunks.slice(Math.floor(position / chunkNumbers))
+    this.#start = position % chunkNumbers
+  }
+}
+
+class HistoryPage extends PageArena {
+  /** The length of each history, in numbers. */
+  readonly counts = new Uint32Array(pageSlots)
+  /** Allocated for the first long history. */
+  long: (LongHistory | undefined)[] | undefined = undefined
+}
+
+export class KeyHistories {
+  /** A page is allocated when one of its keys first gets a history. */
+  readonly #pages: (HistoryPage | undefined)[] = []
+  #shortNumbers = 0
+  #chunks = 0
+
+  /** Estimated memory of the histories. */
+  get heapBytes(): number {
+    return this.#chunks * chunkHeapBytes
+  }
+
+  get offHeapBytes(): number {
+    return numberBytes * (shortOverheadFactor * this.#shortNumbers + this.#chunks * chunkNumbers)
+  }
+
+  /** The count of numbers in a slot's history. */
+  lengthOf(slot: number): number {
+    const number = pageNumber(slot)
+    const page = number < this.#pages.length ? this.#pages[number] : undefined
+    return page === undefined ? 0 : (page.counts[pageOffset(slot)] as number)
+  }
+
+  /** `index` must be below `lengthOf(slot)`. */
+  numberAt(slot: number, index: number): number {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const long = page.long?.[at]
+    if (long !== undefined) return long.get(index)
+    return page.numbers[(page.starts[at] as number) / numberBytes + index] as number
+  }
+
+  /** Appends one revision. */
+  push(slot: number, main: number, sub: number, create: number, version: number, rowBytes: number): void {
+    while (this.#pages.length <= pageNumber(slot)) this.#pages.push(undefined)
+    this.#pages[pageNumber(slot)] ??= new HistoryPage()
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.counts[at] as number
+    const long = page.long?.[at] ?? (length === shortNumbersMax ? this.#makeLong(page, at) : undefined)
+    page.counts[at] = length + recordNumbers
+    if (long !== undefined) {
+      this.#chunks -= long.chunks.length
+      long.set(length, main)
+      long.set(length + 1, sub)
+      long.set(length + 2, create)
+      long.set(length + 3, version)
+      long.set(length + 4, rowBytes)
+      this.#chunks += long.chunks.length
+      return
     }
+    if (length * numberBytes === page.lengths[at]) page.resize(at, capacityBytesFor(length + recordNumbers))
+    const { numbers } = page
+    const end = (page.starts[at] as number) / numberBytes + length
+    numbers[end] = main
+    numbers[end + 1] = sub
+    numbers[end + 2] = create
+    numbers[end + 3] = version
+    numbers[end + 4] = rowBytes
+    this.#shortNumbers += recordNumbers
   }
 
-  pop(): number | undefined {
-    const last = this.at(this.length - 1)
-    this.length--
-    return last
+  /** Removes the newest revision. */
+  pop(slot: number): void {
+    this.#shrink(this.#page(slot), pageOffset(slot), this.lengthOf(slot) - recordNumbers)
   }
 
-  /** The numbers from `from` on. The result may share chunks with this history, which must not be used afterwards. */
-  slice(from: number): History {
-    const length = this.length - from
-    if (length < chunkNumbers / 2) return Array.from({ length }, (_, i) => this.at(from + i) as number)
-    const rest = new LongHistory()
-    const position = this.#start + from
-    rest.#chunks = this.#chunks.slice(Math.floor(position / chunkNumbers))
-    rest.#start = position % chunkNumbers
-    rest.length = length
-    return rest
+  /** Removes the first `count` numbers. */
+  dropFirst(slot: number, count: number): void {
+    if (count === 0) return
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.counts[at] as number
+    const long = page.long?.[at]
+    if (long === undefined) {
+      const start = (page.starts[at] as number) / numberBytes
+      page.numbers.copyWithin(start, start + count, start + length)
+    } else {
+      this.#chunks -= long.chunks.length
+      long.dropFirst(count)
+      this.#chunks += long.chunks.length
+    }
+    this.#shrink(page, at, length - count)
+  }
+
+  #page(slot: number): HistoryPage {
+    return this.#pages[pageNumber(slot)] as HistoryPage
+  }
+
+  /** Keeps the first `length` numbers. A long history that has become short returns to the arena. */
+  #shrink(page: HistoryPage, at: number, length: number): void {
+    const long = page.long?.[at]
+    if (long === undefined) {
+      this.#shortNumbers -= (page.counts[at] as number) - length
+      page.resize(at, capacityBytesFor(length))
+    } else if (page.long !== undefined && length <= shortNumbersMax / 2) {
+      page.long[at] = undefined
+      page.resize(at, capacityBytesFor(length))
+      const start = (page.starts[at] as number) / numberBytes
+      for (let i = 0; i < length; i++) page.numbers[start + i] = long.get(i)
+      this.#chunks -= long.chunks.length
+      this.#shortNumbers += length
+    }
+    page.counts[at] = length
+  }
+
+  #makeLong(page: HistoryPage, at: number): LongHistory {
+    const long = new LongHistory()
+    const start = (page.starts[at] as number) / numberBytes
+    for (let i = 0; i < shortNumbersMax; i++) long.set(i, page.numbers[start + i] as number)
+    page.resize(at, 0)
+    page.long ??= new Array<LongHistory | undefined>(pageSlots).fill(undefined)
+    page.long[at] = long
+    this.#shortNumbers -= shortNumbersMax
+    this.#chunks += long.chunks.length
+    return long
   }
 }
 
-/** The same numbers in a `LongHistory` if `history` is an array that has become too long; otherwise undefined. */
-export function toLongHistoryIfNeeded(history: History): LongHistory | undefined {
-  if (history.length < chunkNumbers || history instanceof LongHistory) return undefined
-  const long = new LongHistory()
-  for (const value of history) long.push(value)
-  return long
-}
-
-/** Estimated from V8's object layout. An array grows by half its length plus 16 elements. */
-export function historyHeapBytes(history: History | undefined): number {
-  if (history === undefined || history instanceof LongHistory) return 0
-  return history.length <= 5 ? 88 : 176 + 11 * history.length
-}
-
-export function historyOffHeapBytes(history: History | undefined): number {
-  return history instanceof LongHistory ? 8 * (history.length + chunkNumbers) : 0
+/** Rounds up to a number of revisions that is a power of two. */
+function capacityBytesFor(numbers: number): number {
+  if (numbers === 0) return 0
+  return (recordNumbers * numberBytes) << (32 - Math.clz32(numbers / recordNumbers - 1))
 }

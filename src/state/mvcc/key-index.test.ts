@@ -100,7 +100,9 @@ for (const seed of [1, 2, 3]) {
     const draw = draws(seed)
     const index = new KeyIndex()
     const naive = new Naive()
-    const keyAt = (i: number) => `${i % 3 === 0 ? 'deep/down/' : ''}${(i * 7919) % 5000}`
+    // Every 50th key is long enough to stay on the heap.
+    const keyAt = (i: number) =>
+      `${i % 3 === 0 ? 'deep/down/' : ''}${(i * 7919) % 5000}${i % 50 === 0 ? '\xff'.repeat(500 + (i % 17)) : ''}`
     let compacted = 0
     for (let main = 1; main <= 12_000; main++) {
       const key = keyAt(draw(main < 6000 ? 5000 : 2500))
@@ -137,20 +139,12 @@ for (const seed of [1, 2, 3]) {
   })
 }
 
-test("compaction copies a key's history in linear time, however many slices it takes", () => {
-  const copied = (revisions: number): number => {
-    const index = new KeyIndex()
-    for (let main = 2; main < revisions + 2; main++) index.put('a key that changes often', main, 0)
-    const setHistory = index.slots.setHistory.bind(index.slots)
-    let numbers = 0
-    index.slots.setHistory = (slot, history) => {
-      numbers += history?.length ?? 0
-      setHistory(slot, history)
-    }
-    assert.equal(compactAll(index, revisions / 2), revisions / 2 - 2)
-    return numbers
-  }
-  assert.equal(Math.round(copied(20_000) / copied(2_000)), 10)
+test("compaction moves a key's history once, however many slices it takes", (t) => {
+  const index = new KeyIndex()
+  for (let main = 2; main < 2_002; main++) index.put('a key that changes often', main, 0)
+  const dropFirst = t.mock.method(index.slots.histories, 'dropFirst')
+  assert.equal(compactAll(index, 1_000), 998)
+  assert.equal(dropFirst.mock.callCount(), 1)
 })
 
 test('keys inserted in order fill their leaves and can all be found', () => {
@@ -197,7 +191,7 @@ test('keys chosen to collide are found, including those that overflow the table'
 
 test('slots are sorted by key, including keys that differ only at the end', () => {
   const draw = draws(4)
-  const alphabet = ['\0', 'a', 'b', '\xff', 'a long piece that many share/']
+  const alphabet = ['\0', 'a', 'b', '\xff', 'a long piece that many share/'.repeat(6)]
   for (const count of [0, 1, 13, 200, 5000]) {
     const keys = new Set<string>(Array.from({ length: Math.min(count, 60) }, (_, i) => `x${'\0'.repeat(i)}`))
     while (keys.size < count) keys.add(Array.from({ length: draw(12) + 1 }, () => alphabet[draw(5)]).join(''))

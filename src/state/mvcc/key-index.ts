@@ -3,21 +3,23 @@
  * that clients see, and `sub` numbers the changes within it.
  *
  * etcd keeps generations (create, versions, tombstone) for each key. Here, a key's newest revision is stored in the
- * columns of its slot, and older revisions in one flat array, oldest first, with five numbers per revision:
+ * columns of its slot, and older revisions in one flat list, oldest first, with five numbers per revision:
  *
  *   main, sub, createRevision, version, rowBytes        version 0: a tombstone
  *
  * Each record is therefore self-contained, even after compaction has removed the start of its generation. Most keys
- * have one revision and no array. Within a main revision the highest sub revision wins, so a transaction is visible
+ * have one revision and no history. Within a main revision the highest sub revision wins, so a transaction is visible
  * either completely or not at all.
  *
  *   put 2, put 5, delete 7, put 9   ->   history [2,0,2,1,60, 5,0,2,2,61, 7,0,0,0,24]   columns main 9, create 9, version 1
  */
-import { assert, defined, verify } from '../../base/assert.ts'
+import { assert, verify } from '../../base/assert.ts'
 import { KeyHash } from './key-hash.ts'
-import { KeySlots, pageOffset, readColumn } from './key-slots.ts'
+import { recordNumbers } from './key-history.ts'
+import { KeySlots } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
+import { pageOffset } from './slot-page.ts'
 
 /**
  * A record is a number that locates one revision of a key: `newest` (in the columns), `none`, or an offset into the
@@ -25,8 +27,6 @@ import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
  */
 export const newest = -1
 export const none = -2
-
-const recordNumbers = 5
 
 /** Inserting one key costs about as much as sorting this many. */
 const sortedKeysPerInsert = 4
@@ -36,7 +36,7 @@ export interface CompactionCursor {
   readonly key: string
   /**
    * How many of this key's revisions are already dropped. They stay in the history until the key is finished, so the
-   * array is copied only once.
+   * remaining ones move only once.
    */
   readonly dropped: number
 }
@@ -63,7 +63,7 @@ export class KeyIndex {
   }
 
   /** Estimated memory of the index. */
-  get footprint(): Readonly<KeySlots['footprint']> {
+  get footprint(): KeySlots['footprint'] {
     return this.slots.footprint
   }
 
@@ -83,7 +83,7 @@ export class KeyIndex {
   }
 
   isLive(slot: number): boolean {
-    return readColumn(this.slots.page(slot).versions, pageOffset(slot)) > 0
+    return this.slots.isLive(slot)
   }
 
   /**
@@ -115,7 +115,7 @@ export class KeyIndex {
     page.mains[at] = main
     page.rowBytes[at] = 0
     this.slots.setSub(slot, sub)
-    const version = readColumn(page.versions, at)
+    const version = page.versions[at] as number
     page.versions[at] = version + 1
     if (version > 0) return
     page.creates[at] = main
@@ -144,19 +144,20 @@ export class KeyIndex {
   undo(slot: number): void {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
-    const wasLive = readColumn(page.versions, at) > 0
-    const history = this.slots.historyOf(slot)
-    this.#rowBytes -= readColumn(page.rowBytes, at)
-    if (history === undefined) {
+    const wasLive = this.isLive(slot)
+    const record = this.olderRecordsEnd(slot) - recordNumbers
+    this.#rowBytes -= page.rowBytes[at] as number
+    if (record < 0) {
       this.#remove(slot)
       return
     }
-    page.rowBytes[at] = this.slots.popHistory(slot)
-    const version = this.slots.popHistory(slot)
+    const version = this.versionOf(slot, record)
+    page.mains[at] = this.mainRevisionOf(slot, record)
+    this.slots.setSub(slot, this.subRevisionOf(slot, record))
+    page.creates[at] = this.createRevisionOf(slot, record)
     page.versions[at] = version
-    page.creates[at] = this.slots.popHistory(slot)
-    this.slots.setSub(slot, this.slots.popHistory(slot))
-    page.mains[at] = this.slots.popHistory(slot)
+    page.rowBytes[at] = this.rowBytesOf(slot, record)
+    this.slots.histories.pop(slot)
     if (wasLive !== version > 0) this.#adjustLive(slot, version > 0 ? 1 : -1)
   }
 
@@ -172,20 +173,24 @@ export class KeyIndex {
   /** Like `visibleRecordAt`, but also returns tombstones. */
   recordAt(slot: number, at: number): number {
     if (this.mainRevisionOf(slot, newest) <= at) return newest
-    const history = this.slots.historyOf(slot)
-    if (history === undefined) return none
+    const { histories } = this.slots
     let low = 0
-    let high = history.length / recordNumbers
+    let high = histories.lengthOf(slot) / recordNumbers
     while (low < high) {
       const middle = (low + high) >>> 1
-      if ((history.at(middle * recordNumbers) as number) <= at) low = middle + 1
+      if (histories.numberAt(slot, middle * recordNumbers) <= at) low = middle + 1
       else high = middle
     }
     return low === 0 ? none : (low - 1) * recordNumbers
   }
 
+  /** The offset after the last record in a key's history, or 0 if the key has only its newest revision. */
+  olderRecordsEnd(slot: number): number {
+    return this.slots.histories.lengthOf(slot)
+  }
+
   mainRevisionOf(slot: number, record: number): number {
-    if (record === newest) return readColumn(this.slots.page(slot).mains, pageOffset(slot))
+    if (record === newest) return this.slots.page(slot).mains[pageOffset(slot)] as number
     return this.#historyNumber(slot, record)
   }
 
@@ -195,17 +200,17 @@ export class KeyIndex {
   }
 
   createRevisionOf(slot: number, record: number): number {
-    if (record === newest) return readColumn(this.slots.page(slot).creates, pageOffset(slot))
+    if (record === newest) return this.slots.page(slot).creates[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 2)
   }
 
   versionOf(slot: number, record: number): number {
-    if (record === newest) return readColumn(this.slots.page(slot).versions, pageOffset(slot))
+    if (record === newest) return this.slots.page(slot).versions[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 3)
   }
 
   rowBytesOf(slot: number, record: number): number {
-    if (record === newest) return readColumn(this.slots.page(slot).rowBytes, pageOffset(slot))
+    if (record === newest) return this.slots.page(slot).rowBytes[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 4)
   }
 
@@ -251,11 +256,10 @@ export class KeyIndex {
     const batch: number[] = []
     const next = this.#tree.collect({ from: from.key, to: undefined }, keysMax, batch)
     for (const slot of batch) {
-      const key = this.slots.keyOf(slot)
-      const before = key === from.key ? from.dropped : 0
+      const before = from.dropped > 0 && this.slots.keys.compare(slot, from.key) === 0 ? from.dropped : 0
       const budget = rowsMax - dropped.mains.length
       const after = budget <= 0 ? before : this.#compactKey(slot, { revision, before, budget, dropped })
-      if (after !== undefined) return { key, dropped: after }
+      if (after !== undefined) return { key: this.slots.keyOf(slot), dropped: after }
     }
     if (next !== undefined) return { key: next, dropped: 0 }
     verify(() => this.assertConsistent())
@@ -370,7 +374,7 @@ export class KeyIndex {
   #pushHistory(slot: number, main: number, sub: number): void {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
-    const oldMain = readColumn(page.mains, at)
+    const oldMain = page.mains[at] as number
     const oldSub = this.slots.subRevisionOf(slot)
     assert(
       main > oldMain || (main === oldMain && sub > oldSub),
@@ -378,10 +382,10 @@ export class KeyIndex {
       main,
       oldMain,
     )
-    const create = readColumn(page.creates, at)
-    const version = readColumn(page.versions, at)
-    const bytes = readColumn(page.rowBytes, at)
-    this.slots.pushHistory(slot, oldMain, oldSub, create, version, bytes)
+    const create = page.creates[at] as number
+    const version = page.versions[at] as number
+    const bytes = page.rowBytes[at] as number
+    this.slots.histories.push(slot, oldMain, oldSub, create, version, bytes)
   }
 
   #adjustLive(slot: number, change: 1 | -1): void {
@@ -390,7 +394,8 @@ export class KeyIndex {
   }
 
   #historyNumber(slot: number, at: number): number {
-    return defined(this.slots.historyOf(slot)?.at(at), 'a record is in the history', at)
+    assert(at >= 0 && at < this.olderRecordsEnd(slot), 'a record is in the history', at)
+    return this.slots.histories.numberAt(slot, at)
   }
 
   /**
@@ -403,21 +408,15 @@ export class KeyIndex {
   ): number | undefined {
     const record = this.recordAt(slot, revision)
     if (record === none) return undefined
-    const older = record === newest ? (this.slots.historyOf(slot)?.length ?? 0) : record
+    const older = record === newest ? this.olderRecordsEnd(slot) : record
     const end = Math.min(older, (before + budget) * recordNumbers)
     for (let at = before * recordNumbers; at < end; at += recordNumbers) this.#drop(slot, at, dropped)
     if (end < older) return before + budget
     const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainRevisionOf(slot, record) < revision
     if (isOldTombstone) this.#drop(slot, record, dropped)
     if (isOldTombstone && record === newest) this.#remove(slot)
-    else this.#truncateHistory(slot, isOldTombstone ? record + recordNumbers : older)
+    else this.slots.histories.dropFirst(slot, isOldTombstone ? record + recordNumbers : older)
     return undefined
-  }
-
-  #truncateHistory(slot: number, end: number): void {
-    const history = this.slots.historyOf(slot)
-    if (history === undefined || end === 0) return
-    this.slots.setHistory(slot, end === history.length ? undefined : history.slice(end))
   }
 
   #drop(slot: number, record: number, dropped: DroppedRows): void {

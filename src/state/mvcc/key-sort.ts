@@ -7,7 +7,6 @@
  * strings and looking up their slots.
  */
 import type { KeySlots } from './key-slots.ts'
-import { commonPrefixLength, packKeyHead } from './key-tree.ts'
 
 /** Runs up to this length use insertion sort. */
 const shortRun = 12
@@ -28,7 +27,7 @@ export function sortSlots(table: KeySlots, count: number): Int32Array {
   const words = new Uint32Array(pairs.buffer)
   for (let slot = 0; slot < count; slot++) words[2 * slot + 1 - upper] = slot
   const slotAt = (i: number): number => words[2 * i + 1 - upper] as number
-  const keyAt = (i: number): string => table.keyOf(slotAt(i))
+  const { keys } = table
 
   // Use an explicit stack, because crafted keys could overflow the call stack.
   const runs: Run[] = [{ start: 0, end: count, skip: 0 }]
@@ -38,10 +37,11 @@ export function sortSlots(table: KeySlots, count: number): Int32Array {
       insertionSort(words, table, start, end)
       continue
     }
-    const first = keyAt(start)
+    const first = keys.keyOf(slotAt(start))
     let skip = first.length
-    for (let i = start + 1; i < end && skip > run.skip; i++) skip = commonPrefixLength(first, keyAt(i), run.skip, skip)
-    for (let i = start; i < end; i++) words[2 * i + upper] = packKeyHead(keyAt(i), skip)
+    for (let i = start + 1; i < end && skip > run.skip; i++)
+      skip = keys.commonPrefixLength(slotAt(i), first, run.skip, skip)
+    for (let i = start; i < end; i++) words[2 * i + upper] = keys.headOf(slotAt(i), skip)
     pairs.subarray(start, end).sort()
     if (words[2 * start + upper] === words[2 * (end - 1) + upper]) {
       // All heads can be equal only if one key ends where another continues with zero bytes. Compare the strings
@@ -69,7 +69,7 @@ function insertionSort(words: Uint32Array, table: KeySlots, start: number, end: 
     const slot = words[2 * i + low] as number
     const key = table.keyOf(slot)
     let at = i
-    for (; at > start && table.keyOf(words[2 * (at - 1) + low] as number) > key; at--) {
+    for (; at > start && table.keys.compare(words[2 * (at - 1) + low] as number, key) > 0; at--) {
       words[2 * at + low] = words[2 * (at - 1) + low] as number
     }
     words[2 * at + low] = slot

@@ -5,13 +5,14 @@
  * million keys need about 45,000 leaves, and inserting a leaf is one `memmove` every few hundred inserts. Each leaf
  * counts its live keys, because Range must return `count` for the whole range even when it returns only ten keys.
  *
- * A binary search in a leaf would read nine strings scattered across memory. All keys in a leaf lie between its first
+ * A binary search in a leaf would read nine keys scattered across memory. All keys in a leaf lie between its first
  * key and that of the next leaf, so they share the common prefix of those two. The leaf therefore stores each key's
- * next four characters as a number (its head) and compares strings only when heads are equal. With a million keys in
+ * next four characters as a number (its head) and compares whole keys only when heads are equal. With a million keys in
  * random order on Node 20, an insert takes 2.6 us instead of 4.7.
  */
 import { assert, defined } from '../../base/assert.ts'
-import { type KeySlots, pageOffset, readColumn } from './key-slots.ts'
+import { commonPrefixLength, packKeyHead } from './key-prefix.ts'
+import type { KeySlots } from './key-slots.ts'
 
 const leafSlots = 512
 
@@ -100,7 +101,8 @@ export class KeyTree {
     const at = this.#findLeaf(key)
     const leaf = this.#leaf(at)
     const position = this.#lowerBound(leaf, key)
-    assert(position < leaf.size && this.#table.keyOf(leaf.at(position)) === key, 'a removed key is in the tree', key)
+    const isPresent = position < leaf.size && this.#table.keys.compare(leaf.at(position), key) === 0
+    assert(isPresent, 'a removed key is in the tree', key)
     leaf.slots.copyWithin(position, position + 1, leaf.size)
     leaf.heads.copyWithin(position, position + 1, leaf.size)
     leaf.size--
@@ -178,7 +180,7 @@ export class KeyTree {
       const end = this.#endIn(at, span.to)
       if (withDeleted) count += Math.max(0, end - position)
       else if (position === 0 && end === leaf.size) count += leaf.live
-      else for (; position < end; position++) if (this.#isLive(leaf.at(position))) count++
+      else for (; position < end; position++) if (this.#table.isLive(leaf.at(position))) count++
       if (end < leaf.size) break
       if (span.to !== undefined && at + 1 < this.#leaves.length && this.#first(at + 1) >= span.to) break
     }
@@ -244,13 +246,9 @@ export class KeyTree {
     this.#size = inOrder.length
   }
 
-  #isLive(slot: number): boolean {
-    return readColumn(this.#table.page(slot).versions, pageOffset(slot)) > 0
-  }
-
   #recount(leaf: Leaf): void {
     leaf.live = 0
-    for (let i = 0; i < leaf.size; i++) if (this.#isLive(leaf.at(i))) leaf.live++
+    for (let i = 0; i < leaf.size; i++) if (this.#table.isLive(leaf.at(i))) leaf.live++
   }
 
   #leaf(at: number): Leaf {
@@ -281,7 +279,8 @@ export class KeyTree {
     while (low < high) {
       const middle = (low + high) >>> 1
       const middleHead = leaf.heads[middle] as number
-      const below = middleHead === head ? this.#table.keyOf(leaf.at(middle)) < key : middleHead < head
+      const below =
+        middleHead === head ? this.#table.keys.compare(leaf.at(middle), key, leaf.skip) < 0 : middleHead < head
       if (below) low = middle + 1
       else high = middle
     }
@@ -292,7 +291,7 @@ export class KeyTree {
   #recomputeHeads(at: number): void {
     const leaf = this.#leaf(at)
     leaf.skip = this.#sharedPrefixLength(at)
-    for (let i = 0; i < leaf.size; i++) leaf.heads[i] = packKeyHead(this.#table.keyOf(leaf.at(i)), leaf.skip)
+    for (let i = 0; i < leaf.size; i++) leaf.heads[i] = this.#table.keys.headOf(leaf.at(i), leaf.skip)
   }
 
   #sharedPrefixLength(at: number): number {
@@ -306,29 +305,4 @@ export class KeyTree {
     if (at + 1 < this.#leaves.length && this.#first(at + 1) <= to) return leaf.size
     return to <= this.#first(at) ? 0 : this.#lowerBound(leaf, to)
   }
-}
-
-/** Packs four characters starting at `skip` into a number. Short keys are padded with zeros, which sort first. */
-export function packKeyHead(key: string, skip: number): number {
-  const length = key.length - skip
-  if (length >= 4) {
-    return (
-      ((key.charCodeAt(skip) << 24) |
-        (key.charCodeAt(skip + 1) << 16) |
-        (key.charCodeAt(skip + 2) << 8) |
-        key.charCodeAt(skip + 3)) >>>
-      0
-    )
-  }
-  let head = 0
-  for (let i = 0; i < 4; i++) head = (head << 8) | (i < length ? key.charCodeAt(skip + i) : 0)
-  return head >>> 0
-}
-
-/** The length of the common prefix of two keys, up to `maxLength`. The first `from` characters are known to match. */
-export function commonPrefixLength(a: string, b: string, from = 0, maxLength = a.length): number {
-  const length = Math.min(maxLength, b.length)
-  let i = from
-  while (i < length && a.charCodeAt(i) === b.charCodeAt(i)) i++
-  return i
 }

@@ -48,10 +48,9 @@ class FoundKey implements KeyValue {
     if (this.filled) return undefined
     const index = state.index
     const slot = this.slot
+    // The slot may belong to another key by now, but then it has another revision.
     const isNewest =
-      index.slots.keyOf(slot) === this.key &&
-      index.mainRevisionOf(slot, newest) === this.modRevision &&
-      index.subRevisionOf(slot, newest) === this.sub
+      index.mainRevisionOf(slot, newest) === this.modRevision && index.subRevisionOf(slot, newest) === this.sub
     const cached = isNewest ? state.cache.get(slot) : undefined
     if (cached !== undefined) {
       state.stats.cacheHits++

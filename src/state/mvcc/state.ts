@@ -3,7 +3,7 @@ import { defined } from '../../base/assert.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type KeyIndex, newest } from './key-index.ts'
-import { emptyValue, type KeyValue } from './key-value.ts'
+import type { KeyValue } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { RevisionPins } from './revision-pins.ts'
 import { decodeRow } from './row.ts'
@@ -100,7 +100,6 @@ export class StoreState {
     log: RowLog
     leases: LeaseAttachments
     valueCacheBytes: number
-    cachedValuesMax?: number
     yieldToLoop: () => Promise<void>
     steps?: StepSizes | undefined
   }) {
@@ -110,7 +109,7 @@ export class StoreState {
     this.leases = options.leases
     this.yieldToLoop = options.yieldToLoop
     this.steps = options.steps ?? defaultStepSizes
-    this.cache = new ValueCache(this.index.slots, options.valueCacheBytes, options.cachedValuesMax)
+    this.cache = new ValueCache(options.valueCacheBytes)
   }
 
   /** Attaches all live keys to their leases. Call it once, after a restore. */
@@ -189,6 +188,6 @@ export class StoreState {
     if (slot < 0 || !this.index.isLive(slot)) return
     if (this.index.mainRevisionOf(slot, newest) !== ref.main || this.index.subRevisionOf(slot, newest) !== ref.sub)
       return
-    this.cache.set(slot, kv.value.length === 0 ? emptyValue : kv.value)
+    this.cache.set(slot, kv.value)
   }
 }

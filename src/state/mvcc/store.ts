@@ -53,7 +53,6 @@ export interface StoreOptions {
   readonly counts: RowCounter
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
-  readonly cachedValuesMax?: number
   /** Yields to the event loop. Called between steps of long-running work. */
   readonly yieldToLoop: () => Promise<void>
   /** Defaults to `defaultStepSizes`. */

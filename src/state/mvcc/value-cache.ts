@@ -1,108 +1,239 @@
 /**
- * A size-bounded cache of current values, with CLOCK eviction.
+ * A size-bounded cache of current values, stored outside V8's heap.
  *
- * Each value is stored in its key's slot, and slots with a value form a queue. When the cache is over its limit, the
- * slot at the front loses its value unless it was read since the last pass. An unflushed value may be evicted too,
- * because it can still be read from its buffered row. Each insert does a small amount of eviction work, so no put pays
- * for a long eviction.
+ * Values are appended to segments, and each slot records where its value is. A segment is never overwritten, so a view
+ * that `get` returned stays valid: the garbage collector frees a dropped segment once its last view is gone.
+ *
+ *   record: | slot u32 | length * 2 + 1 if recently read, u32 | value | padding to 8 bytes |
+ *
+ * When the cache is full, the oldest segment is dropped, except for values that were read since they were stored
+ * (CLOCK eviction). An unflushed value may be evicted too, because it can still be read from its buffered row.
+ *
+ * Replacing a value leaves a hole. So that a small store with many updates does not fill the cache with holes, the
+ * remaining values of mostly empty segments are moved once the holes exceed a quarter of the cache's size.
  */
-import { type KeySlots, pageOffset, queuedFlag, readColumn, usedFlag } from './key-slots.ts'
+import { emptyValue } from './key-value.ts'
+import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 
-/** The approximate overhead per cached Buffer. */
-const valueOverheadBytes = 160
+const headerBytes = 8
+const alignmentBytes = 8
+const readFlag = 1
+const segmentBytesMax = 128 << 10
+/** A record larger than this fraction of a segment gets a segment of its own. */
+const sharedFraction = 1 / 8
+/** This many bytes of holes are always tolerated. Most segments then empty by themselves, and nothing is moved. */
+const toleratedHoleBytes = 4 << 20
 
-/** Slots inspected per insert. Evicting two per insert would be enough, but some slots are skipped. */
-const stepsPerValue = 8
+class Segment {
+  readonly id: number
+  readonly bytes: Buffer
+  readonly words: Uint32Array
+  end = 0
+  /** The size of the records that are still current. */
+  liveBytes = 0
 
-export class ValueCache {
-  readonly #slots: KeySlots
-  readonly #limitBytes: number
-  readonly #countMax: number
-  /** The number of cached values. */
-  count = 0
-  #queue: number[] = []
-  #head = 0
-  #bytes = 0
-
-  /** @param countMax bounds heap usage, since every value is a Buffer object however small it is */
-  constructor(slots: KeySlots, limitBytes: number, countMax = Number.POSITIVE_INFINITY) {
-    this.#countMax = countMax
-    this.#slots = slots
-    this.#limitBytes = limitBytes
+  constructor(id: number, bytes: number) {
+    this.id = id
+    this.bytes = Buffer.allocUnsafeSlow(bytes)
+    this.words = new Uint32Array(this.bytes.buffer)
   }
 
-  /** Cached bytes, including overhead. */
+  valueAt(offset: number): Buffer {
+    const length = (this.words[offset / 4 + 1] as number) >>> 1
+    return length === 0 ? emptyValue : this.bytes.subarray(offset + headerBytes, offset + headerBytes + length)
+  }
+}
+
+class LocationPage {
+  /** 0 if the slot's value is not cached. */
+  readonly segmentIds = new Uint32Array(pageSlots)
+  /** In units of `alignmentBytes`. */
+  readonly offsets = new Uint16Array(pageSlots)
+}
+
+export class ValueCache {
+  readonly #limitBytes: number
+  readonly #segmentBytes: number
+  readonly #pages: (LocationPage | undefined)[] = []
+  /** Indexed by id. Id 0 is not used. */
+  readonly #segments: (Segment | undefined)[] = [undefined]
+  readonly #freeIds: number[] = []
+  /** The segment that receives small values. */
+  #open: Segment | undefined = undefined
+  /** All other segments, oldest first. */
+  readonly #closed = new Set<Segment>()
+  /** The closed segments that are more than half holes. */
+  readonly #sparse = new Set<Segment>()
+  #bytes = 0
+  #liveBytes = 0
+
+  constructor(limitBytes: number) {
+    this.#limitBytes = limitBytes
+    this.#segmentBytes = Math.min(segmentBytesMax, align(limitBytes / 8))
+  }
+
+  /** The memory of all segments, including holes. */
   get bytes(): number {
     return this.#bytes
   }
 
+  /** True if a value of this size can be added without evicting another. */
+  hasRoomFor(valueBytes: number): boolean {
+    return this.#bytes + Math.max(recordBytes(valueBytes), this.#segmentBytes) <= this.#limitBytes
+  }
+
+  /** Returns a view of the slot's value, which must not be modified, and marks the value as recently read. */
   get(slot: number): Buffer | undefined {
-    const page = this.#slots.page(slot)
-    const at = pageOffset(slot)
-    const value = page.values[at]
-    if (value !== undefined) page.flags[at] = readColumn(page.flags, at) | usedFlag
-    return value
+    const segment = this.#segmentOf(slot)
+    if (segment === undefined) return undefined
+    const offset = this.#offsetOf(slot)
+    segment.words[offset / 4 + 1] = (segment.words[offset / 4 + 1] as number) | readFlag
+    return segment.valueAt(offset)
   }
 
-  /** Like `get`, but does not mark the value as recently used. */
+  /** Like `get`, but does not mark the value. */
   peek(slot: number): Buffer | undefined {
-    return this.#slots.page(slot).values[pageOffset(slot)]
+    return this.#segmentOf(slot)?.valueAt(this.#offsetOf(slot))
   }
 
-  /** Caches a key's newest value. */
+  /** Caches a copy of a key's newest value. */
   set(slot: number, value: Buffer): void {
-    const page = this.#slots.page(slot)
-    const at = pageOffset(slot)
-    const before = page.values[at]
-    if (before === undefined) this.count++
-    else this.#bytes -= before.length + valueOverheadBytes
-    page.values[at] = value
-    this.#bytes += value.length + valueOverheadBytes
-    const flags = readColumn(page.flags, at)
-    if ((flags & queuedFlag) === 0) {
-      page.flags[at] = flags | queuedFlag
-      this.#queue.push(slot)
+    this.delete(slot)
+    if (recordBytes(value.length) > this.#limitBytes) return
+    this.#append(slot, value)
+    // One segment per call is enough, because it frees more than a replaced value can leave as a hole.
+    if (this.#sparse.size > 0 && this.#bytes - this.#liveBytes > toleratedHoleBytes + this.#bytes / 4) {
+      const [segment] = this.#sparse
+      this.#drop(segment as Segment, 'all')
     }
-    if (this.#isOverLimit) this.#evict()
+    while (this.#bytes > this.#limitBytes) this.#evictOldest()
   }
 
-  /** Evicts a slot's value. Must be called before the value is cleared in any other way. */
+  /** Removes a slot's value. Must be called before the slot is released. */
   delete(slot: number): void {
-    const page = this.#slots.page(slot)
-    const at = pageOffset(slot)
-    const value = page.values[at]
-    if (value === undefined) return
-    this.#bytes -= value.length + valueOverheadBytes
-    this.count--
-    page.values[at] = undefined
+    const segment = this.#segmentOf(slot)
+    if (segment === undefined) return
+    this.#unlink(slot, segment)
+    if (segment !== this.#open) this.#classify(segment)
   }
 
-  get #isOverLimit(): boolean {
-    return this.#bytes > this.#limitBytes || this.count > this.#countMax
+  #segmentOf(slot: number): Segment | undefined {
+    const number = pageNumber(slot)
+    const page = number < this.#pages.length ? this.#pages[number] : undefined
+    return page === undefined ? undefined : this.#segments[page.segmentIds[pageOffset(slot)] as number]
   }
 
-  #evict(): void {
-    for (let steps = 0; steps < stepsPerValue && this.#isOverLimit; steps++) {
-      const slot = this.#queue[this.#head]
-      if (slot === undefined) return
-      this.#head++
-      const page = this.#slots.page(slot)
-      const at = pageOffset(slot)
-      const flags = readColumn(page.flags, at)
-      const value = page.values[at]
-      if (value !== undefined && (flags & usedFlag) !== 0) {
-        page.flags[at] = flags & ~usedFlag
-        this.#queue.push(slot)
-        continue
-      }
-      page.flags[at] = 0
-      if (value === undefined) continue
-      page.values[at] = undefined
-      this.count--
-      this.#bytes -= value.length + valueOverheadBytes
+  #offsetOf(slot: number): number {
+    return (this.#page(slot).offsets[pageOffset(slot)] as number) * alignmentBytes
+  }
+
+  #page(slot: number): LocationPage {
+    return this.#pages[pageNumber(slot)] as LocationPage
+  }
+
+  #append(slot: number, value: Buffer): void {
+    const bytes = recordBytes(value.length)
+    const segment = this.#segmentWithRoomFor(bytes)
+    const offset = segment.end
+    segment.words[offset / 4] = slot
+    segment.words[offset / 4 + 1] = value.length * 2
+    segment.bytes.set(value, offset + headerBytes)
+    segment.end += bytes
+    segment.liveBytes += bytes
+    this.#liveBytes += bytes
+    while (this.#pages.length <= pageNumber(slot)) this.#pages.push(undefined)
+    this.#pages[pageNumber(slot)] ??= new LocationPage()
+    const page = this.#page(slot)
+    page.segmentIds[pageOffset(slot)] = segment.id
+    page.offsets[pageOffset(slot)] = offset / alignmentBytes
+  }
+
+  #unlink(slot: number, segment: Segment): void {
+    const bytes = recordBytes((segment.words[this.#offsetOf(slot) / 4 + 1] as number) >>> 1)
+    segment.liveBytes -= bytes
+    this.#liveBytes -= bytes
+    this.#page(slot).segmentIds[pageOffset(slot)] = 0
+  }
+
+  #segmentWithRoomFor(bytes: number): Segment {
+    if (bytes > this.#segmentBytes * sharedFraction) {
+      const own = this.#allocate(bytes)
+      this.#closed.add(own)
+      return own
     }
-    if (this.#head < 4096 || this.#head * 2 < this.#queue.length) return
-    this.#queue = this.#queue.slice(this.#head)
-    this.#head = 0
+    if (this.#open !== undefined && this.#open.end + bytes <= this.#segmentBytes) return this.#open
+    this.#closeOpenSegment()
+    this.#open = this.#allocate(this.#segmentBytes)
+    return this.#open
   }
+
+  #closeOpenSegment(): void {
+    const segment = this.#open
+    if (segment === undefined) return
+    this.#open = undefined
+    this.#closed.add(segment)
+    this.#classify(segment)
+  }
+
+  #classify(closed: Segment): void {
+    if (closed.liveBytes === 0) this.#free(closed)
+    else if (2 * closed.liveBytes < closed.bytes.length) this.#sparse.add(closed)
+  }
+
+  #allocate(bytes: number): Segment {
+    const segment = new Segment(this.#freeIds.pop() ?? this.#segments.length, bytes)
+    this.#segments[segment.id] = segment
+    this.#bytes += bytes
+    return segment
+  }
+
+  #free(segment: Segment): void {
+    this.#closed.delete(segment)
+    this.#sparse.delete(segment)
+    this.#segments[segment.id] = undefined
+    this.#freeIds.push(segment.id)
+    this.#bytes -= segment.bytes.length
+  }
+
+  #evictOldest(): void {
+    const [oldest] = this.#closed
+    if (oldest === undefined) this.#closeOpenSegment()
+    else if (recordBytes(oldest.valueAt(0).length) === oldest.bytes.length && isMarked(oldest, 0)) {
+      // A value with a segment of its own gets its second chance without a copy.
+      oldest.words[1] = (oldest.words[1] as number) & ~readFlag
+      this.#closed.delete(oldest)
+      this.#closed.add(oldest)
+    } else this.#drop(oldest, 'recentlyRead')
+  }
+
+  /** Frees a closed segment, and moves the values to keep into the open one. */
+  #drop(segment: Segment, keep: 'all' | 'recentlyRead'): void {
+    // Without this limit, one put could move the whole cache after a range has read every value.
+    let budgetBytes = segment.bytes.length / 2
+    for (let offset = 0; segment.liveBytes > 0; ) {
+      const slot = segment.words[offset / 4] as number
+      const bytes = recordBytes((segment.words[offset / 4 + 1] as number) >>> 1)
+      if (this.#segmentOf(slot) === segment && this.#offsetOf(slot) === offset) {
+        this.#unlink(slot, segment)
+        if (bytes <= budgetBytes && (keep === 'all' || isMarked(segment, offset))) {
+          budgetBytes -= bytes
+          this.#append(slot, segment.valueAt(offset))
+        }
+      }
+      offset += bytes
+    }
+    this.#free(segment)
+  }
+}
+
+function isMarked(segment: Segment, offset: number): boolean {
+  return ((segment.words[offset / 4 + 1] as number) & readFlag) !== 0
+}
+
+function recordBytes(valueBytes: number): number {
+  return align(headerBytes + valueBytes)
+}
+
+function align(bytes: number): number {
+  return alignmentBytes * Math.ceil(bytes / alignmentBytes)
 }

@@ -72,7 +72,7 @@ export class Writer {
   /**
    * Puts a key. The caller must have checked that the lease exists.
    * @param slot the key's slot, or -1
-   * @param value retained without copying
+   * @param value passed to watchers without copying
    * @param loaded may hold the previous value, for watchers
    */
   put(slot: number, key: string, value: Buffer, lease: bigint, loaded: LoadedRows): void {

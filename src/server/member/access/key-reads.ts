@@ -5,7 +5,7 @@ import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { Call, KeysPort } from '../member-port.ts'
-import { type CountKeys, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
+import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import type { Access } from './access.ts'
@@ -56,7 +56,7 @@ export class KeyReads implements KeysPort {
   }
 
   /** @throws RequestError if the request needs more memory than is available */
-  #checkMemory<Request>(request: Request, heapBytes: (request: Request, count: CountKeys) => number): Request {
+  #checkMemory<Request>(request: Request, heapBytes: HeapEstimate<Request>): Request {
     const tooLarge = this.#memory.check(request, heapBytes)
     if (tooLarge !== undefined) throw tooLarge
     return request

@@ -8,9 +8,10 @@
  * Usage is computed from counts (keys, revisions, leases, users) and not measured. A measurement includes garbage and
  * requests in flight, so it would raise false alarms and would fall only after the next collection.
  *
- * The heap beyond a fixed base is divided as follows:
+ * Keys, revisions and cached values are outside V8's heap, so the container's memory usually sets the limit. Leases,
+ * users and very long keys are on the heap, which is divided as follows beyond a fixed base:
  *
- *   65 %  replicated data      10 %  cached values      10 %  watchers      the rest, and whatever is unused: requests
+ *   65 %  replicated data      10 %  watchers      the rest, and whatever is unused: requests
  */
 const MiB = 1024 * 1024
 
@@ -38,49 +39,47 @@ export interface Footprint {
 const baseHeapBytes = 32 * MiB
 /** Memory reserved for Node.js, RocksDB, the in-memory log and the write-behind buffer. */
 const baseProcessBytes = 320 * MiB
-/** The heap used by the Buffer object of one cached value. */
-export const cachedValueHeapBytes = 112
-/** V8's limits: a Map with ongoing deletions can hold 2^23 entries, and an array about 112 million. */
+/** A Map with ongoing deletions can hold 2^23 entries in V8. */
 const mapEntriesMax = 8_000_000
-const arrayLengthMax = 100_000_000
+/** Slots are 32-bit numbers, and sorting them at startup needs one buffer with eight bytes for each. */
+const keysMax = 500_000_000
 
 export class MemoryBudget {
   /** `--value-cache-bytes`, reduced if the container is too small for it. */
   readonly valueCacheBytes: number
-  readonly cachedValuesMax: number
   readonly watcherBytesMax: number
-  /**
-   * The hard limit on the data's heap. Deletes are allowed under NOSPACE and add tombstones, but only up to this size.
-   */
-  readonly dataHeapBytesMax: number
   readonly #usableHeapBytes: number
-  readonly #dataHeapBytes: number
-  readonly #dataProcessBytes: number
+  /** The container's memory that remains for data and requests. */
+  readonly #usableProcessBytes: number
 
   constructor({ heapBytes, processBytes }: MemoryLimits, valueCacheBytes: number) {
     this.#usableHeapBytes = Math.max(heapBytes - baseHeapBytes, heapBytes / 4)
     this.valueCacheBytes = Math.min(valueCacheBytes, Math.floor(processBytes / 2))
-    this.cachedValuesMax = Math.floor((0.1 * this.#usableHeapBytes) / cachedValueHeapBytes)
     this.watcherBytesMax = Math.min(0.1 * this.#usableHeapBytes, 2048 * MiB)
-    this.#dataHeapBytes = 0.65 * this.#usableHeapBytes
-    this.dataHeapBytesMax = 0.85 * this.#usableHeapBytes
-    // The remaining fifth is for garbage that has not been collected yet.
-    this.#dataProcessBytes = 0.8 * Math.max(processBytes - this.valueCacheBytes - baseProcessBytes, processBytes / 4)
+    this.#usableProcessBytes = Math.max(processBytes - this.valueCacheBytes - baseProcessBytes, processBytes / 4)
   }
 
   /** The used fraction of the tightest limit. At 1 the data must stop growing. */
   usage({ heapBytes, offHeapBytes, keys, leases }: Footprint): number {
     return Math.max(
-      heapBytes / this.#dataHeapBytes,
-      (heapBytes + offHeapBytes) / this.#dataProcessBytes,
+      heapBytes / (0.65 * this.#usableHeapBytes),
+      // The remaining fifth is for requests, and for garbage that has not been collected yet.
+      (heapBytes + offHeapBytes) / (0.8 * this.#usableProcessBytes),
       leases / mapEntriesMax,
-      keys / arrayLengthMax,
+      keys / keysMax,
     )
   }
 
-  /** The heap that one request may take while `usedBytes` are held by data, cached values and watchers. */
-  requestHeapBytes(usedBytes: number): number {
+  /** Deletes are allowed under NOSPACE and add tombstones, but only until this returns true. */
+  isAtHardLimit({ heapBytes, offHeapBytes }: Footprint): boolean {
+    return heapBytes >= 0.85 * this.#usableHeapBytes || heapBytes + offHeapBytes >= 0.95 * this.#usableProcessBytes
+  }
+
+  /** The heap that one request may take in addition to the data and the watchers. */
+  requestHeapBytes({ heapBytes, offHeapBytes }: Footprint, watcherBytes: number): number {
+    const totalBytes = Math.min(0.9 * this.#usableHeapBytes, this.#usableProcessBytes - offHeapBytes)
     // A small request is always admitted, so that deletes can free memory.
-    return Math.max(0.9 * this.#usableHeapBytes - usedBytes, 0.01 * this.#usableHeapBytes)
+    const minBytes = 0.01 * Math.min(this.#usableHeapBytes, this.#usableProcessBytes)
+    return Math.max(totalBytes - heapBytes - watcherBytes, minBytes)
   }
 }

@@ -2,9 +2,9 @@ import { RequestError } from '../../../base/errors.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { txnPutCost } from '../state/quota.ts'
-import { type CountKeys, createKeyCounter, deleteHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
+import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import { cachedValueHeapBytes, type Footprint, type MemoryBudget } from './memory-budget.ts'
+import type { Footprint, MemoryBudget } from './memory-budget.ts'
 
 /**
  * Tombstones that cannot be compacted yet do not count against the budget, up to this fraction of it. Their memory is
@@ -64,17 +64,14 @@ export class MemoryGuard {
    * Rejects a request that needs more heap than is left. Counting the keys in a range is slow, so the first estimate
    * assumes that the request touches every key. Keys are counted only if that estimate does not fit.
    */
-  check<Request>(
-    request: Request,
-    heapBytes: (request: Request, count: CountKeys) => number,
-  ): RequestError | undefined {
+  check<Request>(request: Request, heapBytes: HeapEstimate<Request>): RequestError | undefined {
     const { store, hub } = this.#machine
-    const { index, cache } = store.state
-    const atMost = heapBytes(request, () => index.keys)
+    const { index } = store.state
+    const keyBytes = index.slots.keys.copyHeapBytes
+    const atMost = heapBytes(request, () => index.keys, keyBytes)
     if (atMost === 0) return undefined
-    const used = this.footprint.heapBytes + cache.count * cachedValueHeapBytes + hub.watcherBytes
-    const available = this.#budget.requestHeapBytes(used)
-    if (atMost <= available || heapBytes(request, createKeyCounter(index)) <= available) return undefined
+    const available = this.#budget.requestHeapBytes(this.footprint, hub.watcherBytes)
+    if (atMost <= available || heapBytes(request, createKeyCounter(index), keyBytes) <= available) return undefined
     return new RequestError('RangeTooLargeForMemory')
   }
 
@@ -100,7 +97,7 @@ export class MemoryGuard {
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */
   #checkHistory(): RequestError | undefined {
     const { revision, compactRevision } = this.#machine.store
-    const isFull = compactRevision < revision && this.footprint.heapBytes >= this.#budget.dataHeapBytesMax
+    const isFull = compactRevision < revision && this.#budget.isAtHardLimit(this.footprint)
     return isFull ? new RequestError('CompactBeforeDeleting') : undefined
   }
 }

@@ -1,5 +1,4 @@
 /** Packs keys and values into a reusable buffer, which avoids allocating an object per key. */
-import { readColumn } from '../key-slots.ts'
 import { RowReader } from '../row.ts'
 
 const fullBytes = 256 * 1024
@@ -65,11 +64,11 @@ export class KeyValueBatch {
 
   /** The returned value is a view of the batch's buffer. */
   item(at: number): { key: string; value: Buffer; modRevision: number; deleted: boolean } {
-    const valueAt = readColumn(this.#ends, 2 * at)
+    const valueAt = this.#ends[2 * at] as number
     return {
-      key: this.#bytes.toString('latin1', at === 0 ? 0 : readColumn(this.#ends, 2 * at - 1), valueAt),
-      value: this.#bytes.subarray(valueAt, readColumn(this.#ends, 2 * at + 1)),
-      modRevision: readColumn(this.#revisions, at),
+      key: this.#bytes.toString('latin1', at === 0 ? 0 : (this.#ends[2 * at - 1] as number), valueAt),
+      value: this.#bytes.subarray(valueAt, this.#ends[2 * at + 1] as number),
+      modRevision: this.#revisions[at] as number,
       deleted: this.#deleted[at] === 1,
     }
   }

@@ -10,10 +10,10 @@ import { keyRange, openEnd, prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, none } from '../key-index.ts'
-import { pageSlots } from '../key-slots.ts'
 import type { KeySpan } from '../key-tree.ts'
 import type { KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
+import { pageSlots } from '../slot-page.ts'
 import type { StoreState } from '../state.ts'
 
 /** About 0.1 ms of work. A put needs several event loop iterations and waits for one slice in each. */

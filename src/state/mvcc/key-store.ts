@@ -1,0 +1,125 @@
+/**
+ * Stores the key of each slot outside V8's heap, and compares it with strings without creating one.
+ *
+ * `keyOf` has to copy a key into a new string. A range over very long keys would fill the heap with such copies, so
+ * those rare keys stay on the heap, where all readers share one string.
+ */
+import { stringHeapBytes } from '../../base/string-size.ts'
+import type { RawBuffer } from '../../generated/runtime/codec.ts'
+import { commonPrefixLength, packKeyHead } from './key-prefix.ts'
+import { PageArena } from './page-arena.ts'
+import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
+
+/** Longer keys stay on the heap. */
+const offHeapKeyBytesMax = 512
+
+class KeyPage extends PageArena {
+  /** The keys that stay on the heap. Their records are empty. Allocated for the first such key. */
+  longKeys: string[] | undefined = undefined
+}
+
+export class KeyStore {
+  readonly #pages: KeyPage[] = []
+  /** Estimated memory of the keys. */
+  heapBytes = 0
+  offHeapBytes = 0
+  /** The most heap that one call of `keyOf` allocates. */
+  copyHeapBytes = 0
+
+  /** Stores the key of a slot that has none. Slots must first be used in ascending order. */
+  add(slot: number, key: string): void {
+    const page = this.#pages[pageNumber(slot)] ?? this.#addPage()
+    const at = pageOffset(slot)
+    if (key.length > offHeapKeyBytesMax) {
+      page.longKeys ??= new Array<string>(pageSlots).fill('')
+      page.longKeys[at] = key
+      this.heapBytes += stringHeapBytes(key.length)
+      return
+    }
+    page.resize(at, key.length)
+    ;(page.bytes as RawBuffer).latin1Write(key, page.starts[at] as number, key.length)
+    this.offHeapBytes += key.length
+    this.copyHeapBytes = Math.max(this.copyHeapBytes, stringHeapBytes(key.length))
+  }
+
+  remove(slot: number): void {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const longKey = page.longKeys?.[at] ?? ''
+    if (page.longKeys !== undefined && longKey !== '') {
+      page.longKeys[at] = ''
+      this.heapBytes -= stringHeapBytes(longKey.length)
+    }
+    this.offHeapBytes -= page.lengths[at] as number
+    page.resize(at, 0)
+  }
+
+  /** The key of a slot, or '' for a free slot. */
+  keyOf(slot: number): string {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.lengths[at] as number
+    if (length === 0) return page.longKeys?.[at] ?? ''
+    const start = page.starts[at] as number
+    return (page.bytes as RawBuffer).latin1Slice(start, start + length)
+  }
+
+  /** Negative if the slot's key sorts before `key`, and 0 if they are equal. The first `from` bytes are known to match. */
+  compare(slot: number, key: string, from = 0): number {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.lengths[at] as number
+    if (length === 0) {
+      const own = this.keyOf(slot)
+      return own === key ? 0 : own < key ? -1 : 1
+    }
+    const { bytes } = page
+    const start = page.starts[at] as number
+    const end = Math.min(length, key.length)
+    for (let i = from; i < end; i++) {
+      const difference = (bytes[start + i] as number) - key.charCodeAt(i)
+      if (difference !== 0) return difference
+    }
+    return length - key.length
+  }
+
+  /** `commonPrefixLength` of `key` and the slot's key. */
+  commonPrefixLength(slot: number, key: string, from: number, maxLength: number): number {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.lengths[at] as number
+    if (length === 0) return commonPrefixLength(key, this.keyOf(slot), from, maxLength)
+    const { bytes } = page
+    const start = page.starts[at] as number
+    const end = Math.min(length, maxLength)
+    let i = from
+    while (i < end && bytes[start + i] === key.charCodeAt(i)) i++
+    return i
+  }
+
+  /** `packKeyHead` of the slot's key. */
+  headOf(slot: number, skip: number): number {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.lengths[at] as number
+    if (length === 0) return packKeyHead(this.keyOf(slot), skip)
+    const { bytes } = page
+    const start = page.starts[at] as number
+    let head = 0
+    for (let i = skip; i < skip + 4; i++) head = (head << 8) | (i < length ? (bytes[start + i] as number) : 0)
+    return head >>> 0
+  }
+
+  #page(slot: number): KeyPage {
+    return this.#pages[pageNumber(slot)] as KeyPage
+  }
+
+  /** The previous page is now full, and is the best estimate of the new page's size. */
+  #addPage(): KeyPage {
+    const previous = this.#pages.at(-1)
+    previous?.trim()
+    const page = new KeyPage(1.02 * (previous?.liveBytes ?? 0))
+    this.#pages.push(page)
+    return page
+  }
+}

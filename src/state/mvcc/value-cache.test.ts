@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { ValueCache } from './value-cache.ts'
+
+const MiB = 1 << 20
+
+test('the cache stays within its limit, returns only current values, and never changes a returned one', () => {
+  const size = fc.oneof(fc.nat(40), fc.nat(40), fc.nat(3000))
+  const step = fc.tuple(fc.constantFrom('set', 'set', 'get', 'delete'), fc.nat(60), size)
+  const steps = fc.array(step, { maxLength: 600, size: 'max' })
+  fc.assert(
+    fc.property(fc.constantFrom(0, 8, 500, 4000, 20_000, MiB), steps, (limit, steps) => {
+      const cache = new ValueCache(limit)
+      const current = new Map<number, Buffer>()
+      const returned: [Buffer, Buffer | undefined][] = []
+      for (const [i, [kind, key, bytes]] of steps.entries()) {
+        const slot = key * 200
+        if (kind === 'set') {
+          current.set(slot, Buffer.alloc(bytes, i))
+          cache.set(slot, Buffer.alloc(bytes, i))
+        } else if (kind === 'delete') {
+          current.delete(slot)
+          cache.delete(slot)
+        }
+        const value = kind === 'get' ? cache.get(slot) : cache.peek(slot)
+        if (value !== undefined) returned.push([value, current.get(slot)])
+        else if (limit === MiB) assert.equal(current.get(slot), undefined)
+        assert.ok(cache.bytes <= limit)
+      }
+      for (const [got, want] of returned) assert.deepEqual(got, want)
+    }),
+  )
+})
+
+for (const valueBytes of [1000, 100_000]) {
+  test(`values of ${valueBytes} bytes that are being read outlive newer ones that are not`, () => {
+    const cache = new ValueCache(4 * MiB)
+    const value = Buffer.alloc(valueBytes)
+    for (let slot = 0; slot * valueBytes < 20 * MiB; slot++) {
+      cache.set(slot, value)
+      assert.notEqual(cache.get(0), undefined, `evicted by value ${slot}`)
+    }
+    assert.equal(cache.peek(1), undefined)
+  })
+}
+
+test('updates of a few values do not fill the cache with holes, or evict the other values', () => {
+  const cache = new ValueCache(256 * MiB)
+  const value = Buffer.alloc(1000)
+  // Each segment gets one value that is never replaced, so none empties by itself.
+  for (let i = 0; i < 100_000; i++) cache.set(i % 100 === 0 ? 1 + i / 100 : 0, value)
+  assert.ok(cache.bytes < 8 * MiB, `${cache.bytes} bytes`)
+  for (let slot = 0; slot <= 1000; slot++) assert.notEqual(cache.peek(slot), undefined)
+})
