@@ -1,12 +1,24 @@
 /**
  * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78). RFC 3720 appendix B.4 has test vectors.
  *
- * Uses slicing by eight: table `k` holds the remainder of a byte followed by `k` zero bytes, so eight bytes can be
+ * The portable code uses slicing by eight: table `k` holds the remainder of a byte followed by `k` zero bytes, so eight bytes can be
  * looked up independently and XORed. Measured on Node 20 with 320-byte records: 1.4 GB/s. Sixteen tables are no faster,
  * and tables indexed by two bytes overflow the L1 cache and halve the throughput.
  */
 
 type Table = Int32Array
+
+/** Returns the checksum of `bytes`, continuing from `seed`. */
+type NativeCrc = (bytes: Uint8Array, seed: number) => number
+
+/** Below this size, the call into native code costs more than it saves. */
+const nativeBytesMin = 384
+let native: NativeCrc | undefined
+
+/** Makes `crc32c` use a faster implementation of the same checksum for large inputs. */
+export function accelerateCrc32c(implementation: NativeCrc): void {
+  native = implementation
+}
 
 const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables()
 
@@ -18,6 +30,9 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables()
 export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.length): number {
   if (start < 0 || start > end || end > bytes.length)
     throw new RangeError(`range ${start}..${end} is outside a buffer of ${bytes.length} bytes`)
+  if (native !== undefined && end - start >= nativeBytesMin) {
+    return native(end - start === bytes.length ? bytes : bytes.subarray(start, end), seed >>> 0)
+  }
   let crc = ~seed
   let i = start
   for (const wholeEnd = start + ((end - start) & ~7); i < wholeEnd; i += 8) {
