@@ -111,12 +111,14 @@ export function isMarkerTorn(bytes: Buffer, at: number): boolean {
 
 /** Sums the trailing zeros of each sector between `start` and `end`. `position` is the file offset of `start`. */
 function zeroTails(bytes: Buffer, { start, end, position }: { start: number; end: number; position: number }): number {
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let sum = 0
   for (let from = start; from < end; ) {
     const to = Math.min(end, from + sectorBytes - ((position + from - start) % sectorBytes))
-    let tail = to
     // Bytes past the end of the file count as zeros.
-    while (tail > from && (tail > bytes.length || bytes[tail - 1] === 0)) tail--
+    let tail = Math.max(from, Math.min(to, bytes.length))
+    while (tail - 8 >= from && (words.getInt32(tail - 8, true) | words.getInt32(tail - 4, true)) === 0) tail -= 8
+    while (tail > from && bytes[tail - 1] === 0) tail--
     sum += to - tail
     from = to
   }
