@@ -18,7 +18,8 @@ import { errorCode, type Files, type OpenFile } from '../../platform/io/files.ts
 const fileHeader = Buffer.from('keelson kept copy 1\n')
 const lengthBytes = 4
 const crcBytes = 4
-const pieceBytes = 2 << 20
+/** The size of one read. The event loop runs between reads, which lets concurrent work advance. */
+const pieceBytes = 256 << 10
 /**
  * The file is synced after this many bytes. Blocks are then produced at disk speed, and no sync has to wait for the
  * whole file.

@@ -29,7 +29,7 @@ class FakeDisk {
 test('reads in one tick share a round, and reads that arrive while two rounds are in flight form the next', async () => {
   const disk = new FakeDisk()
   const batcher = new ReadBatcher(disk.readMany)
-  const read = (name: string) => batcher.read(Buffer.from(name))
+  const read = (name: string) => batcher.read([Buffer.from(name)])
   const first = [read('a'), read('missing')]
   await Promise.resolve()
   const second = [read('b')]
@@ -42,7 +42,7 @@ test('reads in one tick share a round, and reads that arrive while two rounds ar
   assert.deepEqual(disk.rounds, [['a', 'missing'], ['b'], ['c', 'd', 'e']])
   const values = await Promise.all([...first, ...second, ...third])
   assert.deepEqual(
-    values.map((value) => value?.toString()),
+    values.map(([value]) => value?.toString()),
     ['a', undefined, 'b', 'c', 'd', 'e'],
   )
   assert.equal(batcher.depth, 0)
@@ -51,20 +51,22 @@ test('reads in one tick share a round, and reads that arrive while two rounds ar
 test('a corrupt block fails only the reads of its own keys', async () => {
   const disk = new FakeDisk()
   const batcher = new ReadBatcher(disk.readMany)
-  const reads = Promise.allSettled(['a', 'broken', 'c'].map((name) => batcher.read(Buffer.from(name))))
+  const reads = Promise.allSettled(['a', 'broken', 'c'].map((name) => batcher.read([Buffer.from(name)])))
   await disk.run()
   const outcomes = (await reads).map((outcome) => (outcome.status === 'fulfilled' ? String(outcome.value) : 'failed'))
   assert.deepEqual(outcomes, ['a', 'failed', 'c'])
 })
 
-test('the size of a round is limited', async () => {
+test('the size of a round is limited, and each read gets its own values in order', async () => {
   const disk = new FakeDisk()
   const batcher = new ReadBatcher(disk.readMany)
-  const reads = Promise.all(Array.from({ length: 600 }, (_, i) => batcher.read(Buffer.from(`k${i}`))))
+  const keys = Array.from({ length: 400 }, (_, i) => Buffer.from(`k${i}`))
+  const groups = [keys.slice(0, 300), keys.slice(300, 320), keys.slice(320)]
+  const reads = Promise.all(groups.map((group) => batcher.read(group)))
   await disk.run()
-  assert.equal((await reads).length, 600)
+  assert.deepEqual(await reads, groups)
   assert.deepEqual(
     disk.rounds.map((round) => round.length),
-    [256, 256, 88],
+    [128, 128, 64, 80],
   )
 })

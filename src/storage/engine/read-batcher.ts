@@ -6,18 +6,18 @@
  * behind a thousand reads. At most `roundsMax` rounds are therefore in flight, and reads that arrive in the meantime
  * form the next round.
  */
-import { defined } from '../../base/assert.ts'
+type Values = (Buffer | undefined)[]
 
-export type ReadMany = (keys: readonly Buffer[]) => Promise<(Buffer | undefined)[]>
+export type ReadMany = (keys: readonly Buffer[]) => Promise<Values>
 
 interface PendingRead {
-  readonly key: Buffer
-  readonly resolve: (value: Buffer | undefined) => void
+  readonly keys: readonly Buffer[]
+  readonly resolve: (values: Values) => void
   readonly reject: (error: unknown) => void
 }
 
 const roundsMax = 2
-const keysMax = 256
+const keysMax = 128
 
 export class ReadBatcher {
   readonly #readMany: ReadMany
@@ -34,8 +34,16 @@ export class ReadBatcher {
     return this.#waiting.length
   }
 
-  read(key: Buffer): Promise<Buffer | undefined> {
-    const result = new Promise<Buffer | undefined>((resolve, reject) => this.#waiting.push({ key, resolve, reject }))
+  /** Returns the values in the order of `keys`. */
+  read(keys: readonly Buffer[]): Promise<Values> {
+    if (keys.length <= keysMax) return this.#enqueue(keys)
+    const parts: Promise<Values>[] = []
+    for (let at = 0; at < keys.length; at += keysMax) parts.push(this.#enqueue(keys.slice(at, at + keysMax)))
+    return Promise.all(parts).then((values) => values.flat())
+  }
+
+  #enqueue(keys: readonly Buffer[]): Promise<Values> {
+    const result = new Promise<Values>((resolve, reject) => this.#waiting.push({ keys, resolve, reject }))
     this.#schedule()
     return result
   }
@@ -44,7 +52,7 @@ export class ReadBatcher {
   #schedule(): void {
     if (this.#scheduled || this.#rounds >= roundsMax) return
     this.#scheduled = true
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       this.#scheduled = false
       this.#startRounds()
     })
@@ -52,10 +60,16 @@ export class ReadBatcher {
 
   #startRounds(): void {
     while (this.#waiting.length > 0 && this.#rounds < roundsMax) {
-      const round = this.#waiting.splice(0, keysMax)
+      let count = 0
+      let keyCount = 0
+      for (const { keys } of this.#waiting) {
+        keyCount += keys.length
+        if (keyCount > keysMax) break
+        count++
+      }
       this.#rounds++
       // Never rejects: errors are delivered to the individual reads.
-      void this.#round(round).finally(() => {
+      void this.#round(this.#waiting.splice(0, count)).then(() => {
         this.#rounds--
         this.#startRounds()
       })
@@ -63,11 +77,17 @@ export class ReadBatcher {
   }
 
   async #round(reads: readonly PendingRead[]): Promise<void> {
+    const allKeys: Buffer[] = []
+    for (const { keys } of reads) for (const key of keys) allKeys.push(key)
     try {
-      const values = await this.#readMany(reads.map(({ key }) => key))
-      for (const [i, { resolve }] of reads.entries()) resolve(values[i])
+      const values = await this.#readMany(allKeys)
+      let at = 0
+      for (const { keys, resolve } of reads) {
+        resolve(values.slice(at, at + keys.length))
+        at += keys.length
+      }
     } catch (error) {
-      if (reads.length === 1) defined(reads[0], 'the round has one read').reject(error)
+      if (reads.length === 1) reads[0]?.reject(error)
       // One corrupt block fails the whole call, so retry each read alone to let the others succeed.
       else for (const read of reads) await this.#round([read])
     }

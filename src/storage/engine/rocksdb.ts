@@ -60,9 +60,9 @@ export interface RocksDbTuning {
 
 /** Chosen by measuring with `test/bench/storage.ts`. */
 const defaultTuning: RocksDbTuning = {
-  cacheBytes: 32 * MiB,
+  cacheBytes: 8 * MiB,
   writeBufferBytes: 16 * MiB,
-  blockBytes: 8 << 10,
+  blockBytes: 4 << 10,
   compression: 'snappy',
   openFilesMax: fileShares.storage,
   infoLogLevel: 'none',
@@ -184,28 +184,35 @@ class RocksDbEngine implements Engine {
   }
 
   async get(key: Buffer): Promise<Buffer | undefined> {
-    const found = await this.#read(key)
-    return found === undefined ? undefined : found.value
+    const [value] = await this.getMany([key])
+    return value
+  }
+
+  async getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+    const rows = await this.#readSealed(keys)
+    return keys.map((key, i) => this.#verify(key, rows[i]))
   }
 
   async note(key: Buffer): Promise<Buffer | undefined> {
-    return (await this.#read(key))?.note
+    const [sealed] = await this.#readSealed([key])
+    this.#verify(key, sealed)
+    return sealed === undefined ? undefined : getRowNote(sealed)
   }
 
-  async #read(key: Buffer): Promise<{ readonly value: Buffer; readonly note: Buffer | undefined } | undefined> {
+  #readSealed(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
     this.#mustBeOpen()
-    assertValidKey(key)
-    const found = await this.#reads.read(key).catch((error: unknown) => {
+    for (const key of keys) assertValidKey(key)
+    return this.#reads.read(keys).catch((error: unknown) => {
       throw translateReadError(error, this.directory)
     })
-    if (found === undefined) return undefined
-    const value = openValue(key, found)
-    if (value !== undefined) return { value, note: getRowNote(found) }
-    throw damaged(this.directory, `the row with key ${key.toString('hex')} fails its checksum`)
   }
 
-  getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-    return Promise.all(keys.map((key) => this.get(key)))
+  /** Returns the value of a sealed row, or undefined if there is no row. */
+  #verify(key: Buffer, sealed: Buffer | undefined): Buffer | undefined {
+    if (sealed === undefined) return undefined
+    const value = openValue(key, sealed)
+    if (value !== undefined) return value
+    throw damaged(this.directory, `the row with key ${key.toString('hex')} fails its checksum`)
   }
 
   scan(options: ScanOptions): AsyncIterable<readonly Row[]> {
