@@ -26,7 +26,7 @@
 
 import { recordNumbers } from './key-history.ts'
 import { type KeyIndex, newest, none } from './key-index.ts'
-import { commonPrefixLength } from './key-prefix.ts'
+import { KeyBytes } from './key-store.ts'
 import type { LeafPart } from './key-tree.ts'
 import { VarintReader, varintBytesMax, writeVarint } from './varint.ts'
 
@@ -128,7 +128,8 @@ class BlockWriter {
   /** The number of revisions, or leaf keys, in this block. */
   #written = 0
   /** The last key written, possibly in an earlier block. */
-  #previousKey = ''
+  #previousKey = new KeyBytes()
+  #key = new KeyBytes()
   #expectedPosition = 0
 
   constructor(index: KeyIndex) {
@@ -161,15 +162,14 @@ class BlockWriter {
    */
   key(slot: number, from: number, count: number): number {
     const { slots } = this.#index
-    const key = slots.keyOf(slot)
+    const key = this.#key
+    slots.keys.locate(slot, key)
     const until = Math.min(count, from + blockRevisions - this.#written)
     this.#written += until - from
     this.#reserve(key.length + (3 + (until - from) * recordNumbers) * varintBytesMax + leaseBytes)
-    const shared = commonPrefixLength(this.#previousKey, key)
+    this.#keySuffix(key, this.#previousKey)
+    this.#key = this.#previousKey
     this.#previousKey = key
-    this.#number(shared)
-    this.#number(key.length - shared)
-    for (let i = shared; i < key.length; i++) this.#buffer[this.#at++] = key.charCodeAt(i)
     // The revision that was newest when the checkpoint started may have moved into the history.
     const older = this.#index.olderRecordsEnd(slot) / recordNumbers
     const lease = until > older ? slots.leaseOf(slot) : 0n
@@ -181,7 +181,8 @@ class BlockWriter {
 
   /** @param positions the position of each written key, indexed by slot; other keys are omitted */
   leaf({ from, skip, slots, heads }: LeafPart, positions: Int32Array): void {
-    const written = slots.reduce((count, slot) => count + (getPosition(positions, slot) < 0 ? 0 : 1), 0)
+    let written = 0
+    for (let i = 0; i < slots.length; i++) if (getPosition(positions, slots[i] as number) >= 0) written++
     if (written === 0) return
     this.#written += written
     this.#reserve(from.length + 3 * varintBytesMax + written * (varintBytesMax + headBytes))
@@ -197,6 +198,19 @@ class BlockWriter {
       this.#expectedPosition = position + 1
       this.#at = this.#buffer.writeUInt32LE(heads[i] as number, this.#at)
     }
+  }
+
+  #keySuffix({ bytes, start, length }: KeyBytes, previous: KeyBytes): void {
+    const { bytes: previousBytes, start: previousStart } = previous
+    const sharedMax = Math.min(length, previous.length)
+    let shared = 0
+    while (shared < sharedMax && bytes[start + shared] === previousBytes[previousStart + shared]) shared++
+    this.#number(shared)
+    this.#number(length - shared)
+    const buffer = this.#buffer
+    let at = this.#at
+    for (let i = start + shared; i < start + length; i++) buffer[at++] = bytes[i] as number
+    this.#at = at
   }
 
   #revision(slot: number, record: number): void {
@@ -229,9 +243,8 @@ function getPosition(positions: Int32Array, slot: number): number {
 /** Loads the blocks of a checkpoint into an empty index. The caller must then call `finishRestore`. */
 export class IndexCheckpointReader extends VarintReader {
   readonly #index: KeyIndex
-  /** The last key read, its length and its slot. */
-  #key = Buffer.allocUnsafeSlow(1 << 10)
-  #keyBytes = 0
+  /** The last key read, and its slot. */
+  readonly #key = new KeyBytes()
   #slot = -1
   #expectedPosition = 0
   #keysInParts = 0
@@ -268,6 +281,7 @@ export class IndexCheckpointReader extends VarintReader {
       case endTag: {
         const revisions = this.varint(block)
         this.requiredRevision = this.varint(block)
+        this.#index.finishCheckpoint()
         if (revisions !== this.revisions) return `it has ${this.revisions} revisions, expected ${revisions}`
         if (this.parts === undefined || this.#keysInParts === this.keys) return undefined
         return `it has ${this.keys} keys, but its leaves have ${this.#keysInParts}`
@@ -279,11 +293,16 @@ export class IndexCheckpointReader extends VarintReader {
 
   #readKey(block: Buffer): void {
     const index = this.#index
+    const key = this.#key
     const shared = this.varint(block)
     const keyBytes = shared + this.varint(block)
-    let slot = shared === keyBytes && keyBytes === this.#keyBytes ? this.#slot : -1
-    if (keyBytes > this.#key.length) this.#key = Buffer.concat([this.#key], 2 * keyBytes)
-    for (let i = shared; i < keyBytes; i++) this.#key[i] = block[this.at++] as number
+    let slot = shared === keyBytes && keyBytes === key.length ? this.#slot : -1
+    if (keyBytes > key.bytes.length) key.bytes = Buffer.concat([key.bytes], 2 * keyBytes)
+    const { bytes } = key
+    const offset = this.at - shared
+    for (let i = shared; i < keyBytes; i++) bytes[i] = block[offset + i] as number
+    this.at = offset + keyBytes
+    key.length = keyBytes
     const counted = this.varint(block)
     const revisions = counted >>> 1
     for (let i = 0; i < revisions; i++) {
@@ -293,12 +312,11 @@ export class IndexCheckpointReader extends VarintReader {
       const version = this.varint(block)
       const createRevision = version === 0 ? 0 : main - this.varint(block)
       if (slot < 0) {
-        slot = index.restoreNew(this.#key.toString('latin1', 0, keyBytes), main, sub, createRevision, version)
+        slot = index.restoreNew(key, main, sub, createRevision, version)
         this.keys++
       } else index.restoreNext(slot, main, sub, createRevision, version)
       index.setRowBytes(slot, rowBytes)
     }
-    this.#keyBytes = keyBytes
     this.#slot = slot
     this.revisions += revisions
     if ((counted & 1) === 0) return

@@ -7,8 +7,12 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { KeySlots } from './key-slots.ts'
+import { KeyBytes } from './key-store.ts'
+import { pageSlots } from './slot-page.ts'
 
 const shardCount = 64
+const bucketsMin = 64
+const loadFactorMax = 3 / 4
 const probesMax = 48
 const empty = -1
 const removed = -2
@@ -32,7 +36,7 @@ export class KeyHash {
   constructor(slots: KeySlots) {
     this.#slots = slots
     for (let i = 0; i < shardCount; i++) {
-      this.#shards.push({ buckets: emptyBuckets(64), filled: 0, overflow: undefined })
+      this.#shards.push({ buckets: emptyBuckets(bucketsMin), filled: 0, overflow: undefined })
     }
   }
 
@@ -47,10 +51,33 @@ export class KeyHash {
 
   /** Adds a key that is not yet in the table. */
   add(key: string, slot: number): void {
-    const hash = hashKey(key)
+    this.#add(hashKey(key), slot)
+  }
+
+  /**
+   * Adds the keys of all slots to an empty table. Nearly every insert misses the CPU's caches, and the CPU can overlap
+   * these misses only if nothing else runs between them. A page of keys is therefore hashed first, and inserted next.
+   */
+  addAll(): void {
+    const { highWaterMark: count, keys } = this.#slots
+    const bucketsPerShard = 2 ** Math.ceil(Math.log2(Math.max(bucketsMin, count / shardCount / loadFactorMax)))
+    for (const shard of this.#shards) shard.buckets = emptyBuckets(bucketsPerShard)
+    const key = new KeyBytes()
+    const hashes = new Int32Array(pageSlots)
+    for (let first = 0; first < count; first += pageSlots) {
+      const size = Math.min(pageSlots, count - first)
+      for (let i = 0; i < size; i++) {
+        keys.locate(first + i, key)
+        hashes[i] = hashKeyBytes(key)
+      }
+      for (let i = 0; i < size; i++) this.#add(hashes[i] as number, first + i)
+    }
+  }
+
+  #add(hash: number, slot: number): void {
     const shard = this.#shards[hash & (shardCount - 1)] as Shard
-    if (shard.filled * 8 >= shard.buckets.length * 3) rebuild(shard, this.#slots) // load factor 3/4
-    put(shard, hash, key, slot)
+    if (2 * shard.filled >= loadFactorMax * shard.buckets.length) rebuild(shard, this.#slots)
+    put(shard, hash, slot, this.#slots)
   }
 
   remove(key: string): void {
@@ -80,7 +107,7 @@ export class KeyHash {
   }
 }
 
-function put(shard: Shard, hash: number, key: string, slot: number): void {
+function put(shard: Shard, hash: number, slot: number, slots: KeySlots): void {
   const buckets = shard.buckets
   const mask = buckets.length - 1
   let bucket = firstBucket(hash, mask)
@@ -95,7 +122,7 @@ function put(shard: Shard, hash: number, key: string, slot: number): void {
     bucket = (bucket + 2) & mask
   }
   shard.overflow ??= new Map()
-  shard.overflow.set(key, slot)
+  shard.overflow.set(slots.keyOf(slot), slot)
 }
 
 /**
@@ -108,25 +135,9 @@ function rebuild(shard: Shard, slots: KeySlots): void {
   for (let bucket = 0; bucket < before.length; bucket += 2) if ((before[bucket] as number) >= 0) keys++
   shard.buckets = emptyBuckets(keys * 4 >= before.length ? before.length : before.length / 2)
   shard.filled = 0
-  const { buckets } = shard
-  const mask = buckets.length - 1
   for (let at = 0; at < before.length; at += 2) {
     const slot = before[at] as number
-    if (slot < 0) continue
-    const hash = before[at + 1] as number
-    let bucket = firstBucket(hash, mask)
-    let probes = 1
-    while (buckets[bucket] !== empty && probes < probesMax) {
-      bucket = (bucket + 2) & mask
-      probes++
-    }
-    if (buckets[bucket] !== empty) {
-      put(shard, hash, slots.keyOf(slot), slot) // also finds no bucket, so the key goes into the overflow map
-      continue
-    }
-    buckets[bucket] = slot
-    buckets[bucket + 1] = hash
-    shard.filled++
+    if (slot >= 0) put(shard, before[at + 1] as number, slot, slots)
   }
 }
 
@@ -138,11 +149,25 @@ function emptyBuckets(count: number): Int32Array {
   return new Int32Array(count * 2).fill(empty)
 }
 
+const fnvOffset = 0x811c9dc5 | 0
+const fnvPrime = 0x01000193
+
 /** FNV-1a over the characters, with a final mix so that both low and high bits depend on the whole key. */
 export function hashKey(key: string): number {
-  let hash = 0x811c9dc5
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  let hash = fnvOffset
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), fnvPrime)
+  return mix(hash)
+}
+
+/** Equal to `hashKey` of the same key. */
+function hashKeyBytes({ bytes, start, length }: KeyBytes): number {
+  let hash = fnvOffset
+  for (let i = start; i < start + length; i++) hash = Math.imul(hash ^ (bytes[i] as number), fnvPrime)
+  return mix(hash)
+}
+
+function mix(fnv: number): number {
+  let hash = Math.imul(fnv ^ (fnv >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return hash ^ (hash >>> 16)
 }

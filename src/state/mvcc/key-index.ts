@@ -18,6 +18,7 @@ import { KeyHash } from './key-hash.ts'
 import { recordNumbers } from './key-history.ts'
 import { KeySlots } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
+import type { KeyBytes } from './key-store.ts'
 import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
 import { pageOffset } from './slot-page.ts'
 
@@ -286,20 +287,25 @@ export class KeyIndex {
     return slot
   }
 
-  /** Like `restore`, for a key's oldest revision. Does not set the lease. */
-  restoreNew(key: string, main: number, sub: number, createRevision: number, version: number): number {
-    return this.#add(key, main, sub, createRevision, version)
+  /**
+   * Like `restore`, for a key's oldest revision in a checkpoint. Does not set the lease. `find` does not see the key
+   * until `finishCheckpoint` is called.
+   */
+  restoreNew(key: KeyBytes, main: number, sub: number, createRevision: number, version: number): number {
+    const slot = this.slots.allocate(key)
+    this.#setNewest(slot, main, sub, createRevision, version)
+    return slot
+  }
+
+  /** Call it once, after the last `restoreNew` and before the first `restore`. */
+  finishCheckpoint(): void {
+    this.#hash.addAll()
   }
 
   /** Like `restore`, for a key's next revision. Does not set the lease. */
   restoreNext(slot: number, main: number, sub: number, createRevision: number, version: number): void {
     this.#pushHistory(slot, main, sub)
-    const page = this.slots.page(slot)
-    const at = pageOffset(slot)
-    page.mains[at] = main
-    this.slots.setSub(slot, sub)
-    page.creates[at] = createRevision
-    page.versions[at] = version
+    this.#setNewest(slot, main, sub, createRevision, version)
   }
 
   /**
@@ -346,20 +352,24 @@ export class KeyIndex {
       return
     }
     if (parts === undefined) this.#tree.load(Int32Array.from({ length: inOrder }, (_, slot) => slot))
-    else this.#tree.loadParts(parts)
+    else this.#tree.loadParts(parts, this.#live === used)
     for (let slot = inOrder; slot < used; slot++) this.#tree.insert(this.slots.keyOf(slot), slot, this.isLive(slot))
   }
 
   #add(key: string, main: number, sub: number, createRevision: number, version: number): number {
     const slot = this.slots.allocate(key)
+    this.#setNewest(slot, main, sub, createRevision, version)
+    this.#hash.add(key, slot)
+    return slot
+  }
+
+  #setNewest(slot: number, main: number, sub: number, createRevision: number, version: number): void {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
     page.mains[at] = main
     this.slots.setSub(slot, sub)
     page.creates[at] = createRevision
     page.versions[at] = version
-    this.#hash.add(key, slot)
-    return slot
   }
 
   #remove(slot: number): void {

@@ -6,7 +6,7 @@
  * pages where some key needs them. The tree adds about 12 bytes and the hash table 11 to 21.
  */
 import { KeyHistories } from './key-history.ts'
-import { KeyStore } from './key-store.ts'
+import { type KeyBytes, KeyStore } from './key-store.ts'
 import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 
 /** Off-heap bytes per key, excluding its characters: the columns and its share of the tree and the hash table. */
@@ -48,12 +48,13 @@ export class KeySlots {
   }
 
   /** Allocates a slot for `key`. The caller sets `creates`, and all other fields are zero. */
-  allocate(key: string): number {
+  allocate(key: string | KeyBytes): number {
     let slot = this.#lastFreed
     if (slot >= 0) this.#lastFreed = this.page(slot).creates[pageOffset(slot)] as number
     else slot = this.#used++
     if (pageNumber(slot) === this.#pages.length) this.#pages.push(new SlotPage())
-    this.keys.add(slot, key)
+    if (typeof key === 'string') this.keys.add(slot, key)
+    else this.keys.addBytes(slot, key)
     this.#allocated++
     return slot
   }

@@ -13,6 +13,13 @@ import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
 /** Longer keys stay on the heap. */
 const offHeapKeyBytesMax = 512
 
+/** A key as a part of a buffer. Bulk operations reuse one instance, instead of creating a string for each key. */
+export class KeyBytes {
+  bytes: Buffer = Buffer.alloc(0)
+  start = 0
+  length = 0
+}
+
 class KeyPage extends PageArena {
   /** The keys that stay on the heap. Their records are empty. Allocated for the first such key. */
   longKeys: string[] | undefined = undefined
@@ -36,10 +43,31 @@ export class KeyStore {
       this.heapBytes += stringHeapBytes(key.length)
       return
     }
-    page.resize(at, key.length)
-    ;(page.bytes as RawBuffer).latin1Write(key, page.starts[at] as number, key.length)
-    this.offHeapBytes += key.length
-    this.copyHeapBytes = Math.max(this.copyHeapBytes, stringHeapBytes(key.length))
+    const start = this.#reserve(page, at, key.length)
+    ;(page.bytes as RawBuffer).latin1Write(key, start, key.length)
+  }
+
+  /** Like `add`. The bytes are copied. */
+  addBytes(slot: number, { bytes, start, length }: KeyBytes): void {
+    if (length > offHeapKeyBytesMax) {
+      this.add(slot, bytes.toString('latin1', start, start + length))
+      return
+    }
+    const page = this.#pages[pageNumber(slot)] ?? this.#addPage()
+    const targetStart = this.#reserve(page, pageOffset(slot), length)
+    const target = page.bytes
+    // For a typical key, a loop is faster than a native copy.
+    for (let i = 0; i < length; i++) target[targetStart + i] = bytes[start + i] as number
+  }
+
+  /** Points `into` at the slot's key. Those bytes never change, even if the key is moved or removed. */
+  locate(slot: number, into: KeyBytes): void {
+    const page = this.#page(slot)
+    const at = pageOffset(slot)
+    const length = page.lengths[at] as number
+    into.bytes = length === 0 ? Buffer.from(this.keyOf(slot), 'latin1') : page.bytes
+    into.start = length === 0 ? 0 : (page.starts[at] as number)
+    into.length = length === 0 ? into.bytes.length : length
   }
 
   remove(slot: number): void {
@@ -108,6 +136,14 @@ export class KeyStore {
     let head = 0
     for (let i = skip; i < skip + 4; i++) head = (head << 8) | (i < length ? (bytes[start + i] as number) : 0)
     return head >>> 0
+  }
+
+  /** Returns the offset of the new record. */
+  #reserve(page: KeyPage, at: number, length: number): number {
+    page.resize(at, length)
+    this.offHeapBytes += length
+    this.copyHeapBytes = Math.max(this.copyHeapBytes, stringHeapBytes(length))
+    return page.starts[at] as number
   }
 
   #page(slot: number): KeyPage {

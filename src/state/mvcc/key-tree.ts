@@ -74,14 +74,16 @@ export class KeyTree {
       // When appending at the end, keep the left leaf full, so that sequential inserts waste no space.
       const keep = position === leafSlots && at === this.#leaves.length - 1 ? leafSlots : leafSlots / 2
       right.slots.set(leaf.slots.subarray(keep))
+      right.heads.set(leaf.heads.subarray(keep))
+      right.skip = leaf.skip
       right.size = leafSlots - keep
       leaf.size = keep
-      this.#recount(leaf)
-      this.#recount(right)
+      this.#recount(right, leaf.live === leafSlots)
+      leaf.live -= right.live
       this.#leaves.splice(at + 1, 0, right)
       this.#firsts.splice(at + 1, 0, right.size === 0 ? key : this.#table.keyOf(right.at(0)))
-      this.#recomputeHeads(at)
-      this.#recomputeHeads(at + 1)
+      this.#updateHeads(at)
+      this.#updateHeads(at + 1)
       if (position > keep || (position === keep && right.size === 0)) {
         at++
         leaf = right
@@ -111,7 +113,7 @@ export class KeyTree {
     if (leaf.size === 0 && at > 0) {
       this.#leaves.splice(at, 1)
       this.#firsts.splice(at, 1)
-      this.#recomputeHeads(at - 1)
+      this.#updateHeads(at - 1)
     }
   }
 
@@ -204,8 +206,11 @@ export class KeyTree {
     }
   }
 
-  /** Loads sorted parts into an empty tree. */
-  loadParts(parts: readonly LeafPart[]): void {
+  /**
+   * Loads sorted parts into an empty tree.
+   * @param allLive true if no key is deleted
+   */
+  loadParts(parts: readonly LeafPart[], allLive: boolean): void {
     assert(this.#size === 0, 'only an empty tree is loaded', this.#size)
     if (parts.length === 0) return
     this.#firsts = parts.map(({ from }, at) => (at === 0 ? '' : from))
@@ -216,12 +221,11 @@ export class KeyTree {
       leaf.skip = skip
       leaf.size = slots.length
       this.#size += leaf.size
-      this.#recount(leaf)
+      this.#recount(leaf, allLive)
       return leaf
     })
     // A leaf's successor may have changed, and with it the shared prefix.
-    for (const [at, leaf] of this.#leaves.entries())
-      if (leaf.skip !== this.#sharedPrefixLength(at)) this.#recomputeHeads(at)
+    for (let at = 0; at < this.#leaves.length; at++) this.#updateHeads(at)
   }
 
   /** Loads slots, given in key order, into an empty tree, leaving free space in each leaf. */
@@ -246,9 +250,11 @@ export class KeyTree {
     this.#size = inOrder.length
   }
 
-  #recount(leaf: Leaf): void {
-    leaf.live = 0
-    for (let i = 0; i < leaf.size; i++) if (this.#table.isLive(leaf.at(i))) leaf.live++
+  /** @param allLive true if the leaf is known to have no deleted key, which saves a cache miss for each key */
+  #recount(leaf: Leaf, allLive = false): void {
+    leaf.live = leaf.size
+    if (allLive) return
+    for (let i = 0; i < leaf.size; i++) if (!this.#table.isLive(leaf.at(i))) leaf.live--
   }
 
   #leaf(at: number): Leaf {
@@ -287,7 +293,11 @@ export class KeyTree {
     return low
   }
 
-  /** Recomputes a leaf's shared prefix and heads after its bounds have changed. */
+  /** Call it after a leaf's bounds have changed, which may change its shared prefix. */
+  #updateHeads(at: number): void {
+    if (this.#leaf(at).skip !== this.#sharedPrefixLength(at)) this.#recomputeHeads(at)
+  }
+
   #recomputeHeads(at: number): void {
     const leaf = this.#leaf(at)
     leaf.skip = this.#sharedPrefixLength(at)

@@ -13,6 +13,8 @@ import type { RevisionSource } from './restore.ts'
 const partRows = 4000
 /** Parts read concurrently: enough to keep two cores busy. */
 const concurrentParts = 3
+/** Each part counts a thousand rows per event loop iteration, and the index is filled faster than that. */
+const countedParts = 4
 /** Maximum chunks buffered per part. The rest is read on demand. */
 const chunksAhead = 32
 
@@ -31,6 +33,13 @@ export async function withReadAhead(
   return {
     scan: (range) => (range.from.equals(revisions.from) ? inOrder(engine, parts) : engine.scan(range)),
   }
+}
+
+/** Counts the revision rows in several parts concurrently. The engine must not be written to in the meantime. */
+export async function countRevisionRows(engine: Engine): Promise<number> {
+  const parts = await splitRange(engine, spaceRange('revisions'), countedParts)
+  const counts = await Promise.all(parts.map((part) => engine.count(part)))
+  return counts.reduce((sum, count) => sum + count, 0)
 }
 
 /** Splits `whole` into ranges with equal numbers of revisions. */

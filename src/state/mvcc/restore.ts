@@ -11,7 +11,7 @@ import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
 import { IndexCheckpointReader } from './index-checkpoint.ts'
 import { type CompactionCursor, compactStart, type DroppedRows, KeyIndex } from './key-index.ts'
-import { withReadAhead } from './read-ahead.ts'
+import { countRevisionRows, withReadAhead } from './read-ahead.ts'
 import { RowReader } from './row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
@@ -108,7 +108,7 @@ async function restoreFromCheckpoint(
     if (scheduled !== finished) return 'a compaction was interrupted'
     if (finished > reader.revision || finished < reader.compactRevision) return 'it is older than the last compaction'
     // Count rows on the thread pool while this thread fills the index.
-    counting ??= engine.count(spaceRange('revisions'))
+    counting ??= countRevisionRows(engine)
     counting.catch(() => undefined) // rethrown below if the checkpoint is intact
     return undefined
   })

@@ -11,8 +11,8 @@ import { bootstrapEngine } from '../start/bootstrap.ts'
 for (const { name, blockMs, willReopen, isWritten, failures } of [
   { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, isWritten: true, failures: [] },
   {
-    name: 'abandons the index checkpoint after 5 s',
-    blockMs: 3_000,
+    name: 'abandons the index checkpoint after 8 s',
+    blockMs: 5_000,
     willReopen: true,
     isWritten: false,
     failures: ['it was not finished in time'],

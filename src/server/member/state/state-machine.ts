@@ -67,7 +67,7 @@ const sliceEntries = 256
  * The time that shutdown may spend on the index checkpoint, which speeds up the next start. Docker kills a process
  * after 10 s, and Kubernetes after 30 s.
  */
-const maxCheckpointMs = 5_000
+const maxCheckpointMs = 8_000
 
 /** A request's completion, deferred until its whole batch is applied. */
 interface PendingCompletion {
