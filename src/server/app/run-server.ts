@@ -7,6 +7,8 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import { exitCodeForError, StartupError, startupExitCodes } from '../member/start/startup-error.ts'
 import { checkPlatform } from './check-platform.ts'
+import { tuneCompiler } from './compiler-tuning.ts'
+import { enableHardwareCrc } from './hardware-crc.ts'
 import { startHeapGrowthTuning } from './heap-growth.ts'
 import type { RunningComponent } from './process-context.ts'
 import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
@@ -19,6 +21,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
   startHeapGrowthTuning()
+  enableHardwareCrc(logger)
   const shutdownSignals = new ShutdownSignals()
   let quarantine: Quarantine | undefined
   // --force-new-cluster applies only to the first run. Repeating it would remove the members that were added since.
@@ -50,6 +53,7 @@ async function runOnce(
   try {
     const serving = start({ config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted }).then(() => {
       served = true
+      tuneCompiler()
     })
     await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
     if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])

@@ -1,0 +1,18 @@
+/**
+ * Makes V8 use its most expensive compiler, TurboFan, only for the hottest functions.
+ *
+ * A request runs through hundreds of functions. With V8's default threshold, TurboFan compiles all of them during the
+ * first minute under load, which takes a quarter of the member's CPU time. Node.js 24 has a cheaper compiler, Maglev,
+ * whose code is nearly as fast for most of them. Older releases do not, so they keep the default.
+ */
+import { setFlagsFromString } from 'node:v8'
+
+const firstReleaseWithMaglev = 24
+/** Ten times V8's default. */
+const turbofanInvocations = 30_000
+
+/** Call it after startup, because a changed flag makes Node.js recompile the built-in modules that it loads later. */
+export function tuneCompiler(): void {
+  if (Number.parseInt(process.versions.node, 10) < firstReleaseWithMaglev) return
+  setFlagsFromString(`--invocation-count-for-turbofan=${turbofanInvocations}`)
+}
