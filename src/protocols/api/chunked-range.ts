@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts'
 import { RangeResponse, type RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import type { RangeResult } from '../../state/mvcc/requests.ts'
+import type { DeferredKeyValues, RangeResult } from '../../state/mvcc/requests.ts'
 import type { ChunkedResponse } from './service.ts'
 
 /**
@@ -44,24 +44,34 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   /** The key at which reading resumes. */
   #next: string
   #holdsAll = true
+  /** Supplies the keys until eviction, if the store has deferred reading their values. */
+  #deferred: DeferredKeyValues | undefined
   #source: AsyncIterator<RangeResult> | undefined
 
   /** @param whole the complete response, including all of `kvs` */
-  constructor(kvs: readonly KeyValue[], whole: RangeResponseInit, ports: ChunkedRangePorts) {
+  constructor({ kvs, deferred }: RangeResult, whole: RangeResponseInit, ports: ChunkedRangePorts) {
     const first = kvs[0]
     assert(first !== undefined, 'a large range response has keys')
-    this.bytes = RangeResponse.size(whole)
-    this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
     this.#rest = { ...whole, kvs: [] }
+    this.bytes =
+      deferred === undefined ? RangeResponse.size(whole) : RangeResponse.size(this.#rest) + deferred.encodedBytes
+    // Deferred values count in full, because a compaction makes the store read all of them.
+    this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
     this.#ports = ports
-    this.#kvs = kvs
+    this.#kvs = deferred === undefined ? kvs : []
+    this.#deferred = deferred
     this.#left = kvs.length
     this.#next = first.key
   }
 
   next(): RangeResponseInit | undefined | Promise<RangeResponseInit> {
     if (this.#left === 0) return undefined
-    return this.#at < this.#kvs.length ? this.#nextChunk() : this.#resumeReading()
+    if (this.#at < this.#kvs.length) return this.#nextChunk()
+    return (this.#deferred?.next() ?? this.#reread()).then((kvs) => {
+      this.#kvs = kvs
+      this.#at = 0
+      return this.#nextChunk()
+    })
   }
 
   close(): void {
@@ -74,19 +84,19 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   evict(): void {
     if (!this.#holdsAll) return
     this.#holdsAll = false
+    this.#deferred?.close()
+    this.#deferred = undefined
     this.#kvs = []
     this.#at = 0
     this.#ports.onRelease()
   }
 
-  async #resumeReading(): Promise<RangeResponseInit> {
+  async #reread(): Promise<readonly KeyValue[]> {
     this.#source ??= this.#ports.readFrom(this.#next, this.#left)[Symbol.asyncIterator]()
     const { value, done } = await this.#source.next()
     if (done === true || value.kvs.length === 0)
       throw new Error(`${this.#left} keys were missing when the range was reread`)
-    this.#kvs = value.kvs
-    this.#at = 0
-    return this.#nextChunk()
+    return value.kvs
   }
 
   #nextChunk(): RangeResponseInit {

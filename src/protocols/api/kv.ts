@@ -30,7 +30,7 @@ import {
   isSerializable,
 } from './kv-check.ts'
 import { LargeReadPacer } from './large-read-pacer.ts'
-import { LargeResponses } from './large-responses.ts'
+import { LargeResponses, mayDeferValues } from './large-responses.ts'
 import { estimateRangeSize, estimateTxnSize, estimateWriteSize } from './response-size.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
@@ -127,7 +127,7 @@ function serveRange(
   const answer = (read: RangeResult): void => {
     long.reads.recordResponse(long.answers.sendRange(call, request, read, rangeResponse(backend, read)))
   }
-  const result = backend.keys.range(request, call)
+  const result = backend.keys.range(request, call, mayDeferValues(call, request))
   // The result is usually in memory and is sent synchronously. It is a promise only when values are read from disk.
   if (result instanceof Promise) result.then(answer).catch((error: unknown) => call.fail(error))
   else answer(result)

@@ -3,7 +3,7 @@
  *
  * A client receives a large response only as fast as its network and CPU allow, so thirty slow clients would otherwise
  * pin thirty encoded copies. Instead, each chunk is encoded only after the previous one is sent. A response then holds
- * only the store's result, whose values are mostly shared with the value cache.
+ * only the store's result, whose values are shared with the value cache or are read as they are needed.
  *
  * The total held by all responses is bounded:
  * - A resumable range can be reread at its revision with the same result. Over the limit, the oldest such ranges are
@@ -98,8 +98,9 @@ export class LargeResponses {
     read: RangeResult,
     response: RangeResponseInit,
   ): number {
-    const bytes = sumKvBytes(read.kvs)
-    if (bytes < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
+    const bytes = read.deferred?.encodedBytes ?? sumKvBytes(read.kvs)
+    const isSmall = bytes < chunkingThresholdBytes && read.deferred === undefined
+    if (isSmall || call.replyInChunks === undefined) call.reply(response)
     else if (isResumableRange(request)) call.replyInChunks(this.#createEvictable(request, read, response))
     else {
       const parts = splitIntoChunks(response, read.kvs, kvBytes, (kvs) => ({ kvs }))
@@ -142,7 +143,7 @@ export class LargeResponses {
     response: RangeResponseInit,
   ): ChunkedResponse<RangeResponseInit> {
     const revision = request.revision > 0 ? request.revision : read.revision
-    const chunked = new ChunkedRangeResponse(read.kvs, response, {
+    const chunked = new ChunkedRangeResponse(read, response, {
       readFrom: (key, limit) => this.#backend.keys.rangeStream({ ...request, key, limit, revision }, undefined),
       onRelease: () => {
         this.#evictable.delete(chunked)
@@ -183,6 +184,11 @@ export class LargeResponses {
       oldest.evict()
     }
   }
+}
+
+/** True if `sendRange` can send this range from `RangeResult.deferred`. */
+export function mayDeferValues(call: UnaryCall<RangeResponseInit>, request: RangeRequest): boolean {
+  return request.rangeEnd !== '' && call.replyInChunks !== undefined && isResumableRange(request)
 }
 
 function getClientKey(call: CallContext): object {

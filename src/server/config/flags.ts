@@ -215,7 +215,7 @@ export const flags = {
   'trace-keys': profiling(choice(['off', 'hash', 'plain']), 'off', 'How keys appear in request spans: omitted, as the first 16 digits of their SHA-256, or in plain text. Values are never included.'),
 
   'storage-engine': keelson(choice(['rocksdb', 'memory']), 'rocksdb', 'Storage engine: rocksdb, or memory with the WAL and snapshots on disk. Can be changed between restarts.'),
-  'value-cache-bytes': keelson(bytes, 256 * MiB, 'Size of the value cache. Other values are read from the storage engine.'),
+  'value-cache-bytes': keelson(bytes, 64 * MiB, 'Size of the value cache. Other values are read from the storage engine.'),
   'write-behind-bytes': keelson(bytes, 64 * MiB, 'Size of the write-behind buffer. When it is full, applying waits for the storage engine.'),
   'auto-disarm-nospace': keelson(bool, true, 'Clear a NOSPACE alarm five seconds after a compaction leaves a tenth of the quota free. If false, only `alarm disarm` clears it, as in etcd.'),
   'enable-fast-path': keelson(bool, false, 'Commit writes sent to a follower in two hops instead of four. With more than three voters: three hops, under light load. Takes effect once all members enable it.'),

@@ -166,8 +166,9 @@ export interface KeysPort {
   /**
    * Reads local state. Throws `Compacted`, `FutureRevision` or a permission error. Returns a promise if values must be
    * read from disk. `call` is undefined for this member's internal reads.
+   * @param mayDefer true if the caller handles `RangeResult.deferred`
    */
-  range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult>
+  range(request: RangeRequest, call: Call | undefined, mayDefer?: boolean): RangeResult | Promise<RangeResult>
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult>
   rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult>
   /**

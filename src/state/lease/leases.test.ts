@@ -107,3 +107,17 @@ test('restoring the written rows yields the same leases and row counts', async (
     }),
   )
 })
+
+test('the estimated heap includes each attached key once, until it is detached or its lease is revoked', () => {
+  const leases = new Leases(new RowCounter())
+  leases.grant({ id: 1n, ttlSeconds: 10 })
+  const empty = leases.heapBytes
+  const [a, b] = ['a'.repeat(100_000), 'b'.repeat(100_000)]
+  const keysCounted = (): number => Math.round((leases.heapBytes - empty) / 100_000)
+  for (const key of [a, a, b, b]) leases.attach(1n, key)
+  assert.equal(keysCounted(), 2)
+  for (const key of [a, a]) leases.detach(1n, key)
+  assert.equal(keysCounted(), 1)
+  leases.revoke(1n)
+  assert.equal(leases.heapBytes, 0)
+})

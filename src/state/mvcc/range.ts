@@ -4,10 +4,11 @@
  * Most results are small and in memory, and `trySync` returns them synchronously. Otherwise `steps` continues where
  * `trySync` stopped. The revision being read does not change between steps.
  */
-import { defined } from '../../base/assert.ts'
 import { type KeyRange, keyRange } from '../../base/bytes.ts'
 import { goSort } from '../../base/go-sort.ts'
-import { newest, none } from './key-index.ts'
+import { DeferredValues } from './deferred-values.ts'
+import { FoundKey, fillValues } from './found-key.ts'
+import { none } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import {
   type DeleteRangeRequest,
@@ -17,60 +18,11 @@ import {
   SortOrder,
   SortTarget,
 } from './requests.ts'
-import { decodeRow } from './row.ts'
 import type { LoadedRows, StoreState } from './state.ts'
 import { type Less, type Steps, sortInSteps, yieldOnly } from './steps.ts'
 
-/** A matching key. It serves as the result once its value is filled in. */
-class FoundKey implements KeyValue {
-  readonly key: string
-  readonly createRevision: number
-  readonly modRevision: number
-  readonly version: number
-  value: Buffer = emptyValue
-  lease = 0n
-  readonly sub: number
-  readonly slot: number
-  filled = false
-
-  constructor(state: StoreState, slot: number, record: number) {
-    const index = state.index
-    this.key = index.slots.keyOf(slot)
-    this.createRevision = index.createRevisionOf(slot, record)
-    this.modRevision = index.mainRevisionOf(slot, record)
-    this.version = index.versionOf(slot, record)
-    this.sub = index.subRevisionOf(slot, record)
-    this.slot = slot
-  }
-
-  /** @returns the row that must be loaded first, or undefined once value and lease are set */
-  fill(state: StoreState, loaded: LoadedRows): RowRef | undefined {
-    if (this.filled) return undefined
-    const index = state.index
-    const slot = this.slot
-    // The slot may belong to another key by now, but then it has another revision.
-    const isNewest =
-      index.mainRevisionOf(slot, newest) === this.modRevision && index.subRevisionOf(slot, newest) === this.sub
-    const cached = isNewest ? state.cache.get(slot) : undefined
-    if (cached !== undefined) {
-      state.stats.cacheHits++
-      this.value = cached
-      this.lease = index.slots.leaseOf(slot)
-    } else {
-      const row = state.rowInMemory(this.modRevision, this.sub, loaded)
-      if (row === undefined) return { main: this.modRevision, sub: this.sub }
-      const kv = decodeRow(row)
-      this.value = kv.value
-      this.lease = kv.lease
-    }
-    this.filled = true
-    return undefined
-  }
-
-  dropValue(): void {
-    this.value = emptyValue
-  }
-}
+/** A result of at least this size may be returned without its values. See `DeferredValues`. */
+const deferredBytesMin = 1 << 20
 
 /** The most keys to sort without yielding. Sorting visits each key about ten times. */
 const maxSyncSortKeys = 512
@@ -130,9 +82,18 @@ export class RangeExecution {
     return this.#fill(0, this.#toFill, loaded).length === 0 ? this.#result() : undefined
   }
 
-  /** @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it */
-  *steps(loaded: LoadedRows): Steps<RangeResult> {
+  /**
+   * @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it
+   * @param mayDefer true if the caller handles `RangeResult.deferred`
+   */
+  *steps(loaded: LoadedRows, mayDefer = false): Steps<RangeResult> {
     while (!this.#collect()) yield yieldOnly
+    if (mayDefer && this.#order === undefined) {
+      const keys = this.#found.slice(0, this.#toFill)
+      if (keys.reduce((sum, { rowBytes }) => sum + rowBytes, 0) >= deferredBytesMin) {
+        return { ...this.#result(), deferred: new DeferredValues(this.#state, keys, this.at) }
+      }
+    }
     if (this.#sortsByValue) yield* this.#fillInSteps(this.#found.length, loaded)
     if (this.#order !== undefined) yield* sortInSteps(this.#found, this.#order, this.#state.steps)
     yield* this.#fillInSteps(this.#toFill, loaded)
@@ -159,12 +120,8 @@ export class RangeExecution {
 
   /** Fills in the values of the keys in [start, end). Returns the rows that are not in memory. */
   #fill(start: number, end: number, loaded: LoadedRows): RowRef[] {
-    const missing: RowRef[] = []
-    for (let i = start; i < end; i++) {
-      const ref = defined(this.#found[i], 'the position refers to a collected key', i).fill(this.#state, loaded)
-      if (ref !== undefined) missing.push(ref)
-    }
-    return missing
+    const all = this.#found
+    return fillValues(end - start === all.length ? all : all.slice(start, end), this.#state, loaded)
   }
 
   *#fillInSteps(count: number, loaded: LoadedRows): Steps<void> {
@@ -183,7 +140,7 @@ export class RangeExecution {
     const { limit, keysOnly } = this.#request
     const more = limit > 0 && this.#found.length > limit
     const kvs = more ? this.#found.slice(0, limit) : this.#found
-    if (keysOnly) for (const found of kvs) found.dropValue()
+    if (keysOnly) for (const found of kvs) found.value = emptyValue
     return { revision: this.#current, kvs, more, count: this.#count }
   }
 
@@ -229,7 +186,7 @@ export class RangeExecution {
       )
     )
       return
-    this.#found.push(new FoundKey(this.#state, slot, record))
+    this.#found.push(FoundKey.at(this.#state.index, slot, record))
   }
 
   #matchesFilters(mod: number, create: number): boolean {

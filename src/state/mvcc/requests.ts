@@ -91,6 +91,17 @@ export interface RangeResult {
   readonly kvs: readonly KeyValue[]
   readonly more: boolean
   readonly count: number
+  /** Set only if the caller allowed it. `kvs` then lacks values and leases, and the caller must close this. */
+  readonly deferred?: DeferredKeyValues
+}
+
+/** The complete key-values of a large range, which are read on demand. */
+export interface DeferredKeyValues {
+  /** The size of all key-values as a repeated field of a response. */
+  readonly encodedBytes: number
+  /** Returns the next key-values, at least one. Must not be called after the last ones, or after `close`. */
+  next(): Promise<readonly KeyValue[]>
+  close(): void
 }
 
 /** `revision` belongs to the outer header. The header of a nested response is empty on the wire. */

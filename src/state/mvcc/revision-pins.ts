@@ -4,18 +4,39 @@
  */
 export class RevisionPins {
   readonly #pins = new Map<number, number>()
+  readonly #listeners = new Set<{ readonly revision: number; readonly onBlocking: () => void }>()
   #waiting: { readonly below: number; readonly resume: () => void }[] = []
 
-  /** Returns a function that releases the pin. It must be called only once. */
-  pin(revision: number): () => void {
+  /**
+   * Returns a function that releases the pin. It must be called only once.
+   * @param onBlocking called once, when a compaction starts to wait for this pin
+   */
+  pin(revision: number, onBlocking?: () => void): () => void {
     this.#pins.set(revision, (this.#pins.get(revision) ?? 0) + 1)
-    return () => this.#unpin(revision)
+    if (onBlocking === undefined) return () => this.#unpin(revision)
+    const listener = { revision, onBlocking }
+    this.#listeners.add(listener)
+    // The compaction may already be waiting for another pin of the same read.
+    if (this.#waiting.some(({ below }) => revision < below)) queueMicrotask(() => this.#notify(revision + 1))
+    return () => {
+      this.#listeners.delete(listener)
+      this.#unpin(revision)
+    }
   }
 
   /** Resolves when nothing below `revision` is pinned. */
   async waitUntilUnpinned(revision: number): Promise<void> {
     while (this.#pinnedBelow(revision)) {
-      await new Promise<void>((resume) => this.#waiting.push({ below: revision, resume }))
+      await new Promise<void>((resume) => {
+        this.#waiting.push({ below: revision, resume })
+        this.#notify(revision)
+      })
+    }
+  }
+
+  #notify(below: number): void {
+    for (const listener of this.#listeners) {
+      if (listener.revision < below && this.#listeners.delete(listener)) listener.onBlocking()
     }
   }
 

@@ -11,7 +11,7 @@ import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../storage/e
 import { finishPackedRow, trailerBytes } from '../../storage/engine/row-envelope.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import type { Slab } from './slab.ts'
-import { VarintReader, writeVarint } from './varint.ts'
+import { VarintReader, varintSize, writeVarint } from './varint.ts'
 
 const tagKey = 0x0a
 const tagCreate = 0x10
@@ -131,7 +131,7 @@ export function decodeRow(row: Buffer): KeyValue {
     createRevision: reader.createRevision,
     modRevision: reader.modRevision,
     version: reader.version,
-    value: reader.valueLength === 0 ? emptyValue : row.subarray(reader.valueAt, reader.valueAt + reader.valueLength),
+    value: reader.valueIn(row),
     lease: reader.lease,
   }
 }
@@ -178,6 +178,11 @@ export class RowReader extends VarintReader {
     assert(this.at === row.length, 'a row is not truncated', this.at, row.length)
   }
 
+  /** A view of the value in the row that was read last. */
+  valueIn(row: Buffer): Buffer {
+    return this.valueLength === 0 ? emptyValue : row.subarray(this.valueAt, this.valueAt + this.valueLength)
+  }
+
   #varint64(row: Buffer): bigint {
     let result = 0n
     for (let shift = 0n; ; shift += 7n) {
@@ -187,16 +192,6 @@ export class RowReader extends VarintReader {
       if (byte < 0x80) return BigInt.asIntN(64, result)
     }
   }
-}
-
-function varintSize(value: number): number {
-  if (value < 0x80) return 1
-  if (value < 0x4000) return 2
-  if (value < 0x20_0000) return 3
-  if (value < 0x1000_0000) return 4
-  let size = 4
-  for (let rest = Math.floor(value / 0x1000_0000); rest > 0; rest = Math.floor(rest / 128)) size++
-  return size
 }
 
 function varint64Size(value: bigint): number {

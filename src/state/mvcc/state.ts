@@ -38,20 +38,20 @@ export class StoreStats {
 /** Rows read from the storage engine for one request. They are not evicted until the request finishes. */
 export class LoadedRows {
   /** Created lazily, because most requests load nothing. */
-  #rows: Map<string, Buffer> | undefined = undefined
+  #rows: Map<number | string, Buffer> | undefined = undefined
 
   get(main: number, sub: number): Buffer | undefined {
-    return this.#rows?.get(`${main}/${sub}`)
+    return this.#rows?.get(rowName(main, sub))
   }
 
   set(main: number, sub: number, row: Buffer): void {
     this.#rows ??= new Map()
-    this.#rows.set(`${main}/${sub}`, row)
+    this.#rows.set(rowName(main, sub), row)
   }
 
   /** Removes and returns a previously requested row. */
   take({ main, sub }: RowRef): Buffer {
-    const name = `${main}/${sub}`
+    const name = rowName(main, sub)
     const row = defined(this.#rows?.get(name), 'a requested row has been loaded', name)
     this.#rows?.delete(name)
     return row
@@ -60,6 +60,11 @@ export class LoadedRows {
   clear(): void {
     this.#rows = undefined
   }
+}
+
+/** Most revisions have one row, and a number is a much cheaper map key than a string. */
+function rowName(main: number, sub: number): number | string {
+  return sub === 0 ? main : `${main}/${sub}`
 }
 
 /** Context shared by all parts of one request. */
@@ -71,6 +76,8 @@ export interface OperationContext {
 
 /** Rows fetched in one round trip. */
 const loadRows = 512
+/** A load of this many rows counts as a scan. */
+const scanRowsMin = 16
 
 export class StoreState {
   readonly engine: Engine
@@ -167,8 +174,9 @@ export class StoreState {
   /**
    * Reads rows from the storage engine in batches, and caches those that are a key's newest revision. The caller must
    * hold a pin, so that compaction does not delete them in the meantime.
+   * @param isScan true if the values are unlikely to be read again soon, and so must not evict others
    */
-  async load(refs: readonly RowRef[], into: LoadedRows): Promise<void> {
+  async load(refs: readonly RowRef[], into: LoadedRows, isScan = refs.length >= scanRowsMin): Promise<void> {
     for (let start = 0; start < refs.length; start += loadRows) {
       const slice = refs.slice(start, start + loadRows)
       this.stats.cacheMisses += slice.length
@@ -178,7 +186,7 @@ export class StoreState {
         if (row === undefined)
           throw new Error(`revision ${ref.main}/${ref.sub} is in the key index but missing from the storage engine`)
         into.set(ref.main, ref.sub, row)
-        this.#cacheIfNewest(ref, decodeRow(row))
+        if (!isScan || this.cache.hasRoomFor(row.length)) this.#cacheIfNewest(ref, decodeRow(row))
       }
     }
   }

@@ -288,10 +288,11 @@ export class Store {
 
   /**
    * Reads a range: synchronously if it is small and in memory, otherwise in steps.
+   * @param mayDefer true if the caller handles `RangeResult.deferred`
    * @throws RequestError Compacted, FutureRevision; the returned promise may also reject with it
    */
-  range(request: RangeRequest): RangeResult | Promise<RangeResult> {
-    return this.#range(request, true)
+  range(request: RangeRequest, mayDefer = false): RangeResult | Promise<RangeResult> {
+    return this.#range(request, true, mayDefer)
   }
 
   /**
@@ -368,12 +369,12 @@ export class Store {
     this.#compactionHashes = [...this.#compactionHashes, hashed].slice(-compactionHashesKept)
   }
 
-  #range(request: RangeRequest, counting: boolean): RangeResult | Promise<RangeResult> {
+  #range(request: RangeRequest, counting: boolean, mayDefer = false): RangeResult | Promise<RangeResult> {
     const state = this.#state
     this.#checkReadable(request.revision)
     state.stats.ranges++
     const run = new RangeExecution(state, request, state.revision, counting)
-    return run.trySync(this.#noRows) ?? this.#rangeInSteps(run)
+    return run.trySync(this.#noRows) ?? this.#rangeInSteps(run, mayDefer)
   }
 
   #applyPutWithPrevious(request: PutRequest): Outcome<PutResult> {
@@ -460,9 +461,9 @@ export class Store {
     return yield* steps
   }
 
-  #rangeInSteps(run: RangeExecution): Promise<RangeResult> {
+  #rangeInSteps(run: RangeExecution, mayDefer: boolean): Promise<RangeResult> {
     const loaded = new LoadedRows()
-    const steps = run.steps(loaded)
+    const steps = run.steps(loaded, mayDefer)
     return this.#runRead(steps, steps.next(), { at: run.at, loaded })
   }
 

@@ -1,8 +1,9 @@
 /**
  * A size-bounded cache of current values, stored outside V8's heap.
  *
- * Values are appended to segments, and each slot records where its value is. A segment is never overwritten, so a view
- * that `get` returned stays valid: the garbage collector frees a dropped segment once its last view is gone.
+ * Values are appended to segments, and each slot records where its value is. A view that `get` returned stays valid,
+ * because a dropped segment is reused only if none of its values was ever returned. Otherwise the garbage collector frees
+ * it once its last view is gone.
  *
  *   record: | slot u32 | length * 2 + 1 if recently read, u32 | value | padding to 8 bytes |
  *
@@ -31,10 +32,12 @@ class Segment {
   end = 0
   /** The size of the records that are still current. */
   liveBytes = 0
+  /** True if a caller may hold a view of this segment. */
+  hasViews = false
 
-  constructor(id: number, bytes: number) {
+  constructor(id: number, bytes: Buffer) {
     this.id = id
-    this.bytes = Buffer.allocUnsafeSlow(bytes)
+    this.bytes = bytes
     this.words = new Uint32Array(this.bytes.buffer)
   }
 
@@ -64,6 +67,8 @@ export class ValueCache {
   readonly #closed = new Set<Segment>()
   /** The closed segments that are more than half holes. */
   readonly #sparse = new Set<Segment>()
+  /** The memory of a dropped segment. Reusing it spares V8 a full garbage collection for every 64 MiB of puts. */
+  #spare: Buffer | undefined = undefined
   #bytes = 0
   #liveBytes = 0
 
@@ -87,13 +92,17 @@ export class ValueCache {
     const segment = this.#segmentOf(slot)
     if (segment === undefined) return undefined
     const offset = this.#offsetOf(slot)
+    segment.hasViews = true
     segment.words[offset / 4 + 1] = (segment.words[offset / 4 + 1] as number) | readFlag
     return segment.valueAt(offset)
   }
 
   /** Like `get`, but does not mark the value. */
   peek(slot: number): Buffer | undefined {
-    return this.#segmentOf(slot)?.valueAt(this.#offsetOf(slot))
+    const segment = this.#segmentOf(slot)
+    if (segment === undefined) return undefined
+    segment.hasViews = true
+    return segment.valueAt(this.#offsetOf(slot))
   }
 
   /** Caches a copy of a key's newest value. */
@@ -181,7 +190,9 @@ export class ValueCache {
   }
 
   #allocate(bytes: number): Segment {
-    const segment = new Segment(this.#freeIds.pop() ?? this.#segments.length, bytes)
+    const spare = this.#spare?.length === bytes ? this.#spare : undefined
+    if (spare !== undefined) this.#spare = undefined
+    const segment = new Segment(this.#freeIds.pop() ?? this.#segments.length, spare ?? Buffer.allocUnsafeSlow(bytes))
     this.#segments[segment.id] = segment
     this.#bytes += bytes
     return segment
@@ -193,6 +204,7 @@ export class ValueCache {
     this.#segments[segment.id] = undefined
     this.#freeIds.push(segment.id)
     this.#bytes -= segment.bytes.length
+    if (!segment.hasViews && segment.bytes.length === this.#segmentBytes) this.#spare = segment.bytes
   }
 
   #evictOldest(): void {

@@ -33,15 +33,15 @@ export class KeyReads implements KeysPort {
     this.#pace = { clock, yieldToLoop: machine.store.state.yieldToLoop, isWriting: () => proposals.count > 0 }
   }
 
-  range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
-    if (call?.span !== undefined) return this.#requestSpans.range(call.span, request, () => this.#range(request, call))
-    return this.#range(request, call)
+  range(request: RangeRequest, call: Call | undefined, mayDefer = false): RangeResult | Promise<RangeResult> {
+    if (call?.span === undefined) return this.#range(request, call, mayDefer)
+    return this.#requestSpans.range(call.span, request, () => this.#range(request, call, mayDefer))
   }
 
-  #range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
+  #range(request: RangeRequest, call: Call | undefined, mayDefer: boolean): RangeResult | Promise<RangeResult> {
     const { auth, store } = this.#machine
-    if (!auth.enabled || call === undefined) return store.range(this.#checkMemory(request, rangeHeapBytes))
-    return this.#auth.range(call, request, () => store.range(this.#checkMemory(request, rangeHeapBytes)))
+    if (!auth.enabled || call === undefined) return store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer)
+    return this.#auth.range(call, request, () => store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer))
   }
 
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {

@@ -1,0 +1,81 @@
+/** A key that a range has found in the index. It serves as the result once its value is filled in. */
+import { type KeyIndex, newest } from './key-index.ts'
+import { emptyValue, type KeyValue } from './key-value.ts'
+import type { RowRef } from './requests.ts'
+import { RowReader } from './row.ts'
+import type { LoadedRows, StoreState } from './state.ts'
+
+const rowReader = new RowReader()
+
+export class FoundKey implements KeyValue {
+  key = ''
+  createRevision = 0
+  modRevision = 0
+  version = 0
+  value: Buffer = emptyValue
+  lease = 0n
+  sub = 0
+  slot = 0
+  /** The size of the row, including its key in the storage engine. */
+  rowBytes = 0
+  filled = false
+
+  static at(index: KeyIndex, slot: number, record: number): FoundKey {
+    const found = new FoundKey()
+    found.key = index.slots.keyOf(slot)
+    found.createRevision = index.createRevisionOf(slot, record)
+    found.modRevision = index.mainRevisionOf(slot, record)
+    found.version = index.versionOf(slot, record)
+    found.sub = index.subRevisionOf(slot, record)
+    found.slot = slot
+    found.rowBytes = index.rowBytesOf(slot, record)
+    return found
+  }
+
+  /** Returns a copy without the value. */
+  copy(): FoundKey {
+    const copy = new FoundKey()
+    copy.key = this.key
+    copy.createRevision = this.createRevision
+    copy.modRevision = this.modRevision
+    copy.version = this.version
+    copy.sub = this.sub
+    copy.slot = this.slot
+    copy.rowBytes = this.rowBytes
+    return copy
+  }
+
+  /** @returns the row that must be loaded first, or undefined once value and lease are set */
+  fill(state: StoreState, loaded: LoadedRows): RowRef | undefined {
+    if (this.filled) return undefined
+    const { index } = state
+    const { slot } = this
+    // The slot may belong to another key by now, but then it has another revision.
+    const isNewest =
+      index.mainRevisionOf(slot, newest) === this.modRevision && index.subRevisionOf(slot, newest) === this.sub
+    const cached = isNewest ? state.cache.get(slot) : undefined
+    if (cached !== undefined) {
+      state.stats.cacheHits++
+      this.value = cached
+      this.lease = index.slots.leaseOf(slot)
+    } else {
+      const row = state.rowInMemory(this.modRevision, this.sub, loaded)
+      if (row === undefined) return { main: this.modRevision, sub: this.sub }
+      rowReader.locate(row)
+      this.value = rowReader.valueIn(row)
+      this.lease = rowReader.lease
+    }
+    this.filled = true
+    return undefined
+  }
+}
+
+/** Fills in the values that are in memory, and returns the rows that must be loaded for the others. */
+export function fillValues(keys: readonly FoundKey[], state: StoreState, loaded: LoadedRows): RowRef[] {
+  const missing: RowRef[] = []
+  for (const key of keys) {
+    const ref = key.fill(state, loaded)
+    if (ref !== undefined) missing.push(ref)
+  }
+  return missing
+}
