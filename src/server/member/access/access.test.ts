@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { PermissionType } from '../../../generated/authpb/auth.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
@@ -12,8 +13,12 @@ import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
+import type { MemoryGuard } from '../background/memory-guard.ts'
+import type { MemberParts } from '../member-parts.ts'
 import type { Call, CommandRequest } from '../member-port.ts'
+import { RequestSpans } from '../tracing/request-spans.ts'
 import { Access } from './access.ts'
+import { KeyReads } from './key-reads.ts'
 
 /** A fake whose hashes contain the plain password. `during` runs during each comparison. */
 function plainPasswords(during: () => void): Passwords {
@@ -182,6 +187,23 @@ test('an asynchronous read fails if permissions changed while it ran', async () 
     return 'read'
   })
   await assert.rejects(async () => read, { reason: 'AuthOldRevision' })
+})
+
+test('a large range that fails because permissions changed releases its revision without reading values', async () => {
+  const at = scene()
+  const fixture = await TestStore.open({ valueCacheBytes: 0 })
+  const { store } = fixture
+  for (const key of ['a', 'b', 'c']) assert.ok(store.applyPut(putOf(key, 'v'.repeat(500_000))).ok)
+  await fixture.flush()
+  const parts = { machine: { auth: at.auth, store }, config: {} } as MemberParts
+  const memory = { check: () => undefined } as unknown as MemoryGuard
+  const reads = new KeyReads(parts, at.access, new RequestSpans('off'), memory)
+
+  const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), true)
+  at.auth.addRole('new')
+  await assert.rejects(async () => read, { reason: 'AuthOldRevision' })
+  await store.state.pins.waitUntilUnpinned(store.revision + 1)
+  assert.equal(store.stats.cacheMisses, 0)
 })
 
 test("with client certificate auth the common name identifies the caller, a token overrides it, and a gateway's is ignored", () => {

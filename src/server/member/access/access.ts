@@ -210,9 +210,15 @@ export class Access implements AuthPort {
   /**
    * Reads local state if the caller may read (key, rangeEnd). Returns a promise if the token requires catching up or
    * the read is asynchronous.
+   * @param discard releases a result that is not returned, because permissions changed during the read
    */
-  range<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => T | Promise<T>): T | Promise<T> {
-    return this.#read(call, (who) => this.#auth.checkRangeAccess(who, 'read', key, rangeEnd), get)
+  range<T>(
+    call: Call,
+    { key, rangeEnd }: KeyRange,
+    get: () => T | Promise<T>,
+    discard?: (result: T) => void,
+  ): T | Promise<T> {
+    return this.#read(call, (who) => this.#auth.checkRangeAccess(who, 'read', key, rangeEnd), get, discard)
   }
 
   readTxn<T>(call: Call, request: TxnRequest, get: () => T | Promise<T>): T | Promise<T> {
@@ -242,6 +248,7 @@ export class Access implements AuthPort {
     call: Call,
     check: (who: Caller | undefined) => Reason | undefined,
     get: () => T | Promise<T>,
+    discard?: (result: T) => void,
   ): T | Promise<T> {
     const read = (): T | Promise<T> => {
       const who = this.#identifyCaller(call)
@@ -249,7 +256,9 @@ export class Access implements AuthPort {
       const result = get()
       if (!(result instanceof Promise)) return result
       return result.then((value) => {
-        throwIfDenied(this.#checkAuthRevision(who))
+        const rejection = this.#checkAuthRevision(who)
+        if (rejection !== undefined) discard?.(value)
+        throwIfDenied(rejection)
         return value
       })
     }

@@ -41,7 +41,8 @@ export class KeyReads implements KeysPort {
   #range(request: RangeRequest, call: Call | undefined, mayDefer: boolean): RangeResult | Promise<RangeResult> {
     const { auth, store } = this.#machine
     if (!auth.enabled || call === undefined) return store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer)
-    return this.#auth.range(call, request, () => store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer))
+    const read = () => store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer)
+    return this.#auth.range<RangeResult>(call, request, read, ({ deferred }) => deferred?.close())
   }
 
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
