@@ -54,3 +54,13 @@ test('histories match plain arrays while they grow, shrink and move', () => {
     }),
   )
 })
+
+test('the memory estimate covers the unused capacity of short histories', () => {
+  const histories = new KeyHistories()
+  const keys = 100
+  for (let revisions = 1; revisions <= 64; revisions++) {
+    for (let slot = 0; slot < keys; slot++) histories.push(slot, revisions, 0, 1, revisions, 1)
+    const capacityBytes = keys * 2 ** Math.ceil(Math.log2(revisions)) * recordNumbers * Float64Array.BYTES_PER_ELEMENT
+    assert.ok(histories.offHeapBytes >= capacityBytes, `${revisions} revisions`)
+  }
+})

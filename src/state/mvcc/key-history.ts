@@ -16,8 +16,8 @@ const shortNumbersMax = 64 * recordNumbers
 const chunkNumbers = 128 * recordNumbers
 /** The heap used by the objects of one chunk. */
 const chunkHeapBytes = 256
-/** Memory per byte of a short history, allowing for unused capacity and for holes in the arena. */
-const shortOverheadFactor = 1.6
+/** Memory per byte of a short history's capacity, allowing for holes and free space in the arena. */
+const arenaOverheadFactor = 1.4
 
 class LongHistory {
   chunks: Float64Array[] = []
@@ -54,7 +54,8 @@ class HistoryPage extends PageArena {
 export class KeyHistories {
   /** A page is allocated when one of its keys first gets a history. */
   readonly #pages: (HistoryPage | undefined)[] = []
-  #shortNumbers = 0
+  /** The total capacity of the short histories. */
+  #shortBytes = 0
   #chunks = 0
 
   /** Estimated memory of the histories. */
@@ -63,7 +64,7 @@ export class KeyHistories {
   }
 
   get offHeapBytes(): number {
-    return numberBytes * (shortOverheadFactor * this.#shortNumbers + this.#chunks * chunkNumbers)
+    return arenaOverheadFactor * this.#shortBytes + this.#chunks * chunkNumbers * numberBytes
   }
 
   /** The count of numbers in a slot's history. */
@@ -101,7 +102,7 @@ export class KeyHistories {
       this.#chunks += long.chunks.length
       return
     }
-    if (length * numberBytes === page.lengths[at]) page.resize(at, capacityBytesFor(length + recordNumbers))
+    if (length * numberBytes === page.lengths[at]) this.#resize(page, at, length + recordNumbers)
     const { numbers } = page
     const end = (page.starts[at] as number) / numberBytes + length
     numbers[end] = main
@@ -109,7 +110,6 @@ export class KeyHistories {
     numbers[end + 2] = create
     numbers[end + 3] = version
     numbers[end + 4] = rowBytes
-    this.#shortNumbers += recordNumbers
   }
 
   /** Removes the newest revision. */
@@ -139,19 +139,24 @@ export class KeyHistories {
     return this.#pages[pageNumber(slot)] as HistoryPage
   }
 
+  /** Sets the capacity of a short history to fit `length` numbers. */
+  #resize(page: HistoryPage, at: number, length: number): void {
+    const bytes = capacityBytesFor(length)
+    this.#shortBytes += bytes - (page.lengths[at] as number)
+    page.resize(at, bytes)
+  }
+
   /** Keeps the first `length` numbers. A long history that has become short returns to the arena. */
   #shrink(page: HistoryPage, at: number, length: number): void {
     const long = page.long?.[at]
     if (long === undefined) {
-      this.#shortNumbers -= (page.counts[at] as number) - length
-      page.resize(at, capacityBytesFor(length))
+      this.#resize(page, at, length)
     } else if (page.long !== undefined && length <= shortNumbersMax / 2) {
       page.long[at] = undefined
-      page.resize(at, capacityBytesFor(length))
+      this.#resize(page, at, length)
       const start = (page.starts[at] as number) / numberBytes
       for (let i = 0; i < length; i++) page.numbers[start + i] = long.get(i)
       this.#chunks -= long.chunks.length
-      this.#shortNumbers += length
     }
     page.counts[at] = length
   }
@@ -160,10 +165,9 @@ export class KeyHistories {
     const long = new LongHistory()
     const start = (page.starts[at] as number) / numberBytes
     for (let i = 0; i < shortNumbersMax; i++) long.set(i, page.numbers[start + i] as number)
-    page.resize(at, 0)
+    this.#resize(page, at, 0)
     page.long ??= new Array<LongHistory | undefined>(pageSlots).fill(undefined)
     page.long[at] = long
-    this.#shortNumbers -= shortNumbersMax
     this.#chunks += long.chunks.length
     return long
   }
