@@ -1,9 +1,9 @@
 /**
  * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78). RFC 3720 appendix B.4 has test vectors.
  *
- * The portable code uses slicing by eight: table `k` holds the remainder of a byte followed by `k` zero bytes, so eight bytes can be
- * looked up independently and XORed. Measured on Node 20 with 320-byte records: 1.4 GB/s. Sixteen tables are no faster,
- * and tables indexed by two bytes overflow the L1 cache and halve the throughput.
+ * The portable code uses slicing by eight: table `k` holds the remainder of a byte followed by `k` zero bytes, so eight
+ * bytes can be looked up independently and XORed. Measured on Node 20 with 320-byte records: 1.4 GB/s. Sixteen tables
+ * are no faster, and tables indexed by two bytes overflow the L1 cache and halve the throughput.
  */
 
 type Table = Int32Array
