@@ -34,6 +34,7 @@ export class Outbox {
     const { transport } = defined(host.peers, 'an open host has its transport')
     const send = transport.send.bind(transport)
     let member = host.running
+    const checkOffer = this.#offerCheck(host)
     transport.send = (to, message, urgent) => {
       if (host.running !== undefined && host.running !== member) {
         // A member restarts after installing a snapshot.
@@ -43,7 +44,7 @@ export class Outbox {
       if (message.type === 'parcel') return send(to, message, urgent)
       this.#world.story.trace(() => this.#describe(message))
       this.#world.promises.onSend(this.#machine.name, message)
-      if (message.type === 'MsgFastOffer') this.#checkOffersAreSupported(host)
+      checkOffer(message)
       this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, payloadBytes(message))
       let delays: readonly number[] | undefined
       for (const intercept of this.interceptors) delays ??= intercept(message)
@@ -53,14 +54,27 @@ export class Outbox {
     }
   }
 
-  /** Below this level, a member may run a release that cannot decode an offer. */
-  #checkOffersAreSupported({ member }: Host): void {
-    const level = member.machine.membership.protocolLevel
-    if (level >= ProtocolLevel.EarlyCommit) return
-    this.#world.story.fail(
-      'every member can decode a message',
-      `${this.#machine.name} makes an offer at level ${level}`,
-    )
+  /**
+   * Returns a check for every message that `host` sends. Below `EarlyCommit`, a member may run a release that cannot
+   * decode an offer.
+   *
+   * An offer that the core made just before a downgrade was applied is sent just after it. Like an offer that is already
+   * on the wire, it precedes any restart with an older release. So the entries that were in the log then are exempt.
+   */
+  #offerCheck(host: Host): (message: Message) => void {
+    let offerableIndex = 0
+    return ({ type, index }) => {
+      if (host.running === undefined) return
+      const { machine, consensus } = host.running
+      const level = machine.membership.protocolLevel
+      if (level >= ProtocolLevel.EarlyCommit) offerableIndex = Number.POSITIVE_INFINITY
+      else if (offerableIndex === Number.POSITIVE_INFINITY) offerableIndex = consensus.status().lastIndex
+      if (type !== 'MsgFastOffer' || index <= offerableIndex) return
+      this.#world.story.fail(
+        'every member can decode a message',
+        `${this.#machine.name} makes an offer at level ${level}`,
+      )
+    }
   }
 
   #describe({ type, from: _, to, entries, ...rest }: Message): string {
