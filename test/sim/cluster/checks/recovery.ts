@@ -37,13 +37,26 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
     },
   )
   await within(world, stepMs, 'no alarm stays', () => freeSpaceOnAlarm(client))
+  await within(world, stepMs, 'members agree', async () => {
+    await writePastCompaction(client)
+    return compareHashes(client, await listedMachines(client))
+  })
   await within(world, stepMs, 'watches catch up', async () =>
     watchers.every(({ revision }) => revision >= world.revision),
   )
   world.history.check(world.journal)
-  await within(world, stepMs, 'members agree', async () => compareHashes(client, await listedMachines(client)))
   await within(world, stepMs, 'queues drain', async () => (await listedMachines(client)).every(isDrained))
   await checkRemovedMembersExit(world)
+}
+
+/**
+ * Hashes at the compact revision may never become comparable. As in etcd, a member that ran the compaction returns the
+ * hash that it stored then, with the previous compact revision. A member that has since restarted or installed a
+ * snapshot computes a new one.
+ */
+async function writePastCompaction(client: Client): Promise<void> {
+  const { newestMember, revision } = client.world
+  if (newestMember?.machine.store.compactRevision === revision) await client.call(kv.put, { key: 'alive' })
 }
 
 /** Checks that a restored cluster starts with the old cluster's data at the backup's revision. */
