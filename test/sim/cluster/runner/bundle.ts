@@ -31,7 +31,7 @@ const smallSizes = {
   'state/mvcc/change-reader.ts': { rowsMax: 12, sliceBytes: 4_000, loadRows: 4 },
   'state/mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
   'state/mvcc/index-checkpointer.ts': { rowsMin: 50 },
-  'state/mvcc/key-slots.ts': { pageBits: 5 },
+  'state/mvcc/slot-page.ts': { pageBits: 5 },
   'state/mvcc/key-tree.ts': { leafSlots: 8 },
   'state/mvcc/range.ts': { maxSyncSortKeys: 4 },
   'state/mvcc/range-stream.ts': { firstKeys: 2 },
