@@ -29,7 +29,7 @@ export class MemoryGuard {
     const { index } = store.state
     const { heapBytes, offHeapBytes } = index.footprint
     // A lease expiry cannot be rejected, so reserve the memory needed to delete the keys of large leases.
-    const expiryBytes = leases.keysOfLargeLeases * deletedKeyHeapBytes
+    const expiryBytes = leases.keysOfLargeLeases * (deletedKeyHeapBytes + index.slots.keys.copyHeapBytes)
     return {
       heapBytes: heapBytes + leases.heapBytes + expiryBytes + auth.heapBytes,
       offHeapBytes,
