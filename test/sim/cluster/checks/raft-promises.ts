@@ -51,6 +51,11 @@ export class RaftPromises {
     return acknowledged?.term === term && acknowledged.index >= index && Math.max(...this.#leaders.keys()) === term
   }
 
+  /** True if a later term has had a leader, even one that has since crashed. */
+  hasLeaderAfter(term: number): boolean {
+    return Math.max(...this.#leaders.keys()) > term
+  }
+
   #onVote(name: string, message: Message): void {
     const before = this.#votes.get(name)
     if (before?.term === message.term && before.to !== message.to) {

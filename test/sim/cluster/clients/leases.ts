@@ -44,13 +44,16 @@ async function hold(client: Client, key: string): Promise<void> {
  * bad one.
  */
 function checkCheckpoint(
-  { leader, nowMs, story }: World,
+  { leader, nowMs, story, promises }: World,
   { header, id }: LeaseKeepAliveResponse,
   untilMs: number,
 ): void {
   const member = leader?.member
   if (member === undefined || member.raftTerm !== header?.raftTerm || member.machine.appliedTerm !== member.raftTerm)
     return
+  // A paused leader may not know that it was replaced. Its successor may have served the renewal, because the header
+  // is filled in before a renewal is forwarded, as in etcd.
+  if (promises.hasLeaderAfter(member.raftTerm)) return
   const seconds = member.machine.leases.get(id)?.remainingTtlSeconds ?? 0
   if (seconds > 0 && nowMs + seconds * 1000 < untilMs)
     story.fail(
