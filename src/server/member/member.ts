@@ -410,12 +410,13 @@ export class Member implements MemberPort {
 
   /** Sends a snapshot of the current state to the recipient of `message`. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
-    const { machine } = this.#parts
+    const { machine, truncator } = this.#parts
     const source = {
       engine: machine.engine,
       clock: this.#clock,
       appliedIndex: () => machine.appliedIndex,
       drain: () => machine.drain(),
+      pinnedBytes: () => truncator.pinnedBytes,
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
     return sendStateSnapshot(source, message, send)

@@ -312,6 +312,7 @@ function createLogTruncator({ options, disk, running }: Assembly, machine: State
       logger,
       snapshotCount: config.snapshotCount,
       keepEntries: config.snapshotCatchupEntries,
+      pinnedBytesMax: createMemoryBudget(config).pinnedLogBytesMax,
       onFailure: (error) => running().consensus.onDiskFailure(error),
       onMarked: (seconds) => options.observe?.onWork('mark', seconds),
       nowMs: () => clock.monotonicMs(),

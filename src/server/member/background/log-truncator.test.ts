@@ -82,3 +82,27 @@ test('truncating past the synced index fails an assertion and truncates nothing'
   assert.equal(storage.firstIndex(), 1)
   await log.close()
 })
+
+test('a pin keeps the log only until the pinned entries exceed their limit', async () => {
+  const { log, storage } = await logOfSixty()
+  const confStateRecord = encodeConfState(confState)
+  const machine = { appliedIndex: 0, syncedIndex: 60, appliedBytes: 0, confStateRecord, sync: async () => 0 }
+  machine.sync = async () => machine.appliedIndex
+  const rest = { logger: silentLogger, snapshotCount: 10, keepEntries: 0, onFailure: assert.ifError }
+  const truncator = new LogTruncator({ machine, storage, log, pinnedBytesMax: 2500, ...rest }, 0)
+  const seen: (readonly [firstIndex: number, pinnedBytes: number])[] = []
+  for (let index = 10; index <= 50; index += 10) {
+    Object.assign(machine, { appliedIndex: index, appliedBytes: 1000 })
+    await truncator.truncate(0)
+    if (index === 10) truncator.pin(10)
+    seen.push([storage.firstIndex(), truncator.pinnedBytes])
+  }
+  assert.deepEqual(seen, [
+    [11, 0],
+    [11, 1000],
+    [11, 2000],
+    [41, 0],
+    [51, 0],
+  ])
+  await log.close()
+})

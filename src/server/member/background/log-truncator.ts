@@ -4,6 +4,9 @@
  * After every `snapshotCount` entries or `limits.logInMemory` bytes, whichever comes first, the engine is synced and a
  * snapshot marker is written to the WAL. Entries more than `keepEntries` before the marker are then dropped from memory
  * and disk. The log is never truncated past the engine's synced index, because a restart replays from there.
+ *
+ * A member that is receiving a snapshot pins the log, which then grows in memory with every write. Above
+ * `pinnedBytesMax` the pins are dropped, because another snapshot for that member is better than a crash of this one.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
@@ -20,6 +23,8 @@ export interface LogTruncatorOptions {
   readonly logger: Logger
   readonly snapshotCount: number
   readonly keepEntries: number
+  /** Defaults to no limit. */
+  readonly pinnedBytesMax?: number
   readonly onFailure: (error: unknown) => void
   /** Called when a snapshot marker is durable. */
   readonly onMarked?: (seconds: number) => void
@@ -33,6 +38,8 @@ export class LogTruncator {
   /** True after a sync or WAL failure. The log must then be kept, even if a retry would succeed. */
   #failed = false
   readonly #pins = new Set<{ readonly index: number }>()
+  /** The markers that are still in the log, oldest first, each with the size of the entries since the previous one. */
+  #markers: { readonly index: number; readonly bytes: number }[] = []
 
   constructor(options: LogTruncatorOptions, markedIndex: number) {
     this.#options = options
@@ -46,6 +53,13 @@ export class LogTruncator {
 
   get firstIndex(): number {
     return this.#options.storage.firstIndex()
+  }
+
+  /** The approximate size of the entries that are kept for pins, or 0 if there is no pin. */
+  get pinnedBytes(): number {
+    let lowest = Number.POSITIVE_INFINITY
+    for (const { index } of this.#pins) lowest = Math.min(lowest, index)
+    return this.#markers.reduce((sum, { index, bytes }) => (index > lowest ? sum + bytes : sum), 0)
   }
 
   /** Called after each applied batch, and periodically. */
@@ -84,6 +98,7 @@ export class LogTruncator {
   /** Syncs the engine, writes a snapshot marker, and truncates the log to `keepEntries` before the marker. */
   async truncate(keepEntries: number): Promise<void> {
     const { machine, storage, log, logger, nowMs = () => 0 } = this.#options
+    const bytes = machine.appliedBytes
     machine.appliedBytes = 0
     const confState = machine.confStateRecord
     const synced = await machine.sync()
@@ -107,13 +122,31 @@ export class LogTruncator {
     this.#options.onMarked?.((nowMs() - startMs) / 1000)
     this.#markedIndex = synced
     storage.createSnapshot({ index: synced, confState: decodeConfState(confState), data: Buffer.alloc(0) })
+    this.#markers.push({ index: synced, bytes })
+    this.#dropPinsIfTooLarge()
     let releaseTo = Math.max(synced - keepEntries, 0)
     for (const { index } of this.#pins) releaseTo = Math.min(releaseTo, index)
     if (releaseTo >= storage.firstIndex()) {
       assert(releaseTo <= this.#markedIndex, 'only entries below a durable snapshot marker are released', releaseTo)
       storage.compact(releaseTo)
+      this.#markers = this.#markers.filter(({ index }) => index > releaseTo)
       await log.release(releaseTo)
     }
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': storage.firstIndex() })
+  }
+
+  #dropPinsIfTooLarge(): void {
+    const { pinnedBytesMax = Number.POSITIVE_INFINITY, logger } = this.#options
+    const { pinnedBytes } = this
+    if (pinnedBytes <= pinnedBytesMax) return
+    this.#pins.clear()
+    logger.warn(
+      'the log kept for a member that is catching up exceeds its memory limit; that member needs another snapshot',
+      {
+        'pinned-bytes': pinnedBytes,
+        'limit-bytes': pinnedBytesMax,
+        advice: 'reduce the write load until the member has caught up, or give the members more memory',
+      },
+    )
   }
 }

@@ -48,6 +48,8 @@ export class MemoryBudget {
   /** `--value-cache-bytes`, reduced if the container is too small for it. */
   readonly valueCacheBytes: number
   readonly watcherBytesMax: number
+  /** The most log to keep for members that are catching up. An entry can take twice its size in memory. */
+  readonly pinnedLogBytesMax: number
   readonly #usableHeapBytes: number
   /** The container's memory that remains for data and requests. */
   readonly #usableProcessBytes: number
@@ -57,6 +59,7 @@ export class MemoryBudget {
     this.valueCacheBytes = Math.min(valueCacheBytes, Math.floor(processBytes / 2))
     this.watcherBytesMax = Math.min(0.1 * this.#usableHeapBytes, 2048 * MiB)
     this.#usableProcessBytes = Math.max(processBytes - this.valueCacheBytes - baseProcessBytes, processBytes / 4)
+    this.pinnedLogBytesMax = this.#usableProcessBytes / 4
   }
 
   /** The used fraction of the tightest limit. At 1 the data must stop growing. */

@@ -145,6 +145,7 @@ async function sent(machine: StateMachine, directory: string): Promise<Engine> {
     clock: new SimulatedClock(),
     appliedIndex: () => machine.appliedIndex,
     drain: () => machine.drain(),
+    pinnedBytes: () => 0,
     pinLog: () => () => undefined,
   }
   await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), (message, pieces) =>

@@ -28,12 +28,23 @@ async function engineAtNine(): Promise<Engine> {
 }
 
 /** Returns the duration and chunk count of a transfer in which each chunk takes `pieceMs`. */
-async function sendingTime(appliedIndex: () => number, pieceMs = workMs): Promise<{ tookMs: number; pieces: number }> {
+async function sendingTime(
+  appliedIndex: () => number,
+  pieceMs = workMs,
+  pinnedBytes = 0,
+): Promise<{ tookMs: number; pieces: number }> {
   const clock = new SimulatedClock()
   await using engine = await engineAtNine()
   let pieces = 0
   let sent = false
-  const source = { engine, clock, appliedIndex, drain: async () => undefined, pinLog: () => () => undefined }
+  const source = {
+    engine,
+    clock,
+    appliedIndex,
+    drain: async () => undefined,
+    pinLog: () => () => undefined,
+    pinnedBytes: () => pinnedBytes,
+  }
   const sending = sendStateSnapshot(source, draftMessage('MsgSnap', 2n), async (_message, all) => {
     for await (const _ of all) {
       pieces++
@@ -77,6 +88,12 @@ test('the pause after a stalled receiver is capped, so that the receiver does no
   assert.ok(tookMs < pieces * (stillMs + 1_500), `${tookMs} ms for ${pieces} pieces`)
 })
 
+test('a transfer is not throttled once the pinned log is large', async () => {
+  let applied = 9
+  const { tookMs, pieces } = await sendingTime(() => applied++, workMs, 100 << 20)
+  assert.ok(tookMs < 2 * pieces * workMs, `${tookMs} ms for ${pieces} chunks`)
+})
+
 test('the log is pinned at the index that the core requested, even though a newer snapshot is sent', async () => {
   await using engine = await engineAtNine()
   const steps: string[] = []
@@ -85,6 +102,7 @@ test('the log is pinned at the index that the core requested, even though a newe
     clock: new SimulatedClock(),
     appliedIndex: () => 9,
     drain: async () => void steps.push('drain'),
+    pinnedBytes: () => 0,
     pinLog: (index: number) => {
       steps.push(`pin ${index}`)
       return (arrived: boolean) => void steps.push(`arrived ${arrived}`)

@@ -28,6 +28,8 @@ export interface SnapshotSource {
    * Keeps the log from `index` on. The returned function is called when the transfer ends, with whether it succeeded.
    */
   pinLog(index: number): (succeeded: boolean) => void
+  /** The size of the pinned part of the log. */
+  pinnedBytes(): number
 }
 
 /** Streams a snapshot to another member in chunks, and resolves once it is installed there. */
@@ -63,12 +65,15 @@ const pausePerWork = 3
  * makes when it starts, does not slow the transfer in an otherwise idle cluster.
  */
 const throttleAfterWriteMs = 50
+/** The pinned log grows in memory for as long as the transfer takes, so throttling ends at this size. */
+const throttledLogBytesMax = 64 << 20
 
 /**
  * Throttles the chunks while clients write. At full speed, reading, sending and receiving a snapshot would take CPU
  * time and disk bandwidth from client requests.
  */
-async function* throttleDuringWrites({ clock, appliedIndex }: SnapshotSource, pieces: AsyncIterable<Buffer>) {
+async function* throttleDuringWrites(source: SnapshotSource, pieces: AsyncIterable<Buffer>) {
+  const { clock, appliedIndex, pinnedBytes } = source
   const throttle = new WorkThrottle(clock, pausePerWork)
   let lastApplied = appliedIndex()
   let lastWriteMs = Number.NEGATIVE_INFINITY
@@ -77,7 +82,7 @@ async function* throttleDuringWrites({ clock, appliedIndex }: SnapshotSource, pi
     const now = clock.monotonicMs()
     if (appliedIndex() !== lastApplied) lastWriteMs = now
     lastApplied = appliedIndex()
-    if (now - lastWriteMs < throttleAfterWriteMs) await throttle.pause()
+    if (now - lastWriteMs < throttleAfterWriteMs && pinnedBytes() < throttledLogBytesMax) await throttle.pause()
     else throttle.skip()
   }
 }
