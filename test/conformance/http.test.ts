@@ -1,6 +1,7 @@
 /** HTTP/1.1 on the client port: health, version, metrics, and the rejection of unknown requests. */
 import assert from 'node:assert/strict'
 import { AlarmAction, AlarmType } from '../../src/generated/etcdserverpb/maintenance.ts'
+import { eventually } from '../support/eventually.ts'
 import { isLeaderEndpoint, methods, type Subject, section } from './harness.ts'
 
 async function withAlarm(subject: Subject, alarm: AlarmType, run: () => Promise<void>): Promise<void> {
@@ -104,6 +105,10 @@ section('5.2 /livez and /readyz', {}, (behaviour) => {
 
 section('5.3 /version, /metrics, /debug/vars', {}, (behaviour) => {
   behaviour('the version is JSON and reports 3.7', async ({ http }) => {
+    // etcd raises its storage version in the background, after it has started to serve.
+    await eventually('the storage version is 3.7', async () =>
+      assert.match((await http('/version')).text, /"storage":"3\.7/),
+    )
     const { status, text, headers } = await http('/version')
     assert.deepEqual([status, headers.get('content-type')], [200, 'application/json'])
     const version = JSON.parse(text) as Record<string, string>

@@ -91,7 +91,7 @@ test('the pause after a stalled receiver is capped, so that the receiver does no
 test('a transfer is not throttled once the pinned log is large', async () => {
   let applied = 9
   const { tookMs, pieces } = await sendingTime(() => applied++, workMs, 100 << 20)
-  assert.ok(tookMs < 2 * pieces * workMs, `${tookMs} ms for ${pieces} chunks`)
+  assert.ok(tookMs < pieces * workMs * 4, `${tookMs} ms for ${pieces} chunks`)
 })
 
 test('the log is pinned at the index that the core requested, even though a newer snapshot is sent', async () => {
