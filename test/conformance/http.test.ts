@@ -106,8 +106,9 @@ section('5.2 /livez and /readyz', {}, (behaviour) => {
 section('5.3 /version, /metrics, /debug/vars', {}, (behaviour) => {
   behaviour('the version is JSON and reports 3.7', async ({ http }) => {
     // etcd raises its storage version in the background, after it has started to serve.
-    await eventually('the storage version is 3.7', async () =>
-      assert.match((await http('/version')).text, /"storage":"3\.7/),
+    await eventually(
+      'the storage version is 3.7',
+      async () => (await http('/version')).text.match(/"storage":"3\.7/)?.[0],
     )
     const { status, text, headers } = await http('/version')
     assert.deepEqual([status, headers.get('content-type')], [200, 'application/json'])
