@@ -70,12 +70,12 @@ export type ListenAddress = { readonly host: string; readonly port: number } | {
 /** The state of a plaintext listener. */
 interface PlaintextListener {
   /** A TLS server that does not listen itself, but receives the connections that start with a handshake. */
-  secure: Server | undefined
+  tlsServer: Server | undefined
 }
 
 const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n', 'latin1')
-const rejected = 'rejected connection on client endpoint'
-const firstBytesMsDefault = 10_000
+const rejectedMessage = 'rejected connection on client endpoint'
+const defaultFirstBytesMs = 10_000
 /** How often to check for slow HTTP/1 connections. */
 const checkIntervalMs = 5_000
 /** TCP keepalive after 30 seconds, as in etcd. */
@@ -103,7 +103,7 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.#options = options
-    this.#firstBytesMs = options.firstBytesMs ?? firstBytesMsDefault
+    this.#firstBytesMs = options.firstBytesMs ?? defaultFirstBytesMs
     this.#http = createHttpServer(
       {
         ...httpServerOptions,
@@ -112,19 +112,19 @@ export class ClientPort {
       },
       (request, response) => {
         if (this.#draining) response.setHeader('connection', 'close')
-        this.#continueAfter(response)
+        this.#resumeAfterResponse(response)
         closeOnError(options.log, request.socket, () => options.http(request, response))
       },
     )
     this.#http.on('checkExpectation', (_request, response) => {
-      this.#continueAfter(response)
+      this.#resumeAfterResponse(response)
       response.writeHead(417).end()
     })
     this.#http.on('clientError', (error, socket) => respondToClientError(error, asConnection(socket)))
     this.#http.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       closeOnError(options.log, socket, () => {
         if (!this.#draining && options.upgrade?.(request, socket, head) === true) asConnection(socket).startTunnel()
-        else this.#withoutUpgrade(request, socket, head)
+        else this.#replayWithoutUpgrade(request, socket, head)
       })
     })
     // Node starts checking for slow and idle connections on `listening`. This server never listens, because connections
@@ -144,11 +144,11 @@ export class ClientPort {
     if ('path' in address) await removeStaleSocket(address.path)
     const shared = this.#plaintextListeners.get(formatListenAddress(address))
     if (tls !== undefined && shared !== undefined) {
-      shared.secure = this.#tlsServer(tls)
+      shared.tlsServer = this.#createTlsServer(tls)
       return address
     }
-    const inClear: PlaintextListener = { secure: undefined }
-    const server = tls === undefined ? this.#plainServer(inClear) : this.#tlsServer(tls)
+    const plaintext: PlaintextListener = { tlsServer: undefined }
+    const server = tls === undefined ? this.#createPlaintextServer(plaintext) : this.#createTlsServer(tls)
     const at = formatListenAddress(address)
     const { log, limit = connectionLimits.client } = this.#options
     limit.applyTo(server, log)
@@ -160,7 +160,7 @@ export class ClientPort {
     server.on('error', (error) => this.#options.log.error('a client port failed', { error: error.message }))
     this.#listeners.add(server)
     const bound = 'path' in address ? address : { ...address, port: (server.address() as AddressInfo).port }
-    if (tls === undefined) this.#plaintextListeners.set(formatListenAddress(bound), inClear)
+    if (tls === undefined) this.#plaintextListeners.set(formatListenAddress(bound), plaintext)
     return bound
   }
 
@@ -178,7 +178,7 @@ export class ClientPort {
     for (const listener of this.#listeners) listener.close()
     this.#listeners.clear()
     this.#http.close()
-    const cut = setTimeout(() => {
+    const graceTimer = setTimeout(() => {
       for (const connection of this.#connections) connection.destroy()
     }, graceMs)
     const empty = new Promise<void>((resolve) => {
@@ -186,19 +186,19 @@ export class ClientPort {
       if (this.#connections.size === 0) resolve()
     })
     await Promise.all([this.#options.grpc?.drain(), empty])
-    clearTimeout(cut)
+    clearTimeout(graceTimer)
   }
 
-  #plainServer(inClear: PlaintextListener): Server {
+  #createPlaintextServer(plaintext: PlaintextListener): Server {
     const server = createServer({ allowHalfOpen: true, noDelay: true, ...keepAlive })
     server.on('connection', (socket) => {
       this.#track(socket)
-      this.#sniff(socket, inClear)
+      this.#detectProtocol(socket, plaintext)
     })
     return server
   }
 
-  #tlsServer(tls: ListenTls): Server {
+  #createTlsServer(tls: ListenTls): Server {
     const protocols = this.#options.grpc === undefined ? ['http/1.1'] : ['h2', 'http/1.1']
     const server = createTlsServer({
       ...tls.options(),
@@ -208,11 +208,11 @@ export class ClientPort {
       handshakeTimeout: this.#firstBytesMs,
     })
     const onRejected = (socket: TLSSocket, reason: string): void =>
-      this.#options.log.warn(rejected, rejectedFields(socket, reason))
+      this.#options.log.warn(rejectedMessage, rejectedFields(socket, reason))
     const serve = (socket: TLSSocket): void => {
       if (socket.alpnProtocol === 'h2') this.#toGrpc(socket)
       else if (socket.alpnProtocol === 'http/1.1') this.#toHttp(socket)
-      else this.#sniff(socket)
+      else this.#detectProtocol(socket)
     }
     server.on('secureConnection', (socket: TLSSocket) => {
       this.#track(socket)
@@ -220,8 +220,8 @@ export class ClientPort {
       const verdict = tls.refuse(socket.getPeerCertificate(), socket.remoteAddress ?? '').catch(String)
       void verdict.then((reason) => {
         if (socket.destroyed) return
-        // Use `#sniff` even with ALPN, because the HTTP server would miss the bytes that arrived during the check.
-        if (reason === undefined) return this.#sniff(socket)
+        // Use `#detectProtocol` even with ALPN, because the HTTP server would miss the bytes that arrived during the check.
+        if (reason === undefined) return this.#detectProtocol(socket)
         onRejected(socket, reason)
         socket.destroy()
       })
@@ -242,7 +242,7 @@ export class ClientPort {
   }
 
   /** Reads until the protocol is known, pushes the bytes back and dispatches the connection. */
-  #sniff(socket: Socket, inClear?: PlaintextListener): void {
+  #detectProtocol(socket: Socket, plaintext?: PlaintextListener): void {
     socket.setTimeout(this.#firstBytesMs, () => socket.destroy())
     const onEnd = (): void => {
       socket.destroy()
@@ -252,7 +252,7 @@ export class ClientPort {
       const more = socket.read() as Buffer | null
       if (more === null) return
       bytes = bytes.length === 0 ? more : Buffer.concat([bytes, more])
-      const secure = bytes[0] === handshakeRecord ? inClear?.secure : undefined
+      const tlsServer = bytes[0] === handshakeRecord ? plaintext?.tlsServer : undefined
       const compared = Math.min(bytes.length, http2Preface.length)
       const maybeHttp2 = bytes.compare(http2Preface, 0, compared, 0, compared) === 0
       if (maybeHttp2 && compared < http2Preface.length) return
@@ -261,10 +261,10 @@ export class ClientPort {
       socket.setTimeout(0)
       socket.removeAllListeners('timeout')
       socket.unshift(bytes)
-      if (secure !== undefined) {
+      if (tlsServer !== undefined) {
         // TLS has its own close message, so a TCP half-close without it means a broken connection.
         socket.allowHalfOpen = false
-        secure.emit('connection', socket)
+        tlsServer.emit('connection', socket)
       } else if (maybeHttp2) this.#toGrpc(socket)
       else this.#toHttp(socket)
     }
@@ -288,7 +288,7 @@ export class ClientPort {
   }
 
   /** Lets the connection's next request start once this response is sent. */
-  #continueAfter(response: ServerResponse): void {
+  #resumeAfterResponse(response: ServerResponse): void {
     const connection = asConnection(response.req.socket)
     response.once('finish', () => {
       if (this.#draining) connection.end()
@@ -300,7 +300,7 @@ export class ClientPort {
    * A server may ignore an upgrade request (RFC 9110 7.8), and curl asks for plaintext HTTP/2 on every request. Node
    * has already detached the connection, so replay the request without the upgrade headers.
    */
-  #withoutUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  #replayWithoutUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     const lines = [`${request.method} ${request.url} HTTP/${request.httpVersion}`]
     for (let i = 0; i + 1 < request.rawHeaders.length; i += 2) {
       const name = request.rawHeaders[i] ?? ''
@@ -320,7 +320,7 @@ function asConnection(socket: Duplex): Http1Connection {
 }
 
 function respondToClientError({ code = '' }: NodeJS.ErrnoException, connection: Http1Connection): void {
-  if (notHttp.has(code)) connection.destroy()
+  if (notHttpErrorCodes.has(code)) connection.destroy()
   else connection.reject(clientErrorStatus[code] ?? '400 Bad Request')
 }
 
@@ -328,7 +328,7 @@ function respondToClientError({ code = '' }: NodeJS.ErrnoException, connection: 
  * Errors for input that does not look like HTTP/1. The sender would not understand a response, and etcd sends none
  * either.
  */
-const notHttp: ReadonlySet<string> = new Set(['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_INVALID_VERSION'])
+const notHttpErrorCodes: ReadonlySet<string> = new Set(['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_INVALID_VERSION'])
 
 const clientErrorStatus: Readonly<Record<string, string>> = {
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',

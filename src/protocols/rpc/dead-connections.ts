@@ -13,7 +13,7 @@ export const livenessIntervalMs = 60_000
 
 interface LivenessState {
   readonly bytes: number
-  readonly asked: boolean
+  readonly pinged: boolean
 }
 
 /** Checks each of the server's connections once per interval, as long as any are open. */
@@ -21,22 +21,22 @@ export function closeDeadConnections(server: Http2Server, timers: Timers): void 
   const sessions = new Map<Http2Session, LivenessState>()
   let timer: Timer | undefined
   const checkSessions = (): void => {
-    for (const [session, seen] of sessions) sessions.set(session, checkSession(session, seen))
+    for (const [session, state] of sessions) sessions.set(session, checkSession(session, state))
     timer = sessions.size === 0 ? undefined : timers.after(livenessIntervalMs, checkSessions)
   }
   server.on('session', (session) => {
-    sessions.set(session, { bytes: -1, asked: false })
+    sessions.set(session, { bytes: -1, pinged: false })
     session.once('close', () => sessions.delete(session))
     if (timer === undefined) timer = timers.after(livenessIntervalMs, checkSessions)
   })
 }
 
-function checkSession(session: Http2Session, { bytes: bytesBefore, asked }: LivenessState): LivenessState {
-  if (session.destroyed) return { bytes: bytesBefore, asked }
+function checkSession(session: Http2Session, { bytes: previousBytes, pinged }: LivenessState): LivenessState {
+  if (session.destroyed) return { bytes: previousBytes, pinged }
   const bytes = session.socket.bytesRead
-  if (bytes !== bytesBefore) return { bytes, asked: false }
-  if (asked) session.destroy()
+  if (bytes !== previousBytes) return { bytes, pinged: false }
+  if (pinged) session.destroy()
   // Any received bytes count as a response, so the callback is not needed.
   else session.ping(() => undefined)
-  return { bytes, asked: true }
+  return { bytes, pinged: true }
 }

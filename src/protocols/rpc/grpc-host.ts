@@ -49,7 +49,7 @@ export class GrpcHost {
       'grpc.enable_channelz': 0,
       interceptors: [
         (definition, call) => {
-          if (this.#paths.has(definition.path)) this.#watchCall(definition, call)
+          if (this.#paths.has(definition.path)) this.#instrumentCall(definition, call)
           // Return the call itself, although the type requires a forwarding wrapper.
           return call as unknown as ServerInterceptingCall
         },
@@ -63,7 +63,7 @@ export class GrpcHost {
     }
     emulateGrpcGo(this.#server, {
       services: new Set(options.services.map(({ name }) => name)),
-      others: () => this.#httpHandler,
+      httpHandler: () => this.#httpHandler,
     })
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure())
     const minTimeMs = options.keepaliveMinTimeMs ?? keepaliveMinTimeMsDefault
@@ -93,7 +93,7 @@ export class GrpcHost {
    * Counts a call and rewrites grpc-js's status messages to the ones that etcd clients expect. The call's methods are
    * patched because grpc-js sends some statuses itself (deadline exceeded, message too large), bypassing interceptors.
    */
-  #watchCall({ path, responseStream }: CalledMethod, call: ServerInterceptingCallInterface): void {
+  #instrumentCall({ path, responseStream }: CalledMethod, call: ServerInterceptingCallInterface): void {
     const { observer, timers, warnUnaryMs = Number.POSITIVE_INFINITY } = this.#options
     const startMs = timers.nowMs()
     let open = true

@@ -6,11 +6,11 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { unknownMethodText } from './grpc/unknown-method.ts'
 import { emulateGrpcGo, statusText } from './grpc-js-hooks.ts'
 
-const manners = { services: new Set(['a.B']), others: () => undefined }
+const options = { services: new Set(['a.B']), httpHandler: () => undefined }
 
 test('a request whose stream is already closed gets no response', () => {
   const server = new Server()
-  emulateGrpcGo(server, manners)
+  emulateGrpcGo(server, options)
   const verify = (
     server as unknown as Record<string, (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => boolean>
   )['_verifyContentType']
@@ -25,7 +25,7 @@ test('a request whose stream is already closed gets no response', () => {
 })
 
 test('an incompatible grpc-js version is rejected at startup', () => {
-  assert.throws(() => emulateGrpcGo({} as Server, manners), BrokenInvariant)
+  assert.throws(() => emulateGrpcGo({} as Server, options), BrokenInvariant)
 })
 
 const paths = [
@@ -36,7 +36,7 @@ const paths = [
   { path: '//C', text: 'unknown service ' },
 ]
 for (const { path, text } of paths)
-  test(`${path}: ${text}`, () => assert.equal(unknownMethodText(path, manners.services), text))
+  test(`${path}: ${text}`, () => assert.equal(unknownMethodText(path, options.services), text))
 
 test("grpc-js status messages are rewritten to grpc-go's, and ours are unchanged", () => {
   assert.equal(

@@ -43,11 +43,11 @@ export interface GrpcGoCompatOptions {
    * Returns the handler for non-gRPC requests over TLS. Such requests are rejected in plaintext, or if there is no
    * handler.
    */
-  readonly others: () => RequestListener | undefined
+  readonly httpHandler: () => RequestListener | undefined
 }
 
 /** Rejects unknown methods with grpc-go's messages, and handles non-gRPC requests as etcd does. */
-export function emulateGrpcGo(server: Server, { services, others }: GrpcGoCompatOptions): void {
+export function emulateGrpcGo(server: Server, { services, httpHandler }: GrpcGoCompatOptions): void {
   const internals = server as unknown as ServerInternals
   assert(typeof internals._retrieveHandler === 'function', 'grpc-js looks handlers up in _retrieveHandler')
   assert(typeof internals._verifyContentType === 'function', 'grpc-js checks requests in _verifyContentType')
@@ -60,12 +60,12 @@ export function emulateGrpcGo(server: Server, { services, others }: GrpcGoCompat
     if (stream.destroyed || stream.closed) return false
     const contentType = headers['content-type'] ?? ''
     if (contentType.startsWith('application/grpc')) {
-      dropEndlessTimeout(headers)
+      dropOverflowingTimeout(headers)
       return true
     }
-    const listener = stream.session?.encrypted === true ? others() : undefined
+    const listener = stream.session?.encrypted === true ? httpHandler() : undefined
     if (listener === undefined) rejectContentType(stream, contentType)
-    else serveOther(listener, stream, headers)
+    else serveHttp(listener, stream, headers)
     return false
   }
 }
@@ -81,7 +81,7 @@ export function getHttp2Server(server: Server): Http2Server {
  * Passes a non-gRPC request to an HTTP/1 handler. Node's compatibility classes provide everything that our handlers
  * use.
  */
-function serveOther(listener: RequestListener, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+function serveHttp(listener: RequestListener, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
   const request = new Http2ServerRequest(stream, headers, {}, [])
   const response = new Http2ServerResponse(stream)
   const [asRequest, asResponse] = [request, response] as unknown as Parameters<RequestListener>
@@ -92,7 +92,7 @@ const timeoutMsMax = 2 ** 31 - 1
 const timeoutUnitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000 }
 
 /** A timeout above 24 days overflows in grpc-js and would expire immediately, so treat it as no timeout. */
-function dropEndlessTimeout(headers: IncomingHttpHeaders): void {
+function dropOverflowingTimeout(headers: IncomingHttpHeaders): void {
   const timeout = headers['grpc-timeout']
   if (typeof timeout !== 'string') return
   const unitMs = timeoutUnitsMs[timeout.at(-1) ?? ''] ?? 0

@@ -46,27 +46,27 @@ export class Http1Bridge {
     const stream: BridgedStream = new BridgedStream(connection, id, head, http1, {
       session,
       connect: () => this.#connect(socket, stream),
-      onGone: () => this.#remove(socket, stream),
+      onReset: () => this.#remove(socket, stream),
     })
-    const others = this.#blocked.get(socket) ?? this.#waiting.get(socket)
-    if (others === undefined) this.#waiting.set(socket, new Set([stream]))
-    else others.add(stream)
+    const streams = this.#blocked.get(socket) ?? this.#waiting.get(socket)
+    if (streams === undefined) this.#waiting.set(socket, new Set([stream]))
+    else streams.add(stream)
     this.#schedule()
     return stream
   }
 
   #connect(socket: Duplex, backlog: ResponseBacklog): Duplex {
-    const [ours, theirs] = duplexPair()
-    setUnderlyingConnection(theirs, socket)
-    setBacklog(theirs, backlog)
-    this.#server.emit('connection', theirs)
-    return ours
+    const [clientSide, serverSide] = duplexPair()
+    setUnderlyingConnection(serverSide, socket)
+    setBacklog(serverSide, backlog)
+    this.#server.emit('connection', serverSide)
+    return clientSide
   }
 
   #remove(socket: Duplex, stream: BridgedStream): void {
     this.#blocked.get(socket)?.delete(stream)
-    const others = this.#waiting.get(socket)
-    if (others?.delete(stream) === true && others.size === 0) this.#waiting.delete(socket)
+    const streams = this.#waiting.get(socket)
+    if (streams?.delete(stream) === true && streams.size === 0) this.#waiting.delete(socket)
   }
 
   #schedule(): void {
@@ -110,7 +110,7 @@ interface BridgePorts {
   /** Opens a connection to the in-process server. */
   readonly connect: () => Duplex
   /** Called when the stream is reset. */
-  readonly onGone: () => void
+  readonly onReset: () => void
 }
 
 class BridgedStream extends Stream implements ResponseBacklog {
@@ -155,23 +155,23 @@ class BridgedStream extends Stream implements ResponseBacklog {
 
   begin(): void {
     const { method, path, fields } = this.#http1
-    const sent = request({ method, path, setHost: false, createConnection: () => this.#ports.connect() })
-    this.#request = sent
-    for (const [name, values] of fields) sent.setHeader(name, values.length === 1 ? String(values[0]) : values)
-    sent.on('response', (response) => this.#onResponse(response))
-    sent.on('continue', () => {
+    const http1Request = request({ method, path, setHost: false, createConnection: () => this.#ports.connect() })
+    this.#request = http1Request
+    for (const [name, values] of fields) http1Request.setHeader(name, values.length === 1 ? String(values[0]) : values)
+    http1Request.on('response', (response) => this.#onResponse(response))
+    http1Request.on('continue', () => {
       if (!this.localClosed) this.connection.sender.headers(this, [{ name: ':status', value: '100' }], false)
     })
-    sent.on('error', () => this.#fail())
+    http1Request.on('error', () => this.#fail())
     const early = this.#earlyBody
     this.#earlyBody = []
     // Without this, a GET would count as complete although the client may still send a body.
     if (this.head.contentLength < 0 && (early.length > 0 || !this.remoteClosed))
-      sent.setHeader('transfer-encoding', 'chunked')
-    sent.flushHeaders()
-    for (const bytes of early) this.#write(sent, bytes)
+      http1Request.setHeader('transfer-encoding', 'chunked')
+    http1Request.flushHeaders()
+    for (const bytes of early) this.#write(http1Request, bytes)
     if (!this.remoteClosed) return
-    sent.end()
+    http1Request.end()
     this.#body.close()
   }
 
@@ -204,7 +204,7 @@ class BridgedStream extends Stream implements ResponseBacklog {
   override onReset(): void {
     this.#body.close()
     this.#unreserve()
-    this.#ports.onGone()
+    this.#ports.onReset()
     this.#request?.destroy()
   }
 
@@ -243,8 +243,8 @@ class BridgedStream extends Stream implements ResponseBacklog {
    * if the client declared a content length, wait for the whole request.
    */
   #endBody(): void {
-    const isWaitedFor = !this.remoteClosed && this.head.contentLength >= 0
-    if (this.#responseEnded && !this.localClosed && !isWaitedFor) this.connection.sender.endBody(this)
+    const awaitsRequestBody = !this.remoteClosed && this.head.contentLength >= 0
+    if (this.#responseEnded && !this.localClosed && !awaitsRequestBody) this.connection.sender.endBody(this)
   }
 
   /** Resets the stream, by default because the response was aborted or never came. */

@@ -51,7 +51,7 @@ export class NativeHost {
   #dirty: Connection[] = []
   /** The cached time of the current burst, or undefined if it has not been read yet. */
   #nowMs: number | undefined
-  #endsBurst = false
+  #burstEndScheduled = false
   #ticker: Timer | undefined
   #draining = false
   #onEmpty: (() => void) | undefined
@@ -75,7 +75,7 @@ export class NativeHost {
       deadlines: this.#deadlines,
       maxMessageBytes: options.maxRequestBytes + receiveOverheadBytes,
       warnUnaryMs: options.warnUnaryMs ?? Number.POSITIVE_INFINITY,
-      nowMs: () => this.#burstMs(),
+      nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
       allUnfinished: { bytes: 0 },
     }
@@ -98,18 +98,18 @@ export class NativeHost {
     const transport = new SocketTransport(socket, this.#ports.timers, this.#ports.log)
     const connection = new Connection(this.#limits, {
       transport,
-      nowMs: () => this.#burstMs(),
+      nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
       allWaiting: this.#allWaiting,
       onDirty: (dirty) => {
         this.#dirty.push(dirty)
-        this.#endBurstLater()
+        this.#scheduleBurstEnd()
       },
-      openStream: (of, id, head) => this.#openStream(of, id, head, session, socket),
+      openStream: (owner, id, head) => this.#openStream(owner, id, head, session, socket),
       onFields: this.#onFields,
     })
     this.#connections.set(connection, transport)
-    this.#ticker ??= this.#tickLater()
+    this.#ticker ??= this.#scheduleTick()
     transport.start(connection, () => {
       this.#connections.delete(connection)
       if (this.#connections.size > 0) return
@@ -144,40 +144,40 @@ export class NativeHost {
   }
 
   #openStream(connection: Connection, id: number, head: RequestHead, session: GrpcSession, socket: Duplex): Stream {
-    const others = isEncrypted(socket) ? this.#httpBridge : undefined
+    const bridge = isEncrypted(socket) ? this.#httpBridge : undefined
     // Cache the route, so that later requests with the same header block on this connection skip routing.
-    head.routingResult ??= this.#routes.read(head, others !== undefined)
-    const meaning = head.routingResult as RoutingResult
-    if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)
-    if (meaning.kind === 'other' && others !== undefined) return others.open(connection, id, head, socket, session)
-    return new RejectedStream(connection, id, head, meaning as RoutingResult & { readonly kind: 'refused' })
+    head.routingResult ??= this.#routes.read(head, bridge !== undefined)
+    const routing = head.routingResult as RoutingResult
+    if (routing.kind === 'call') return openCall(connection, id, head, routing, session)
+    if (routing.kind === 'http' && bridge !== undefined) return bridge.open(connection, id, head, socket, session)
+    return new RejectedStream(connection, id, head, routing as RoutingResult & { readonly kind: 'rejected' })
   }
 
-  #burstMs(): number {
+  #cachedNowMs(): number {
     this.#nowMs ??= this.#ports.timers.nowMs()
-    this.#endBurstLater()
+    this.#scheduleBurstEnd()
     return this.#nowMs
   }
 
-  #endBurstLater(): void {
-    if (this.#endsBurst) return
-    this.#endsBurst = true
+  #scheduleBurstEnd(): void {
+    if (this.#burstEndScheduled) return
+    this.#burstEndScheduled = true
     process.nextTick(() => this.#endBurst())
   }
 
   #endBurst(): void {
-    this.#endsBurst = false
+    this.#burstEndScheduled = false
     this.#nowMs = undefined
     const dirty = this.#dirty
     this.#dirty = []
     for (const connection of dirty) connection.flush()
   }
 
-  #tickLater(): Timer {
+  #scheduleTick(): Timer {
     return this.#ports.timers.after(this.#tickMs, () => {
       const nowMs = this.#ports.timers.nowMs()
       for (const connection of this.#connections.keys()) connection.tick(nowMs)
-      this.#ticker = this.#connections.size > 0 ? this.#tickLater() : undefined
+      this.#ticker = this.#connections.size > 0 ? this.#scheduleTick() : undefined
     })
   }
 }

@@ -50,10 +50,10 @@ export class PingPolicy {
   #sentBytes = 0
   #strikes = 0
 
-  /** @param answerBytes the bytes that a ping acknowledgement adds to the count passed to {@link onPing} */
-  constructor(minTimeMs: number, answerBytes: number) {
+  /** @param ackBytes the bytes that a ping acknowledgement adds to the count passed to {@link onPing} */
+  constructor(minTimeMs: number, ackBytes: number) {
     this.#minTimeMs = minTimeMs
-    this.#ackBytes = answerBytes
+    this.#ackBytes = ackBytes
   }
 
   /**

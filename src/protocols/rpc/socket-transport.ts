@@ -60,18 +60,18 @@ export class SocketTransport implements Transport {
   write(chunks: readonly Buffer[]): boolean {
     const socket = this.#socket
     if (!socket.writable) return true
-    let hasRoom = true
-    if (chunks.length === 1) hasRoom = socket.write(chunks[0])
+    let canWriteMore = true
+    if (chunks.length === 1) canWriteMore = socket.write(chunks[0])
     else {
       socket.cork()
-      for (const chunk of chunks) hasRoom = socket.write(chunk)
+      for (const chunk of chunks) canWriteMore = socket.write(chunk)
       socket.uncork()
     }
-    if (!hasRoom && !this.#full && socket.writableLength > unsentBytesMax) {
+    if (!canWriteMore && !this.#full && socket.writableLength > unsentBytesMax) {
       this.#full = true
       socket.pause()
     }
-    return hasRoom
+    return canWriteMore
   }
 
   pauseReading(ms: number): void {

@@ -110,9 +110,9 @@ export class RawConnection {
         onDirty: () => undefined,
         openStream: (connection, id, head) => {
           head.routingResult ??= routes.read(head, false)
-          const meaning = head.routingResult as RoutingResult
-          if (meaning.kind === 'call') return openCall(connection, id, head, meaning, session)
-          return new RejectedStream(connection, id, head, meaning as RoutingResult & { readonly kind: 'refused' })
+          const routing = head.routingResult as RoutingResult
+          if (routing.kind === 'call') return openCall(connection, id, head, routing, session)
+          return new RejectedStream(connection, id, head, routing as RoutingResult & { readonly kind: 'rejected' })
         },
       },
     )

@@ -8,23 +8,23 @@ import type { Stream } from '../http2/stream.ts'
 import { GrpcStream, type RoutedCall } from './grpc-stream.ts'
 import { checkMessageSize, encodeMessagePrefix, sendMessage } from './reply.ts'
 import type { GrpcSession } from './session.ts'
-import { noMessage, UnaryStream } from './unary-stream.ts'
+import { noMessageText, UnaryStream } from './unary-stream.ts'
 
 /** Creates the stream for a call. */
 export function openCall(
   connection: Connection,
   id: number,
   head: RequestHead,
-  meaning: RoutedCall,
+  routing: RoutedCall,
   session: GrpcSession,
 ): Stream {
-  switch (meaning.route.method.kind) {
+  switch (routing.route.method.kind) {
     case 'unary':
-      return new UnaryStream(connection, id, head, meaning, session)
+      return new UnaryStream(connection, id, head, routing, session)
     case 'serverStream':
-      return new ServerStream(connection, id, head, meaning, session)
+      return new ServerStream(connection, id, head, routing, session)
     case 'bidi':
-      return new BidirectionalStream(connection, id, head, meaning, session)
+      return new BidirectionalStream(connection, id, head, routing, session)
   }
 }
 
@@ -62,9 +62,9 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   writeEncoded(parts: readonly Buffer[]): boolean {
     if (this.isFinished) return true
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
-    const wrong = checkMessageSize(bytes)
-    if (wrong !== undefined) {
-      this.end(wrong)
+    const sizeError = checkMessageSize(bytes)
+    if (sizeError !== undefined) {
+      this.end(sizeError)
       return true
     }
     this.sendHead()
@@ -132,13 +132,13 @@ class ServerStream extends SendingStream {
     const request = this.#request
     this.#request = undefined
     const { method } = this.route
-    if (request === undefined) this.finish(Code.Unknown, noMessage)
+    if (request === undefined) this.finish(Code.Unknown, noMessageText)
     else if (method.kind === 'serverStream') this.run(() => method.handle(request, this))
   }
 }
 
 /** Body data that arrived while the stream was paused. */
-interface Unread {
+interface UnreadData {
   readonly bytes: Buffer
   readonly end: boolean
 }
@@ -146,7 +146,7 @@ interface Unread {
 class BidirectionalStream extends SendingStream implements BidiStream<unknown, unknown> {
   #listener: RequestListener<unknown> | undefined = undefined
   /** Bounded by the stream's flow control window, because unread bytes are not credited back. */
-  readonly #unread: Unread[] = []
+  readonly #unread: UnreadData[] = []
   #reading = false
 
   override onOpen(): void {

@@ -25,21 +25,21 @@ export class ChunkScheduler {
     this.#soon = soon
   }
 
-  add(answer: ChunkSender): void {
-    this.#waiting.add(answer)
+  add(response: ChunkSender): void {
+    this.#waiting.add(response)
     this.#schedule()
   }
 
   /** Called when the response's previous chunk has been sent. */
-  onChunkSent(answer: ChunkSender): void {
-    this.#inFlight.delete(answer)
-    this.add(answer)
+  onChunkSent(response: ChunkSender): void {
+    this.#inFlight.delete(response)
+    this.add(response)
   }
 
   /** Called when the response has no more chunks to send. */
-  remove(answer: ChunkSender): void {
-    this.#waiting.delete(answer)
-    this.#inFlight.delete(answer)
+  remove(response: ChunkSender): void {
+    this.#waiting.delete(response)
+    this.#inFlight.delete(response)
     this.#schedule()
   }
 

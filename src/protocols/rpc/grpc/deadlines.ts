@@ -7,9 +7,9 @@ import type { Timer, Timers } from '../../api/service.ts'
 /** An entry in the wheel. The wheel owns the link fields. */
 export interface DeadlineEntry {
   readonly deadlineMs: number | undefined
-  waitSlot: number
-  waitNext: DeadlineEntry | undefined
-  waitPrevious: DeadlineEntry | undefined
+  wheelSlot: number
+  wheelNext: DeadlineEntry | undefined
+  wheelPrevious: DeadlineEntry | undefined
   onDeadline(): void
 }
 
@@ -35,28 +35,28 @@ export class Deadlines {
   }
 
   /** Calls `onDeadline` when the deadline passes, unless the entry is removed first. */
-  add(waits: DeadlineEntry, deadlineMs: number, nowMs: number): void {
+  add(entry: DeadlineEntry, deadlineMs: number, nowMs: number): void {
     if (this.#count === 0) this.#nextSlot = Math.floor(nowMs / slotMs)
     const slot = Math.max(Math.floor(deadlineMs / slotMs), this.#nextSlot) % slotCount
     const first = this.#slots[slot]
-    waits.waitSlot = slot
-    waits.waitNext = first
-    waits.waitPrevious = undefined
-    if (first !== undefined) first.waitPrevious = waits
-    this.#slots[slot] = waits
+    entry.wheelSlot = slot
+    entry.wheelNext = first
+    entry.wheelPrevious = undefined
+    if (first !== undefined) first.wheelPrevious = entry
+    this.#slots[slot] = entry
     this.#count++
     this.#timer ??= this.#timers.after(slotMs, () => this.#onTimer())
   }
 
-  remove(waits: DeadlineEntry): void {
-    if (waits.waitSlot < 0) return
-    const { waitNext, waitPrevious } = waits
-    if (waitNext !== undefined) waitNext.waitPrevious = waitPrevious
-    if (waitPrevious !== undefined) waitPrevious.waitNext = waitNext
-    else this.#slots[waits.waitSlot] = waitNext
-    waits.waitSlot = -1
-    waits.waitNext = undefined
-    waits.waitPrevious = undefined
+  remove(entry: DeadlineEntry): void {
+    if (entry.wheelSlot < 0) return
+    const { wheelNext, wheelPrevious } = entry
+    if (wheelNext !== undefined) wheelNext.wheelPrevious = wheelPrevious
+    if (wheelPrevious !== undefined) wheelPrevious.wheelNext = wheelNext
+    else this.#slots[entry.wheelSlot] = wheelNext
+    entry.wheelSlot = -1
+    entry.wheelNext = undefined
+    entry.wheelPrevious = undefined
     this.#count--
   }
 
@@ -72,16 +72,16 @@ export class Deadlines {
     const last = Math.floor(nowMs / slotMs)
     // The current slot is scanned again next time, because some of its deadlines have not passed yet.
     for (let slot = Math.max(this.#nextSlot, last - slotCount + 1); slot <= last; slot++) {
-      for (let waits = this.#slots[slot % slotCount]; waits !== undefined; waits = waits.waitNext) {
-        if ((waits.deadlineMs ?? 0) <= nowMs) due.push(waits)
+      for (let entry = this.#slots[slot % slotCount]; entry !== undefined; entry = entry.wheelNext) {
+        if ((entry.deadlineMs ?? 0) <= nowMs) due.push(entry)
       }
     }
     this.#nextSlot = last
-    for (const waits of due) {
+    for (const entry of due) {
       // Expiring one call may have finished another.
-      if (waits.waitSlot < 0) continue
-      this.remove(waits)
-      waits.onDeadline()
+      if (entry.wheelSlot < 0) continue
+      this.remove(entry)
+      entry.onDeadline()
     }
     if (this.#count > 0) this.#timer ??= this.#timers.after(slotMs, () => this.#onTimer())
   }

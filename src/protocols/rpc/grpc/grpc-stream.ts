@@ -50,21 +50,21 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   /** Extra window granted for that message. */
   #grantedBytes = 0
 
-  waitSlot = -1
-  waitNext: DeadlineEntry | undefined = undefined
-  waitPrevious: DeadlineEntry | undefined = undefined
+  wheelSlot = -1
+  wheelNext: DeadlineEntry | undefined = undefined
+  wheelPrevious: DeadlineEntry | undefined = undefined
 
-  constructor(connection: Connection, id: number, head: RequestHead, meaning: RoutedCall, session: GrpcSession) {
+  constructor(connection: Connection, id: number, head: RequestHead, routing: RoutedCall, session: GrpcSession) {
     super(connection, id, head)
     const { observer, deadlines } = session.ports
     this.session = session
-    this.route = meaning.route
-    this.#routed = meaning
+    this.route = routing.route
+    this.#routed = routing
     this.#startMs = session.ports.nowMs()
-    observer.onStarted(meaning.route.path)
-    if (meaning.timeoutMs === undefined) this.deadlineMs = undefined
+    observer.onStarted(routing.route.path)
+    if (routing.timeoutMs === undefined) this.deadlineMs = undefined
     else {
-      this.deadlineMs = this.#startMs + meaning.timeoutMs
+      this.deadlineMs = this.#startMs + routing.timeoutMs
       deadlines.add(this, this.deadlineMs, this.#startMs)
     }
   }
@@ -92,7 +92,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   metadataBytes(name: string): Buffer | undefined {
-    const field = this.#routed.metadata.find((one) => one.name === name)
+    const field = this.#routed.metadata.find((each) => each.name === name)
     return field === undefined ? undefined : Buffer.from(field.value, 'base64')
   }
 
@@ -184,7 +184,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   protected close(code: Code): void {
     const { deadlines, observer, timers, warnUnaryMs } = this.session.ports
     this.isFinished = true
-    if (this.waitSlot >= 0) deadlines.remove(this)
+    if (this.wheelSlot >= 0) deadlines.remove(this)
     this.#dropPartial()
     // Read the clock instead of the time cached by `ports.nowMs`, because the handler itself may have been slow.
     const tookMs = timers.nowMs() - this.#startMs
@@ -212,13 +212,13 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.#partial ??= new PartialMessage()
     const partial = this.#partial
     const at = partial.take(buffer, from, to)
-    const hasRoom = this.session.uploads.reserve(at - from)
+    const isWithinLimit = this.session.uploads.reserve(at - from)
     if (partial.hasLength && partial.length > maxMessageBytes) {
       const text = `grpc: received message larger than max (${partial.length} vs. ${maxMessageBytes})`
       this.finish(Code.ResourceExhausted, text)
-    } else if (!hasRoom) {
+    } else if (!isWithinLimit) {
       this.finish(Code.ResourceExhausted, 'grpc: too many bytes of unfinished messages on this connection')
-    } else if (partial.isWhole) {
+    } else if (partial.isComplete) {
       const { bytes } = partial
       this.#dropPartial()
       this.connection.credit(this, bytes - this.#grantedBytes)

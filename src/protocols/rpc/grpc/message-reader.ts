@@ -6,10 +6,10 @@
 import { readUint32 } from '../http2/frames.ts'
 
 export const prefixBytes = 5
-const firstBytes = 1_024
+const initialBufferBytes = 1_024
 
 export class PartialMessage {
-  #buffer: Buffer = Buffer.allocUnsafe(firstBytes)
+  #buffer: Buffer = Buffer.allocUnsafe(initialBufferBytes)
   /** Bytes received so far, including the prefix. */
   bytes = 0
 
@@ -23,7 +23,7 @@ export class PartialMessage {
     return readUint32(this.#buffer, 1)
   }
 
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.hasLength && this.bytes === prefixBytes + this.length
   }
 

@@ -21,7 +21,7 @@ export class RejectedStream extends Stream {
     connection: Connection,
     id: number,
     head: RequestHead,
-    { code, text, httpStatus }: RoutingResult & { readonly kind: 'refused' },
+    { code, text, httpStatus }: RoutingResult & { readonly kind: 'rejected' },
   ) {
     super(connection, id, head)
     this.#responseFields = trailersOnlyFields(code, text, httpStatus)

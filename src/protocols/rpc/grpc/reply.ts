@@ -24,10 +24,10 @@ const maxReserveBytes = 2_048
 
 /** Sends a complete unary response and returns the size of its message. */
 export function sendReply(session: GrpcSession, stream: Stream, route: Route, response: unknown): number {
-  const room = estimateReserveBytes(route)
+  const reserveBytes = estimateReserveBytes(route)
   let bytes = -1
-  if (room <= maxReserveBytes && stream.remoteClosed && session.replyBlocks.ready(stream.connection.sender.encoder)) {
-    bytes = tryWrite(session, stream, route, response, room)
+  if (reserveBytes <= maxReserveBytes && stream.remoteClosed && session.replyBlocks.ready(stream.connection.sender.encoder)) {
+    bytes = tryWriteReply(session, stream, route, response, reserveBytes)
   }
   if (bytes < 0) bytes = sendBuffered(stream, route, response)
   route.lastReplyBytes = bytes
@@ -35,11 +35,11 @@ export function sendReply(session: GrpcSession, stream: Stream, route: Route, re
 }
 
 /** Returns -1, having written nothing, if the message does not fit the buffer or the flow control windows. */
-function tryWrite(session: GrpcSession, stream: Stream, route: Route, response: unknown, room: number): number {
+function tryWriteReply(session: GrpcSession, stream: Stream, route: Route, response: unknown, reserveBytes: number): number {
   const { sender } = stream.connection
   const { output } = sender
   const { head, trailers } = session.replyBlocks
-  output.reserve(3 * frameHeaderBytes + head.length + prefixBytes + room + trailers.length)
+  output.reserve(3 * frameHeaderBytes + head.length + prefixBytes + reserveBytes + trailers.length)
   const { buffer } = output
   const dataAt = output.at + frameHeaderBytes + head.length
   const bodyAt = dataAt + frameHeaderBytes
@@ -61,9 +61,9 @@ function tryWrite(session: GrpcSession, stream: Stream, route: Route, response: 
 
 /** Sends one message of a stream whose headers are already sent. Returns the message size. */
 export function sendMessage(stream: Stream, route: Route, response: unknown): number {
-  const room = estimateReserveBytes(route)
+  const reserveBytes = estimateReserveBytes(route)
   let bytes =
-    stream.waiting === undefined && room <= maxReserveBytes ? tryWriteMessage(stream, route, response, room) : -1
+    stream.waiting === undefined && reserveBytes <= maxReserveBytes ? tryWriteMessage(stream, route, response, reserveBytes) : -1
   if (bytes < 0) {
     const body = encodeBody(route, response)
     stream.connection.sender.body(stream, body)
@@ -73,11 +73,11 @@ export function sendMessage(stream: Stream, route: Route, response: unknown): nu
   return bytes
 }
 
-/** Like `tryWrite`, for a single stream message. */
-function tryWriteMessage(stream: Stream, route: Route, response: unknown, room: number): number {
+/** Like `tryWriteReply`, for a single stream message. */
+function tryWriteMessage(stream: Stream, route: Route, response: unknown, reserveBytes: number): number {
   const { sender } = stream.connection
   const { output } = sender
-  output.reserve(frameHeaderBytes + prefixBytes + room)
+  output.reserve(frameHeaderBytes + prefixBytes + reserveBytes)
   const { buffer, at } = output
   const bodyAt = at + frameHeaderBytes
   const messageAt = bodyAt + prefixBytes

@@ -30,9 +30,9 @@ export type RoutingResult =
       /** The headers that are visible to handlers. */
       readonly metadata: readonly HeaderField[]
     }
-  | { readonly kind: 'refused'; readonly code: Code; readonly text: string; readonly httpStatus: number }
+  | { readonly kind: 'rejected'; readonly code: Code; readonly text: string; readonly httpStatus: number }
   /** A non-gRPC request on a connection that also serves HTTP. */
-  | { readonly kind: 'other' }
+  | { readonly kind: 'http' }
 
 /** Headers that belong to the transport and are not exposed as metadata. */
 const transportFields: ReadonlySet<string> = new Set([
@@ -60,12 +60,12 @@ export class Routes {
 
   /**
    * Runs the checks in grpc-go's order.
-   * @param servesOthers true if there is a handler for non-gRPC requests
+   * @param servesHttp true if there is a handler for non-gRPC requests
    */
-  read(head: RequestHead, servesOthers: boolean): RoutingResult {
+  read(head: RequestHead, servesHttp: boolean): RoutingResult {
     const contentType = head.get('content-type') ?? ''
     if (!/^application\/grpc(?:$|[+;])/.test(contentType)) {
-      if (servesOthers) return { kind: 'other' }
+      if (servesHttp) return { kind: 'http' }
       return rejectRequest(
         Code.InvalidArgument,
         `invalid gRPC request content-type ${JSON.stringify(contentType)}`,
@@ -103,5 +103,5 @@ function readTimeout(head: RequestHead): ReturnType<typeof parseTimeout> | undef
 }
 
 function rejectRequest(code: Code, text: string, httpStatus = 200): RoutingResult {
-  return { kind: 'refused', code, text, httpStatus }
+  return { kind: 'rejected', code, text, httpStatus }
 }

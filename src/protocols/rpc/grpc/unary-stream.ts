@@ -10,12 +10,12 @@ import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
 import { okTrailers } from './status.ts'
 
 /** grpc-go's error for a call without a message. grpc-go accepts extra messages and uses the first. */
-export const noMessage = 'EOF'
+export const noMessageText = 'EOF'
 
 /** The unsent remainder of a chunked response. */
 interface PendingChunks {
-  readonly parts: ChunkedResponse<unknown>
-  bytes: number
+  readonly chunks: ChunkedResponse<unknown>
+  remainingBytes: number
   /** True once the first chunk is sent. */
   begun: boolean
 }
@@ -32,7 +32,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   protected override onHalfClose(): void {
     const request = this.#request
     if (request === undefined) {
-      this.finish(Code.Unknown, noMessage)
+      this.finish(Code.Unknown, noMessageText)
       return
     }
     if (this.deadlineMs !== undefined && this.deadlineMs <= this.session.ports.nowMs()) {
@@ -91,18 +91,18 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.close(Code.OK)
   }
 
-  replyInChunks(parts: ChunkedResponse<unknown>): void {
-    const { bytes } = parts
-    const wrong = checkMessageSize(bytes)
-    if (this.isFinished || wrong !== undefined) {
-      parts.close()
-      this.fail(wrong)
+  replyInChunks(chunks: ChunkedResponse<unknown>): void {
+    const { bytes } = chunks
+    const sizeError = checkMessageSize(bytes)
+    if (this.isFinished || sizeError !== undefined) {
+      chunks.close()
+      this.fail(sizeError)
       return
     }
     this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
     this.sendHead()
     this.boundsOwnQueue = true
-    this.#pendingChunks = { parts, bytes, begun: false }
+    this.#pendingChunks = { chunks, remainingBytes: bytes, begun: false }
     this.close(Code.OK)
     this.session.chunkScheduler.add(this)
   }
@@ -124,39 +124,39 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   /** Sends the next chunk of a large response. The session's `ChunkScheduler` is notified once the chunk is written. */
   sendNextChunk(): void {
-    const rest = this.#pendingChunks
-    if (rest === undefined) return
+    const pending = this.#pendingChunks
+    if (pending === undefined) return
     try {
-      const part = rest.parts.next()
-      if (part instanceof Promise) {
-        part.then((read) => this.#writeChunk(read)).catch((error: unknown) => this.#abortResponse(error))
-      } else this.#writeChunk(part)
+      const chunk = pending.chunks.next()
+      if (chunk instanceof Promise) {
+        chunk.then((read) => this.#writeChunk(read)).catch((error: unknown) => this.#abortResponse(error))
+      } else this.#writeChunk(chunk)
     } catch (error) {
       this.#abortResponse(error)
     }
   }
 
-  #writeChunk(part: unknown): void {
-    const rest = this.#pendingChunks
-    if (rest === undefined) return
+  #writeChunk(chunk: unknown): void {
+    const pending = this.#pendingChunks
+    if (pending === undefined) return
     const { sender } = this.connection
-    if (part === undefined) {
-      if (rest.bytes !== 0) throw new Error(`the response chunks ended ${rest.bytes} bytes short of the announced size`)
-      this.#closeChunks(rest)
+    if (chunk === undefined) {
+      if (pending.remainingBytes !== 0) throw new Error(`the response chunks ended ${pending.remainingBytes} bytes short of the announced size`)
+      this.#closeChunks(pending)
       sender.end(this, this.withTrailing(okTrailers))
       return
     }
-    const body = rest.begun ? this.route.response.encode(part) : encodeBody(this.route, part, rest.bytes)
-    rest.bytes -= body.length - (rest.begun ? 0 : prefixBytes)
-    rest.begun = true
+    const body = pending.begun ? this.route.response.encode(chunk) : encodeBody(this.route, chunk, pending.remainingBytes)
+    pending.remainingBytes -= body.length - (pending.begun ? 0 : prefixBytes)
+    pending.begun = true
     sender.body(this, body)
     if (this.waiting === undefined) this.onDrain()
   }
 
-  #closeChunks({ parts }: PendingChunks): void {
+  #closeChunks({ chunks }: PendingChunks): void {
     this.#pendingChunks = undefined
     this.session.chunkScheduler.remove(this)
-    parts.close()
+    chunks.close()
   }
 
   /**

@@ -17,7 +17,7 @@ interface BacklogPorts {
 export class Backlog {
   readonly #limits: ConnectionLimits
   readonly #ports: BacklogPorts
-  #heldBack: (() => void)[] = []
+  #waiters: (() => void)[] = []
   #scheduled = false
   /** Bytes of responses that exist but are not queued yet. */
   #reservedBytes = 0
@@ -29,12 +29,12 @@ export class Backlog {
 
   /** True if so much is queued for the client that requests with large responses must wait. */
   get isBehind(): boolean {
-    return this.#heldBack.length > 0 || !this.#hasCapacity()
+    return this.#waiters.length > 0 || !this.#hasCapacity()
   }
 
   /** Calls `next` once the client has caught up. Waiters run in FIFO order. */
   whenDrained(next: () => void): void {
-    this.#heldBack.push(next)
+    this.#waiters.push(next)
   }
 
   /** Counts bytes of a response that is not queued yet, or releases them if negative. */
@@ -46,19 +46,19 @@ export class Backlog {
 
   /** Called when queued data has been sent. */
   onBacklogReduced(): void {
-    if (this.#heldBack.length === 0 || this.#scheduled) return
+    if (this.#waiters.length === 0 || this.#scheduled) return
     this.#scheduled = true
     this.#ports.soon(() => {
       this.#scheduled = false
       let served = 0
-      while (served < this.#heldBack.length && this.#hasCapacity()) this.#heldBack[served++]?.()
-      this.#heldBack.splice(0, served)
+      while (served < this.#waiters.length && this.#hasCapacity()) this.#waiters[served++]?.()
+      this.#waiters.splice(0, served)
     })
   }
 
   /** Drops all waiters after the client disconnects. */
   clear(): void {
-    this.#heldBack = []
+    this.#waiters = []
   }
 
   #hasCapacity(): boolean {

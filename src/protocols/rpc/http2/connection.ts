@@ -24,11 +24,11 @@ import type { Stream } from './stream.ts'
  * streams.
  */
 const streamsMax = 50_000
-const longOutputBytes = 128 * 1024
+const earlyFlushBytes = 128 * 1024
 
 const noBytes = Buffer.alloc(0)
 const drainPing = Buffer.from('keeldran', 'latin1')
-const alivePing = Buffer.from('keelalve', 'latin1')
+const keepalivePing = Buffer.from('keelalve', 'latin1')
 
 export class Connection {
   readonly limits: ConnectionLimits
@@ -49,7 +49,7 @@ export class Connection {
   #lastId = 0
   #firstSkippedId = 1
   #receiveWindow: number
-  #uncredited = 0
+  #uncreditedBytes = 0
   #sawSettings = false
   #goAwayState: 'no' | 'firstSent' | 'finalSent' = 'no'
   #closed = false
@@ -140,7 +140,7 @@ export class Connection {
 
   /** Flushes before the end of the burst if a lot of output is buffered. */
   flushIfLong(): void {
-    if (this.sender.output.length >= longOutputBytes) this.flush()
+    if (this.sender.output.length >= earlyFlushBytes) this.flush()
   }
 
   /** Called when the transport can accept data again. */
@@ -203,7 +203,7 @@ export class Connection {
       }
     } else if (keepaliveTimeMs > 0 && silentMs >= keepaliveTimeMs) {
       this.#keepalivePingSentMs = nowMs
-      this.sender.ping(alivePing, false)
+      this.sender.ping(keepalivePing, false)
     }
   }
 
@@ -234,8 +234,8 @@ export class Connection {
 
   /** Called by the frame reader for each complete frame. The payload starts at `from`. */
   onFrame(type: number, flags: number, id: number, buffer: Buffer, from: number, length: number) {
-    const open = this.#headers.incompleteBlock
-    if (open !== undefined && (type !== FrameType.Continuation || id !== open.id)) {
+    const incomplete = this.#headers.incompleteBlock
+    if (incomplete !== undefined && (type !== FrameType.Continuation || id !== incomplete.id)) {
       this.fail(ErrorCode.ProtocolError, 'a header block was interrupted')
       return
     }
@@ -281,11 +281,11 @@ export class Connection {
     }
     this.#receiveWindow -= length
     if (this.#receiveWindow < 0) return this.fail(ErrorCode.FlowControlError, '')
-    this.#uncredited += length
-    if (this.#uncredited * 2 >= this.limits.connectionWindowBytes) {
-      this.#receiveWindow += this.#uncredited
-      this.sender.windowUpdate(0, this.#uncredited)
-      this.#uncredited = 0
+    this.#uncreditedBytes += length
+    if (this.#uncreditedBytes * 2 >= this.limits.connectionWindowBytes) {
+      this.#receiveWindow += this.#uncreditedBytes
+      this.sender.windowUpdate(0, this.#uncreditedBytes)
+      this.#uncreditedBytes = 0
     }
     const stream = this.#streams.get(id)
     if (stream === undefined) return this.#onUnknownStream(id)
@@ -341,16 +341,16 @@ export class Connection {
       from += 5
     }
     if (from > to) return this.fail(ErrorCode.ProtocolError, 'HEADERS with invalid padding')
-    const begun = { id, endStream: (flags & Flag.EndStream) !== 0, dependsOnItself }
-    if ((flags & Flag.EndHeaders) !== 0) this.#onBlock(begun, buffer, from, to)
-    else if (!this.#headers.begin(begun, buffer, from, to, this.#lastReadMs)) this.#onLongBlock()
+    const blockStart = { id, endStream: (flags & Flag.EndStream) !== 0, dependsOnItself }
+    if ((flags & Flag.EndHeaders) !== 0) this.#onBlock(blockStart, buffer, from, to)
+    else if (!this.#headers.begin(blockStart, buffer, from, to, this.#lastReadMs)) this.#onOversizedBlock()
   }
 
   #onContinuation(flags: number, buffer: Buffer, from: number, length: number) {
     if (this.#headers.incompleteBlock === undefined) {
       return this.fail(ErrorCode.ProtocolError, 'CONTINUATION without HEADERS')
     }
-    if (!this.#headers.append(buffer, from, from + length)) return this.#onLongBlock()
+    if (!this.#headers.append(buffer, from, from + length)) return this.#onOversizedBlock()
     if ((flags & Flag.EndHeaders) === 0) return
     const { start, block } = this.#headers.finish()
     this.#onBlock(start, block, 0, block.length)
@@ -360,7 +360,7 @@ export class Connection {
    * Closes the connection after an oversized header block. Such a block costs more to decode than to send, and skipping
    * it would desynchronize HPACK.
    */
-  #onLongBlock(): void {
+  #onOversizedBlock(): void {
     this.fail(ErrorCode.EnhanceYourCalm, 'header_block_too_long')
   }
 
@@ -378,9 +378,9 @@ export class Connection {
     if (this.#goAwayState === 'finalSent') return
     this.#firstSkippedId = this.#lastId + 2
     this.#lastId = id
-    const wrong = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, dependsOnItself)
-    if (head === undefined || wrong !== undefined) {
-      this.sender.resetStream(id, wrong ?? ErrorCode.ProtocolError)
+    const errorCode = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, dependsOnItself)
+    if (head === undefined || errorCode !== undefined) {
+      this.sender.resetStream(id, errorCode ?? ErrorCode.ProtocolError)
       this.#recentlyReset.add(id)
       this.#charge(costs.droppedRequest)
       return
@@ -454,8 +454,8 @@ export class Connection {
       return
     }
     if (length % 6 !== 0) return this.fail(ErrorCode.FrameSizeError, 'SETTINGS')
-    const wrong = applySettings(buffer, from, length, this.sender, this.#streams.values())
-    if (wrong !== undefined) return this.fail(wrong, 'SETTINGS')
+    const errorCode = applySettings(buffer, from, length, this.sender, this.#streams.values())
+    if (errorCode !== undefined) return this.fail(errorCode, 'SETTINGS')
     this.#charge(costs.noOpFrame + costs.settingsPerStream * this.#streams.size)
   }
 
@@ -477,11 +477,11 @@ export class Connection {
   #onPriority(id: number, buffer: Buffer, from: number, length: number) {
     if (id === 0) return this.fail(ErrorCode.ProtocolError, 'PRIORITY on stream 0')
     const stream = this.#streams.get(id)
-    const wrong =
+    const errorCode =
       length !== 5 ? ErrorCode.FrameSizeError : readUint31(buffer, from) === id ? ErrorCode.ProtocolError : undefined
-    if (wrong === undefined) this.#charge(costs.noOpFrame)
-    else if (stream !== undefined) this.failStream(stream, wrong)
-    else this.fail(wrong, 'PRIORITY')
+    if (errorCode === undefined) this.#charge(costs.noOpFrame)
+    else if (stream !== undefined) this.failStream(stream, errorCode)
+    else this.fail(errorCode, 'PRIORITY')
   }
 
   #onGoAway(id: number, length: number): void {

@@ -33,8 +33,8 @@ export class FloodLimiter {
 
   /** Charges a cost. Returns the milliseconds for which reading must pause, which is usually 0. */
   spend(micros: number, nowMs: number): number {
-    const regrown = (nowMs - this.#sinceMs) * refillMicrosPerMs
-    this.#spentMicros = Math.max(0, this.#spentMicros - regrown) + micros
+    const refilledMicros = (nowMs - this.#sinceMs) * refillMicrosPerMs
+    this.#spentMicros = Math.max(0, this.#spentMicros - refilledMicros) + micros
     this.#sinceMs = nowMs
     return Math.max(0, this.#spentMicros - allowanceMicros) / refillMicrosPerMs
   }

@@ -14,7 +14,7 @@ export interface BlockStart {
 }
 
 /** More fragments than any real client sends, because clients fill each to 16 KiB. */
-const piecesMax = 64
+const fragmentsMax = 64
 
 /** Receives the fields of each header block in order, including invalid ones. */
 export type FieldsListener = (fields: readonly HeaderField[]) => void
@@ -25,7 +25,7 @@ export class HeaderReader {
   readonly #listBytesMax: number
   readonly #onFields: FieldsListener | undefined
   #start: BlockStart | undefined
-  #pieces: Buffer[] = []
+  #fragments: Buffer[] = []
   #bytes = 0
   /** When the incomplete block started. */
   sinceMs = 0
@@ -44,7 +44,7 @@ export class HeaderReader {
   /** Starts a block from a HEADERS frame without END_HEADERS. Returns false if it is already too large. */
   begin(start: BlockStart, buffer: Buffer, from: number, to: number, nowMs: number): boolean {
     this.#start = start
-    this.#pieces = []
+    this.#fragments = []
     this.#bytes = 0
     this.sinceMs = nowMs
     return this.append(buffer, from, to)
@@ -52,18 +52,18 @@ export class HeaderReader {
 
   /** Appends a fragment. Returns false if the block is too large or has too many fragments. */
   append(buffer: Buffer, from: number, to: number): boolean {
-    this.#pieces.push(Buffer.from(buffer.subarray(from, to)))
+    this.#fragments.push(Buffer.from(buffer.subarray(from, to)))
     this.#bytes += to - from
-    return this.#bytes <= this.#listBytesMax && this.#pieces.length <= piecesMax
+    return this.#bytes <= this.#listBytesMax && this.#fragments.length <= fragmentsMax
   }
 
   /** Returns the completed block. */
   finish(): { readonly start: BlockStart; readonly block: Buffer } {
     const start = this.#start
     assert(start !== undefined, 'a header block is in progress')
-    const block = Buffer.concat(this.#pieces)
+    const block = Buffer.concat(this.#fragments)
     this.#start = undefined
-    this.#pieces = []
+    this.#fragments = []
     return { start, block }
   }
 
@@ -74,10 +74,10 @@ export class HeaderReader {
    */
   readHead(buffer: Buffer, from: number, to: number): RequestHead | undefined {
     const { version } = this.#decoder
-    const known = this.#cache.find(buffer, from, to, version)
-    if (known !== undefined) {
-      this.#onFields?.(known.fields)
-      return known
+    const cached = this.#cache.find(buffer, from, to, version)
+    if (cached !== undefined) {
+      this.#onFields?.(cached.fields)
+      return cached
     }
     const fields = this.readFields(buffer, from, to)
     if (fields === undefined) return undefined
@@ -93,8 +93,8 @@ export class HeaderReader {
    */
   readFields(buffer: Buffer, from: number, to: number): readonly HeaderField[] | undefined {
     const fields: HeaderField[] = []
-    const isWhole = this.#decoder.decode(buffer, from, to, fields, this.#listBytesMax)
+    const isWithinLimit = this.#decoder.decode(buffer, from, to, fields, this.#listBytesMax)
     this.#onFields?.(fields)
-    return isWhole ? fields : undefined
+    return isWithinLimit ? fields : undefined
   }
 }

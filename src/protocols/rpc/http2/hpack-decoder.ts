@@ -46,7 +46,7 @@ export class HpackDecoder {
   decode(buffer: Buffer, from: number, to: number, fields: HeaderField[], listBytesMax: number): boolean {
     let listBytes = 0
     let sizeUpdates = 0
-    let began = false
+    let sawField = false
     this.#at = from
     while (this.#at < to) {
       const byte = buffer[this.#at] as number
@@ -59,13 +59,13 @@ export class HpackDecoder {
       } else if (byte & 0x20) {
         // Size updates may appear only at the start of a block, and at most twice: the minimum and the final size (RFC
         // 7541 4.2).
-        if (began || ++sizeUpdates > 2) throw new HpackError('a size update in the middle of a block')
+        if (sawField || ++sizeUpdates > 2) throw new HpackError('a size update in the middle of a block')
         this.#resize(this.#readInteger(buffer, to, 0x1f))
         continue
       } else {
         field = this.#literal(buffer, to, 0x0f)
       }
-      began = true
+      sawField = true
       listBytes += fieldSize(field)
       if (listBytes <= listBytesMax) fields.push(field)
     }

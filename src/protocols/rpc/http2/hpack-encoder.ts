@@ -46,9 +46,9 @@ export class HpackEncoder {
    * Encodes one block. Send it before encoding the next, which may refer to entries that this one adds to the table.
    */
   encode(fields: readonly SentField[]): Buffer {
-    let room = 16
-    for (const { name, value } of fields) room += 16 + name.length + value.length
-    const block = Buffer.allocUnsafe(room)
+    let capacity = 16
+    for (const { name, value } of fields) capacity += 16 + name.length + value.length
+    const block = Buffer.allocUnsafe(capacity)
     let at = 0
     if (this.#pendingSizeUpdate !== undefined) {
       const { smallest, last } = this.#pendingSizeUpdate
@@ -67,11 +67,11 @@ export class HpackEncoder {
    */
   encodeIfCacheable(fields: readonly SentField[]): Buffer | undefined {
     if (this.#pendingSizeUpdate !== undefined) return undefined
-    for (const field of fields) if (this.#inserts(field)) return undefined
+    for (const field of fields) if (this.#wouldInsert(field)) return undefined
     return this.encode(fields)
   }
 
-  #inserts({ name, value, indexed }: SentField): boolean {
+  #wouldInsert({ name, value, indexed }: SentField): boolean {
     if (indexed !== true || name.length + value.length + fieldOverheadBytes > this.#bytesMax) return false
     const key = `${name}\n${value}`
     return staticFields.get(key) === undefined && this.#indexOf(key) === undefined
@@ -82,7 +82,7 @@ export class HpackEncoder {
     const key = `${name}\n${value}`
     const index = staticFields.get(key) ?? this.#indexOf(key)
     if (index !== undefined) return writeInteger(block, start, 0x80, 0x7f, index)
-    const insert = this.#inserts(field)
+    const insert = this.#wouldInsert(field)
     const nameIndex = staticNames.get(name) ?? 0
     let at = insert
       ? writeInteger(block, start, 0x40, 0x3f, nameIndex)

@@ -49,14 +49,14 @@ function canonicalCodes(): readonly number[] {
 }
 
 /** The decoder state for an invalid code. */
-const failed = 0xffff
+const failedState = 0xffff
 /**
  * `table` holds `next << 16 | (has a symbol) << 8 | symbol` for each state and nibble. `mayEnd` marks the states in
  * which a string may end, because the pending bits are fewer than eight and all ones.
  */
-const { table, mayEnd } = decodingSteps()
+const { table, mayEnd } = buildDecodingTable()
 
-function decodingSteps(): { readonly table: Uint32Array; readonly mayEnd: Uint8Array } {
+function buildDecodingTable(): { readonly table: Uint32Array; readonly mayEnd: Uint8Array } {
   // A binary tree with two children per node. A leaf is the bitwise complement of its symbol.
   const children: number[] = [0, 0]
   for (const [symbol, code] of codes.entries()) {
@@ -97,7 +97,7 @@ function step(children: readonly number[], state: number, nibble: number): numbe
     }
     const symbol = ~child
     // EOS must not appear in a string (RFC 7541 5.2).
-    if (symbol === eosSymbol) return failed * 0x10000
+    if (symbol === eosSymbol) return failedState * 0x10000
     emitted = 0x100 | symbol
     node = 0
   }
@@ -122,11 +122,11 @@ export function huffmanDecode(buffer: Buffer, from: number, to: number): string 
     const high = table[state * 16 + (byte >>> 4)] as number
     if (high & 0x100) scratch[length++] = high & 0xff
     state = high >>> 16
-    if (state === failed) return undefined
+    if (state === failedState) return undefined
     const low = table[state * 16 + (byte & 0xf)] as number
     if (low & 0x100) scratch[length++] = low & 0xff
     state = low >>> 16
-    if (state === failed) return undefined
+    if (state === failedState) return undefined
   }
   return mayEnd[state] === 1 ? scratch.latin1Slice(0, length) : undefined
 }
@@ -141,24 +141,24 @@ export function huffmanSize(text: string): number {
 /** Encodes a Latin-1 string and returns the end offset. The buffer must be large enough. */
 export function huffmanEncode(text: string, buffer: Buffer, start: number): number {
   let at = start
-  let held = 0
-  let heldBits = 0
+  let pending = 0
+  let pendingBits = 0
   for (let i = 0; i < text.length; i++) {
     const symbol = text.charCodeAt(i) & 0xff
     let bits = codeBits[symbol] as number
     const code = codes[symbol] as number
     while (bits > 0) {
-      const taken = Math.min(bits, 8 - heldBits)
+      const taken = Math.min(bits, 8 - pendingBits)
       bits -= taken
-      held = (held << taken) | ((code >>> bits) & ((1 << taken) - 1))
-      heldBits += taken
-      if (heldBits === 8) {
-        buffer[at++] = held
-        held = 0
-        heldBits = 0
+      pending = (pending << taken) | ((code >>> bits) & ((1 << taken) - 1))
+      pendingBits += taken
+      if (pendingBits === 8) {
+        buffer[at++] = pending
+        pending = 0
+        pendingBits = 0
       }
     }
   }
-  if (heldBits > 0) buffer[at++] = (held << (8 - heldBits)) | ((1 << (8 - heldBits)) - 1)
+  if (pendingBits > 0) buffer[at++] = (pending << (8 - pendingBits)) | ((1 << (8 - pendingBits)) - 1)
   return at
 }

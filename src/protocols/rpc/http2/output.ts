@@ -26,7 +26,7 @@ export class OutputBuffer {
   /** Ensures space for `bytes` at `at`. */
   reserve(bytes: number): void {
     if (this.buffer.length - this.at >= bytes) return
-    this.#cut()
+    this.#sealChunk()
     this.buffer = Buffer.allocUnsafeSlow(Math.max(bytes, chunkBytes))
     this.at = 0
     this.#from = 0
@@ -41,21 +41,21 @@ export class OutputBuffer {
 
   /** Appends the bytes without copying. The caller must not modify them afterwards. */
   push(bytes: Buffer): void {
-    this.#cut()
+    this.#sealChunk()
     this.#chunks.push(bytes)
     this.#chunksBytes += bytes.length
   }
 
   /** Returns all buffered output in order, and transfers ownership to the caller. */
   take(): readonly Buffer[] {
-    this.#cut()
+    this.#sealChunk()
     const chunks = this.#chunks
     this.#chunks = []
     this.#chunksBytes = 0
     return chunks
   }
 
-  #cut(): void {
+  #sealChunk(): void {
     if (this.at === this.#from) return
     this.#chunks.push(this.buffer.subarray(this.#from, this.at))
     this.#chunksBytes += this.at - this.#from

@@ -33,9 +33,9 @@ export function applySettings(
   // Acknowledge before sending the data that the settings unblock, because clients apply them only on the
   // acknowledgement.
   sender.settingsAck()
-  const wider = initialWindow - sender.initialWindow
+  const windowDelta = initialWindow - sender.initialWindow
   sender.initialWindow = initialWindow
-  if (wider === 0) return undefined
-  for (const stream of [...streams]) if (!sender.adjustStreamWindow(stream, wider)) return ErrorCode.FlowControlError
+  if (windowDelta === 0) return undefined
+  for (const stream of [...streams]) if (!sender.adjustStreamWindow(stream, windowDelta)) return ErrorCode.FlowControlError
   return undefined
 }

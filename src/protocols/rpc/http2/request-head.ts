@@ -22,16 +22,16 @@ export class RequestHead {
     this.fields = fields
     const pseudo = new Map<string, string>()
     let wellFormed = true
-    let regular = false
+    let sawRegularField = false
     let contentLength = -1
     for (const { name, value, valid } of fields) {
       if (!valid) wellFormed = false
       if (name.startsWith(':')) {
-        if (regular || pseudo.has(name) || !pseudoFields.has(name)) wellFormed = false
+        if (sawRegularField || pseudo.has(name) || !pseudoFields.has(name)) wellFormed = false
         pseudo.set(name, value)
         continue
       }
-      regular = true
+      sawRegularField = true
       if (connectionFields.has(name) || (name === 'te' && value !== 'trailers')) wellFormed = false
       if (name === 'content-length') {
         if (!/^\d{1,15}$/.test(value) || (contentLength >= 0 && contentLength !== Number(value))) wellFormed = false
