@@ -1,9 +1,8 @@
 /**
- * The client port. It serves HTTP/1 and gRPC over HTTP/2 on one address, distinguished by the first bytes of each
- * connection.
+ * The client port serves HTTP/1 and gRPC on one address. The first bytes of each connection identify its protocol.
  *
- * An HTTP/2 client with prior knowledge starts with `PRI * HTTP/2.0` (RFC 9113 3.4), which no HTTP/1 request can. With
- * TLS, ALPN selects the protocol, and the first bytes decide for clients without ALPN.
+ * An HTTP/2 client with prior knowledge starts with `PRI * HTTP/2.0` (RFC 9113 3.4), and no HTTP/1 request starts that
+ * way. With TLS, ALPN selects the protocol, and the first bytes decide for clients without ALPN.
  */
 
 import { unlink } from 'node:fs/promises'
@@ -41,7 +40,7 @@ export interface ClientPortOptions {
   /** If undefined, the port serves only HTTP/1. */
   readonly grpc: ConnectionHost | undefined
   readonly http: RequestListener
-  /** Handles a protocol upgrade. If it returns false, the request is served as if it had not requested one. */
+  /** Handles a protocol upgrade. If the handler returns false, the request is served as plain HTTP/1. */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => boolean
   readonly log: Log
   /** Defaults to the limit for clients. */
@@ -57,17 +56,16 @@ export interface ClientPortOptions {
 
 /** The TLS settings of a listener. */
 export interface ListenTls {
-  /** Called for each new connection. Returns the same object as long as nothing has changed. */
+  /** Called for each new connection. Returns the same object until the TLS settings change. */
   options(): TlsOptions
   /** Replaces OpenSSL's verification of client certificates. */
   readonly verifyClient?: ChainCheck
-  /** Resolves to a reason to reject a verified client, or to undefined. No request is read until it resolves. */
+  /** Resolves to a reason to reject a verified client, or to undefined. No request is read before then. */
   readonly refuse?: (certificate: PeerCertificate, remoteAddress: string) => Promise<string | undefined>
 }
 
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string }
 
-/** The state of a plaintext listener. */
 interface PlaintextListener {
   /** A TLS server that does not listen itself, but receives the connections that start with a handshake. */
   tlsServer: Server | undefined
@@ -164,14 +162,13 @@ export class ClientPort {
     return bound
   }
 
-  /** The number of open connections. */
   get connectionCount(): number {
     return this.#connections.size
   }
 
   /**
-   * Stops accepting connections and lets open ones finish their requests. Any still open after `graceMs` are destroyed.
-   * Resolves when none remain.
+   * Stops accepting connections and lets open ones finish their requests. Connections still open after `graceMs` are
+   * destroyed. Resolves when all are closed.
    */
   async drain(graceMs: number): Promise<void> {
     this.#draining = true
@@ -262,7 +259,7 @@ export class ClientPort {
       socket.removeAllListeners('timeout')
       socket.unshift(bytes)
       if (tlsServer !== undefined) {
-        // TLS has its own close message, so a TCP half-close without it means a broken connection.
+        // TLS has its own close message, so a TCP half-close without that message means a broken connection.
         socket.allowHalfOpen = false
         tlsServer.emit('connection', socket)
       } else if (maybeHttp2) this.#toGrpc(socket)

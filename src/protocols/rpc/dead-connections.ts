@@ -16,7 +16,7 @@ interface LivenessState {
   readonly pinged: boolean
 }
 
-/** Checks each of the server's connections once per interval, as long as any are open. */
+/** Checks each of the server's connections once per interval, while any connection is open. */
 export function closeDeadConnections(server: Http2Server, timers: Timers): void {
   const sessions = new Map<Http2Session, LivenessState>()
   let timer: Timer | undefined

@@ -40,8 +40,7 @@ export interface GrpcGoCompatOptions {
   /** Full names of the hosted services. */
   readonly services: ReadonlySet<string>
   /**
-   * Returns the handler for non-gRPC requests over TLS. Such requests are rejected in plaintext, or if there is no
-   * handler.
+   * Returns the handler for non-gRPC requests over TLS. Without TLS or without a handler, such requests are rejected.
    */
   readonly httpHandler: () => RequestListener | undefined
 }

@@ -5,9 +5,9 @@
  * over an in-process stream pair to a server that does not listen on any port. That takes up to a millisecond, and a
  * client may send thousands at once. So one request starts per event loop iteration, round-robin across connections.
  *
- * All HTTP routes on an HTTP/2 connection pass through this module, so it enforces the connection's memory budgets for
- * them. No request starts while the client has too many unread responses, and request bodies share the upload budget of
- * gRPC.
+ * Every HTTP request on an HTTP/2 connection passes through this module, so the connection's memory budgets are
+ * enforced here. No request starts while the client has too many unread responses, and request bodies share the upload
+ * budget with gRPC messages.
  */
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'
@@ -247,7 +247,7 @@ class BridgedStream extends Stream implements ResponseBacklog {
     if (this.#responseEnded && !this.localClosed && !awaitsRequestBody) this.connection.sender.endBody(this)
   }
 
-  /** Resets the stream, by default because the response was aborted or never came. */
+  /** Resets the stream. The default code is for a response that was aborted or never arrived. */
   #fail(code: ErrorCode = ErrorCode.InternalError): void {
     if (!this.localClosed) this.connection.failStream(this, code)
   }

@@ -3,8 +3,8 @@
  *
  * Node parses every pipelined request that arrives, and resumes a paused socket by itself, so a few megabytes of small
  * requests could exhaust memory. As in Go's server, the next request here stays unparsed until the previous response
- * has been sent, and TCP then blocks the client. To find where a request stops, this class follows the framing of its
- * body.
+ * has been sent, and TCP then blocks the client. To find the end of a request, this class tracks its content length or
+ * chunked encoding.
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
@@ -184,7 +184,8 @@ export class Http1Connection extends Duplex {
     const line = this.#partialLine + text
     this.#partialLine = lineEnd === 0 ? line : ''
     this.#lineBytes += bytes.length
-    // The sender of another protocol, such as TLS, would not understand a response, and may never send a line feed.
+    // A client that speaks another protocol, such as TLS, would not understand a response, and may never send a line
+    // feed.
     if (isFirst && !/^[A-Z\r\n]/.test(text)) this.destroy()
     else if (this.#lineBytes > maxHttpHeaderBytes) this.reject('431 Request Header Fields Too Large')
     else if (lineEnd === 0) return
@@ -229,7 +230,10 @@ export class Http1Connection extends Duplex {
     this.#lineBytes = 0
   }
 
-  /** Follows a chunk size or trailer line. The line is passed on unchanged, and Node's parser validates it. */
+  /**
+   * Updates the state from a chunk size line or a trailer line. The line is passed on unchanged, and Node's parser
+   * validates it.
+   */
   #onChunkedLine(line: string): void {
     if (this.#state === 'chunkSize') {
       const size = Number.parseInt(line, 16)

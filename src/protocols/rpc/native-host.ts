@@ -1,8 +1,8 @@
 /**
  * Hosts the services on Keelson's own HTTP/2 and gRPC implementation, with the same interface as `GrpcHost`.
  *
- * Everything written during one burst of work, such as the responses of a whole apply batch, is flushed at its end with
- * one write per connection.
+ * A burst is the work done until the next `process.nextTick`, such as responding to a batch of applied entries. Output
+ * is flushed at the end of each burst, with one write per connection.
  */
 import type { RequestListener } from 'node:http'
 import type { Duplex } from 'node:stream'
@@ -83,7 +83,6 @@ export class NativeHost {
     this.#tickMs = Math.max(10, shortest / 4)
   }
 
-  /** The number of open connections. */
   get connectionCount(): number {
     return this.#connections.size
   }

@@ -10,7 +10,7 @@ import type { Http2Server, Http2Session } from 'node:http2'
 import { ErrorCode } from './http2/frames.ts'
 
 const strikesMax = 2
-/** A connection without calls may be pinged about as often as TCP keepalive would. */
+/** The minimum ping interval on a connection without calls. It matches the default of TCP keepalive. */
 const idleMinTimeMs = 7_200_000
 /**
  * A PING frame has 9 header bytes and 8 payload bytes (RFC 9113 6.7). Node's sessions include them in their byte

@@ -30,7 +30,6 @@ export class SocketTransport implements Transport {
     this.#timers = timers
   }
 
-  /** Starts reading. */
   start(connection: Connection, onClose: () => void): void {
     const socket = this.#socket
     socket.on('data', (chunk: Buffer) => {

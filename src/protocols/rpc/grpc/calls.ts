@@ -10,7 +10,6 @@ import { checkMessageSize, encodeMessagePrefix, sendMessage } from './reply.ts'
 import type { GrpcSession } from './session.ts'
 import { noMessageText, UnaryStream } from './unary-stream.ts'
 
-/** Creates the stream for a call. */
 export function openCall(
   connection: Connection,
   id: number,
@@ -28,7 +27,7 @@ export function openCall(
   }
 }
 
-/** Backpressure starts at this many queued bytes. */
+/** `write` returns false once this many bytes are queued on the stream. */
 const highWaterMarkBytes = 64 * 1024
 
 abstract class SendingStream extends GrpcStream implements ResponseStream<unknown> {
@@ -74,7 +73,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     return this.#onWritten(bytes)
   }
 
-  /** Returns true if more can be written. */
+  /** Records a sent message. Returns true if more can be written. */
   #onWritten(bytes: number): boolean {
     this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
     this.connection.flushIfLong()
@@ -83,6 +82,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     return false
   }
 
+  /** A handler calls this with a listener to register it. The sender calls it without one when the queue is empty. */
   onDrain(listener?: () => void): void {
     if (listener !== undefined) {
       this.#onDrain = listener

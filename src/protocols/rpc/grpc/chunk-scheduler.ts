@@ -2,7 +2,8 @@
  * Round-robin scheduler for the chunked responses of one connection.
  *
  * It encodes one chunk per event loop iteration, so that other requests are served in between. The client might not
- * read at all, so only a few responses have a chunk in flight. The others wait until one of those chunks is sent.
+ * read at all, so at most `maxChunksInFlight` responses have a chunk in flight. The others wait until one of those
+ * chunks is sent.
  */
 
 /** A response that is sent in chunks. */

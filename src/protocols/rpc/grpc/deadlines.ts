@@ -22,7 +22,7 @@ export class Deadlines {
   readonly #timers: Timers
   readonly #slots: (DeadlineEntry | undefined)[] = new Array<DeadlineEntry | undefined>(slotCount).fill(undefined)
   #count = 0
-  /** The first slot not yet processed, as an absolute number. */
+  /** The first slot not yet processed, as time divided by `slotMs`, before wrapping around at `slotCount`. */
   #nextSlot = 0
   #timer: Timer | undefined
 

@@ -47,7 +47,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   #partial: PartialMessage | undefined = undefined
   /** The size of the incoming message if it does not fit the stream window, otherwise 0. */
   uploadBytes = 0
-  /** Extra window granted for that message. */
+  /** The extra flow control window granted for the incoming message. */
   #grantedBytes = 0
 
   wheelSlot = -1

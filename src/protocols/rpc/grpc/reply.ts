@@ -114,7 +114,8 @@ function sendBuffered(stream: Stream, route: Route, response: unknown): number {
 }
 
 /**
- * Encodes a message with its prefix. If `bytes` is given, this is the first chunk of a message of that total size.
+ * Encodes a message with its prefix. If `bytes` is given, `response` is the first chunk of a message of that total
+ * size.
  * @throws Failure see {@link checkMessageSize}
  */
 export function encodeBody(route: Route, response: unknown, bytes?: number): Buffer {

@@ -15,7 +15,7 @@ export interface CallPorts {
   readonly maxMessageBytes: number
   /** Unary calls that take longer are logged. */
   readonly warnUnaryMs: number
-  /** The current time. It is cached for one burst of work, which lasts until the next `process.nextTick`. */
+  /** The current time. The value is cached until the next `process.nextTick`. */
   nowMs(): number
   /** Schedules a callback for the next event loop iteration. */
   readonly soon: (next: () => void) => void

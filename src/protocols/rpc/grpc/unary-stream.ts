@@ -9,7 +9,7 @@ import { prefixBytes } from './message-reader.ts'
 import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
 import { okTrailers } from './status.ts'
 
-/** grpc-go's error for a call without a message. grpc-go accepts extra messages and uses the first. */
+/** grpc-go's error for a call without a message. If a call has several messages, the first is used, as in grpc-go. */
 export const noMessageText = 'EOF'
 
 /** The unsent remainder of a chunked response. */
@@ -66,7 +66,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.connection.backlog.whenDrained(next)
   }
 
-  /** Called while a batch is being applied, so an error in one response must fail only its own call. */
+  /** Called while a batch of Raft entries is being applied, so an error in one response must fail only its own call. */
   reply(response: unknown): void {
     if (this.isFinished) return
     try {

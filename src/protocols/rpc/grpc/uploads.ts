@@ -7,10 +7,11 @@
  */
 import type { SharedByteCount } from '../http2/ports.ts'
 
-/** The budget for admitted messages. A larger message is admitted alone. */
+/** The maximum total size of admitted messages. A message larger than this budget is admitted alone. */
 const uploadBudgetBytes = 64 * 1024 * 1024
 /**
- * Once all connections together hold this much, each is limited to `uploadBudgetBytes` plus one maximum-size message.
+ * Once all connections together hold this many bytes, each connection is limited to `uploadBudgetBytes` plus one
+ * maximum-size message.
  */
 const allBytesMax = 512 * 1024 * 1024
 
@@ -39,8 +40,8 @@ export class Uploads {
   }
 
   /**
-   * Accounts for bytes of incomplete messages, or releases them if negative. Returns false over the limit, which only
-   * an attack can reach.
+   * Accounts for bytes of incomplete messages, or releases them if negative. Returns false if the limit is exceeded,
+   * which does not happen with a legitimate client.
    */
   reserve(bytes: number): boolean {
     this.#reservedBytes += bytes

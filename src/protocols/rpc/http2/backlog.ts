@@ -2,7 +2,7 @@
  * Holds back a client's requests while too many responses are waiting to be sent to that client.
  *
  * The connection keeps reading, because incoming frames include the window updates that release responses, as well as
- * lease renewals and other requests that need no memory.
+ * lease renewals and other requests with small responses.
  */
 import type { ConnectionLimits, SharedByteCount } from './ports.ts'
 

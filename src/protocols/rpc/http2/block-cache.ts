@@ -2,7 +2,8 @@
  * Caches decoded header blocks.
  *
  * A client that repeats a request sends the same few bytes, which are references into the dynamic table. Their meaning
- * depends on that table, so the cache is cleared whenever it changes. A block that changes the table is never cached.
+ * depends on that table, so the cache is cleared whenever the table changes. A block that changes the table is never
+ * cached.
  */
 import type { RequestHead } from './request-head.ts'
 

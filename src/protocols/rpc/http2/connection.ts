@@ -2,7 +2,7 @@
  * The server side of one HTTP/2 connection (RFC 9113). It does no I/O itself: the owner feeds input to {@link
  * Connection.receive}, and output goes to a transport.
  *
- * Output is buffered during a burst of synchronous work, and `flush` then writes it in one piece.
+ * Output is buffered during a burst, which is a run of synchronous work, and `flush` then writes it all at once.
  */
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
@@ -61,7 +61,7 @@ export class Connection {
    * When the transport last drained. A client on a slow link is slow to respond, but draining shows that it is alive.
    */
   #lastDrainedMs: number
-  /** If positive, reading must pause for this long, and received data waits. */
+  /** If positive, the flood limiter requires reading to pause for this long. Data already received stays unparsed. */
   #throttleMs = 0
   #keepalivePingSentMs: number | undefined
 
@@ -167,7 +167,7 @@ export class Connection {
     stream.uncredited = 0
   }
 
-  /** Grants the client extra window on a stream. */
+  /** Enlarges a stream's receive window. */
   grantWindow(stream: Stream, bytes: number): void {
     if (stream.remoteClosed || stream.localClosed) return
     stream.receiveWindow += bytes
@@ -207,7 +207,7 @@ export class Connection {
     }
   }
 
-  /** Time during which we stopped reading because of backpressure does not count against the client. */
+  /** True if a header block has been incomplete for too long, not counting time when reading was paused. */
   #areHeadersLate(nowMs: number): boolean {
     if (this.#headers.incompleteBlock === undefined || this.#transportFull) return false
     return nowMs - Math.max(this.#headers.sinceMs, this.#lastDrainedMs) > this.limits.headersTimeoutMs
@@ -323,8 +323,8 @@ export class Connection {
   }
 
   /**
-   * True if the stream was never opened. Streams opened after the final GOAWAY are ignored, and are neither open nor
-   * errors.
+   * True if the stream was never opened. A stream opened after the final GOAWAY does not count as idle, so its frames
+   * are ignored instead of causing an error.
    */
   #isIdle(id: number): boolean {
     return id % 2 === 0 || (id > this.#lastId && this.#goAwayState !== 'finalSent')
@@ -491,7 +491,7 @@ export class Connection {
     else this.#charge(costs.noOpFrame)
   }
 
-  /** Sends the final GOAWAY. The client has seen the first, so it opens no more streams. */
+  /** Sends the final GOAWAY. The client has received the first GOAWAY, so it opens no more streams. */
   #sendFinalGoAway(): void {
     this.#goAwayState = 'finalSent'
     this.sender.goAway(this.#lastId, ErrorCode.NoError, '')

@@ -1,10 +1,11 @@
 /**
  * Limits the CPU time that a connection can waste with requests cancelled before their response and with no-op frames.
  *
- * Legitimate busy clients do both. A client with short deadlines cancels thousands of calls at once when the disk is
- * slow, and disconnecting it would also fail its other calls and watches, while an attacker would simply reconnect. So
- * connections are throttled instead of closed. Costs are charged in microseconds of CPU time against a token bucket,
- * and reading pauses while the bucket is empty. This limits an attack to a fifth of a CPU.
+ * Legitimate busy clients also cancel requests and send no-op frames. A client with short deadlines cancels thousands
+ * of calls at once when the disk is slow, and disconnecting it would also fail its other calls and watches, while an
+ * attacker would simply reconnect. So connections are throttled instead of closed. Costs are charged in microseconds of
+ * CPU time against a token bucket, and reading pauses while the bucket is empty. This limits an attack to a fifth of a
+ * CPU.
  */
 
 /** Approximate costs in microseconds. A request that is started and dropped costs as much as one that completes. */
@@ -13,7 +14,8 @@ export const costs = {
   droppedRequest: 20,
   /**
    * Empty DATA, PRIORITY, SETTINGS and unknown frame types (CVE-2019-9513, CVE-2019-9515, CVE-2019-9518). Also window
-   * updates, which can be abused with tiny increments (CVE-2019-9511). Legitimate ones come once per several kilobytes.
+   * updates, which can be abused with tiny increments (CVE-2019-9511). A legitimate client sends one update per several
+   * kilobytes.
    */
   noOpFrame: 1,
   /** Per open stream, for applying a new window size from SETTINGS. */

@@ -15,6 +15,7 @@ export class FrameReader {
    */
   #partial: Buffer = Buffer.alloc(0)
   #partialBytes = 0
+  /** When the connection was opened. */
   readonly sinceMs: number
 
   constructor(connection: Connection) {

@@ -1,6 +1,4 @@
-/**
- * Header fields and the static table (RFC 7541 appendix A).
- */
+/** Header fields and the static table (RFC 7541 appendix A). */
 
 export interface HeaderField {
   readonly name: string

@@ -13,7 +13,7 @@ export interface BlockStart {
   readonly dependsOnItself: boolean
 }
 
-/** More fragments than any real client sends, because clients fill each to 16 KiB. */
+/** No real client reaches this limit, because clients put 16 KiB in each fragment. */
 const fragmentsMax = 64
 
 /** Receives the fields of each header block in order, including invalid ones. */

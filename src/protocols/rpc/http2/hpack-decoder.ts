@@ -24,7 +24,10 @@ export class HpackDecoder {
   #newest = -1
   #count = 0
   #bytes = 0
-  /** The size last set by the encoder. It never exceeds the default, which is what our SETTINGS allow. */
+  /**
+   * The table's size limit, as last set by the client's encoder. It never exceeds the default, which is what our
+   * SETTINGS allow.
+   */
   #bytesMax = headerTableDefault
   /** Incremented on every change to the dynamic table. */
   version = 0

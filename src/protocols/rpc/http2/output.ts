@@ -1,5 +1,5 @@
 /**
- * Buffers a connection's output until the end of a burst.
+ * Buffers a connection's output until the connection flushes it.
  *
  * Small writes are packed into a chunk, and large ones are queued without copying. Bytes are never modified after they
  * are handed out, so the socket may keep them indefinitely.
@@ -10,7 +10,7 @@ const chunkBytes = 16_384
 const noChunk = Buffer.alloc(0)
 
 export class OutputBuffer {
-  /** Write up to the reserved amount at {@link at}, then advance `at`. */
+  /** After calling {@link reserve}, write to this buffer at offset {@link at}, then advance `at`. */
   buffer: Buffer = noChunk
   at = 0
   /** Bytes in `buffer` before this offset have been handed out or are in `#chunks`. */

@@ -29,9 +29,9 @@ export interface ConnectionLimits {
   /** The receive windows for each stream and for the whole connection. */
   readonly streamWindowBytes: number
   readonly connectionWindowBytes: number
-  /** With more response bytes than this queued for a client, its requests that need memory are held back. */
+  /** With more response bytes than this queued for a client, its requests with large responses are held back. */
   readonly waitingBytesMax: number
-  /** With more than this queued across all connections, each is limited to {@link waitingBytesMin}. */
+  /** With more bytes than this queued across all connections, each connection is limited to {@link waitingBytesMin}. */
   readonly allWaitingBytesMax: number
   readonly waitingBytesMin: number
   /** Timeout for the initial SETTINGS, and for completing a header block. */
@@ -43,7 +43,6 @@ export interface ConnectionLimits {
   readonly pingMinTimeMs: number
 }
 
-/** The dependencies of a connection. */
 export interface ConnectionPorts {
   readonly transport: Transport
   nowMs(): number
@@ -51,10 +50,10 @@ export interface ConnectionPorts {
   readonly soon: (next: () => void) => void
   /** Bytes queued across all connections. */
   readonly allWaiting: SharedByteCount
-  /** Called once per burst when there is output to flush at its end. */
+  /** Called when output is first buffered after a flush. The owner must call `Connection.flush` soon. */
   onDirty(connection: Connection): void
   /** Creates the stream that receives the rest of a new request. */
   openStream(connection: Connection, id: number, head: RequestHead): Stream
-  /** For debugging connections. */
+  /** Receives every header block, for debugging. */
   readonly onFields?: FieldsListener | undefined
 }

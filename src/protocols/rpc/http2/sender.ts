@@ -24,7 +24,7 @@ import type { Stream } from './stream.ts'
 
 /** Smaller bodies are copied into the output. Larger ones are cheaper as separate buffers. */
 const copyBytesMax = 4_096
-/** With this much unsent, new bodies are queued, and short ones go first. */
+/** Once the transport holds this many unsent bytes, new bodies are queued, and short bodies are sent first. */
 const busyBytes = 256 * 1024
 /**
  * The most body data given to the transport before it must drain. About what the kernel buffers for a fast connection.
@@ -54,7 +54,7 @@ export class Sender {
   responseBytesSent = 0
   /** Queued body bytes, excluding streams with `boundsOwnQueue`. */
   waitingBytes = 0
-  /** The same total across all connections. */
+  /** The sum of `waitingBytes` over all connections. */
   readonly #allWaiting: SharedByteCount
   /** Body bytes given to the transport since it last drained. */
   #unsentBytes = 0
@@ -158,7 +158,7 @@ export class Sender {
     return true
   }
 
-  /** Called by a caller that writes its own frames, after the stream's last frame. */
+  /** Code that writes frames directly to the output must call this after the stream's last frame. */
   onLastWritten(stream: Stream): void {
     this.#done(stream)
   }
@@ -222,8 +222,8 @@ export class Sender {
   }
 
   /**
-   * Sends one frame of the oldest stream, so that short bodies cannot starve it, then the short bodies, then everything
-   * else in order.
+   * Resumes the waiting streams in three passes: one frame of the oldest stream, so that it cannot starve; then all
+   * short bodies; then the remaining streams in order.
    */
   #resumeAll(): void {
     const [first] = this.#waiting

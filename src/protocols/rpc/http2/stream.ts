@@ -14,7 +14,7 @@ export abstract class Stream {
   sendWindow: number
   /** Body bytes that the client may send before the next window update. */
   receiveWindow: number
-  /** Bytes consumed but not yet returned to the window. */
+  /** Bytes consumed but not yet returned to the receive window. */
   uncredited = 0
   /** Body bytes still expected according to `content-length`. Negative if that header is absent. */
   remainingContentBytes: number
