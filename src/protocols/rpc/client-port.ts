@@ -217,7 +217,7 @@ export class ClientPort {
       const verdict = tls.refuse(socket.getPeerCertificate(), socket.remoteAddress ?? '').catch(String)
       void verdict.then((reason) => {
         if (socket.destroyed) return
-        // Use `#detectProtocol` even with ALPN, because the HTTP server would miss the bytes that arrived during the check.
+        // Ignore ALPN here, because the HTTP server would miss the bytes that arrived during the check.
         if (reason === undefined) return this.#detectProtocol(socket)
         onRejected(socket, reason)
         socket.destroy()

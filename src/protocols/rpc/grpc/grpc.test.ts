@@ -57,9 +57,9 @@ test('a message is reassembled from pieces without consuming the bytes after it'
 
 class Waiting implements DeadlineEntry {
   readonly deadlineMs: number
-  waitSlot = -1
-  waitNext: DeadlineEntry | undefined = undefined
-  waitPrevious: DeadlineEntry | undefined = undefined
+  wheelSlot = -1
+  wheelNext: DeadlineEntry | undefined = undefined
+  wheelPrevious: DeadlineEntry | undefined = undefined
   firedMs: number | undefined = undefined
   readonly #timers: FakeTimers
 
