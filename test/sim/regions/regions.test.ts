@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ReadState } from '../../../src/consensus/raft/ready.ts'
 import { Confirmations } from '../../../src/server/regions/tiers/confirmations.ts'
-import { DecisiveLeader } from '../../../src/server/regions/tiers/decisive-appends.ts'
+import { RegionEarlyCommitLeader } from '../../../src/server/regions/tiers/decisive-appends.ts'
 import { Fetcher } from '../../../src/server/regions/tiers/fetcher.ts'
 import { GlobalStore } from '../../../src/server/regions/tiers/global-store.ts'
 import { WriteQueue } from '../../../src/server/regions/tiers/write-queue.ts'
@@ -114,7 +114,7 @@ function readAtLeaderAfterEarlyCommit(): void {
 test('a read at the leader sees a write that another region committed early, which its commit index alone would miss', (t) => {
   readAtLeaderAfterEarlyCommit()
   t.mock.method(
-    DecisiveLeader.prototype,
+    RegionEarlyCommitLeader.prototype,
     'holdReadResponse',
     ({ index }: ReadState, respond: (index: number) => void) => respond(index),
   )
@@ -146,7 +146,7 @@ test('nothing is committed early before the leading region has stored it', (t) =
 
 test('nothing is committed early if two regions are not a majority', (t) => {
   loseBothHolders(5, 'region')
-  t.mock.method(DecisiveLeader.prototype, 'areMajority', () => true)
+  t.mock.method(RegionEarlyCommitLeader.prototype, 'areMajority', () => true)
   assert.throws(() => loseBothHolders(5, 'region'), /has another entry/)
 })
 

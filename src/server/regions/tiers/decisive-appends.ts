@@ -15,7 +15,7 @@ import type { GlobalStore } from './global-store.ts'
 import type { RegionId } from './ports.ts'
 
 /** The leader's side, for one term. */
-export class DecisiveLeader extends EarlyCommitLeader {
+export class RegionEarlyCommitLeader extends EarlyCommitLeader {
   readonly term: number
   /** The start of the term, or the last configuration change. Nothing is offered until it is applied. */
   #barrier: Index
@@ -71,7 +71,7 @@ export class DecisiveLeader extends EarlyCommitLeader {
 }
 
 /** The follower's side. */
-export class DecisiveFollower {
+export class RegionEarlyCommitFollower {
   #term = 0
   #lastIndex: Index = 0
 

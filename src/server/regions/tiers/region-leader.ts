@@ -22,7 +22,7 @@ import { type Message, newMessage } from '../../../consensus/raft/message.ts'
 import { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import { Confirmations } from './confirmations.ts'
-import { DecisiveFollower, DecisiveLeader } from './decisive-appends.ts'
+import { RegionEarlyCommitFollower, RegionEarlyCommitLeader } from './decisive-appends.ts'
 import { encodeWrite, type Lead } from './global-store.ts'
 import type { LocalGroup } from './local-group.ts'
 import { PayloadRefs } from './payload-refs.ts'
@@ -42,9 +42,9 @@ export class RegionLeader {
   readonly #findRegionLeader: (region: RegionId) => MemberId | undefined
   readonly #writes: WriteQueue
   readonly #payloadRefs: PayloadRefs
-  readonly #earlyCommitFollower = new DecisiveFollower()
+  readonly #earlyCommitFollower = new RegionEarlyCommitFollower()
   /** Set while this region leads the global group. */
-  #earlyCommitLeader: DecisiveLeader | undefined
+  #earlyCommitLeader: RegionEarlyCommitLeader | undefined
   readonly #toApply: Message[] = []
   #writtenLead: Lead
   /** The sender of the latest append, heartbeat or snapshot in the global group. */
@@ -246,7 +246,7 @@ export class RegionLeader {
   #updateRole(): void {
     if (!this.#leads) this.#earlyCommitLeader = undefined
     else if (this.#earlyCommitLeader?.term !== this.node.term) {
-      this.#earlyCommitLeader = new DecisiveLeader(this.node, this.#local.store)
+      this.#earlyCommitLeader = new RegionEarlyCommitLeader(this.node, this.#local.store)
       this.#minMemberListIndex = this.node.basicStatus().lastIndex
     }
   }
