@@ -54,7 +54,7 @@ export function emitToJson({ name, members }: Message): string {
     return `\nexport function toJson${name}(_: ${name}Init, _lists?: ListsToJson): JsonObject {\n  return {}\n}\n`
   }
   const lines = members.map(emitJsonProperty).join('\n')
-  const lists = lines.includes('lists') ? 'lists: ListsToJson = allAtOnce' : '_lists?: ListsToJson'
+  const lists = lines.includes('lists') ? 'lists: ListsToJson = eagerLists' : '_lists?: ListsToJson'
   return `
 export function toJson${name}(m: ${name}Init, ${lists}): JsonObject {
 const json: JsonObject = {}

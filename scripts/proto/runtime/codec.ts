@@ -6,25 +6,26 @@
  */
 
 /** A value that `JSON.parse` returns and `JSON.stringify` accepts. */
-export type JsonValue = null | boolean | number | string | JsonValue[] | LaterList | JsonObject
+export type JsonValue = null | boolean | number | string | JsonValue[] | LazyList | JsonObject
 export type JsonObject = { [name: string]: JsonValue }
 
 /** Strategy for converting repeated message fields to JSON. */
-export type ListsToJson = <T>(items: readonly T[], one: (item: T) => JsonObject) => JsonObject[] | LaterList
+export type ListsToJson = <T>(items: readonly T[], convert: (item: T) => JsonObject) => JsonObject[] | LazyList
 
-export const allAtOnce: ListsToJson = (items, one) => items.map(one)
+/** Converts all items immediately. */
+export const eagerLists: ListsToJson = (items, convert) => items.map(convert)
 
 /**
  * Converts each item only when the writer reaches it, so only part of a large response is in memory as JSON at any
  * time.
  */
-export const whenReached: ListsToJson = (items, one) =>
-  new LaterList(function* () {
-    for (const item of items) yield one(item)
+export const lazyLists: ListsToJson = (items, convert) =>
+  new LazyList(function* () {
+    for (const item of items) yield convert(item)
   })
 
 /** A lazy list whose items are converted to JSON during iteration. */
-export class LaterList {
+export class LazyList {
   readonly walk: () => Iterable<JsonObject>
 
   constructor(walk: () => Iterable<JsonObject>) {

@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Users, roles and permissions. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -277,7 +277,7 @@ export function createUser(init?: UserInit): User {
   }
 }
 
-export function toJsonUser(m: UserInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonUser(m: UserInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name.length > 0) json['name'] = toBase64(m.name)
   if (m.password !== undefined && m.password.length > 0) json['password'] = toBase64(m.password)
@@ -535,7 +535,7 @@ export function createRole(init?: RoleInit): Role {
   }
 }
 
-export function toJsonRole(m: RoleInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRole(m: RoleInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name.length > 0) json['name'] = toBase64(m.name)
   if (m.keyPermission !== undefined && m.keyPermission.length > 0)

@@ -18,7 +18,7 @@ import {
   writePermission,
   writeUserAddOptions,
 } from '../authpb/auth.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBase64Latin1,
   fromBool,
@@ -202,7 +202,7 @@ export function createAuthEnableResponse(init?: AuthEnableResponseInit): AuthEna
   }
 }
 
-export function toJsonAuthEnableResponse(m: AuthEnableResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthEnableResponse(m: AuthEnableResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -359,7 +359,7 @@ export function createAuthDisableResponse(init?: AuthDisableResponseInit): AuthD
   }
 }
 
-export function toJsonAuthDisableResponse(m: AuthDisableResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthDisableResponse(m: AuthDisableResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -545,7 +545,7 @@ export function createAuthStatusResponse(init?: AuthStatusResponseInit): AuthSta
   }
 }
 
-export function toJsonAuthStatusResponse(m: AuthStatusResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthStatusResponse(m: AuthStatusResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.enabled !== undefined && m.enabled) json['enabled'] = m.enabled
@@ -775,7 +775,7 @@ export function createAuthenticateResponse(init?: AuthenticateResponseInit): Aut
   }
 }
 
-export function toJsonAuthenticateResponse(m: AuthenticateResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthenticateResponse(m: AuthenticateResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.token !== undefined && m.token !== '') json['token'] = m.token
@@ -924,7 +924,7 @@ export function createAuthUserAddRequest(init?: AuthUserAddRequestInit): AuthUse
   }
 }
 
-export function toJsonAuthUserAddRequest(m: AuthUserAddRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthUserAddRequest(m: AuthUserAddRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = m.name
   if (m.password !== undefined && m.password !== '') json['password'] = m.password
@@ -1031,7 +1031,7 @@ export function createAuthUserAddResponse(init?: AuthUserAddResponseInit): AuthU
   }
 }
 
-export function toJsonAuthUserAddResponse(m: AuthUserAddResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthUserAddResponse(m: AuthUserAddResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -1245,7 +1245,7 @@ export function createAuthUserGetResponse(init?: AuthUserGetResponseInit): AuthU
   }
 }
 
-export function toJsonAuthUserGetResponse(m: AuthUserGetResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthUserGetResponse(m: AuthUserGetResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.roles !== undefined && m.roles.length > 0) json['roles'] = m.roles.map((item) => item)
@@ -1422,7 +1422,7 @@ export function createAuthUserListResponse(init?: AuthUserListResponseInit): Aut
   }
 }
 
-export function toJsonAuthUserListResponse(m: AuthUserListResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthUserListResponse(m: AuthUserListResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.users !== undefined && m.users.length > 0) json['users'] = m.users.map((item) => item)
@@ -1621,7 +1621,7 @@ export function createAuthUserDeleteResponse(init?: AuthUserDeleteResponseInit):
 
 export function toJsonAuthUserDeleteResponse(
   m: AuthUserDeleteResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -1876,7 +1876,7 @@ export function createAuthUserChangePasswordResponse(
 
 export function toJsonAuthUserChangePasswordResponse(
   m: AuthUserChangePasswordResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -2095,7 +2095,7 @@ export function createAuthUserGrantRoleResponse(init?: AuthUserGrantRoleResponse
 
 export function toJsonAuthUserGrantRoleResponse(
   m: AuthUserGrantRoleResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -2321,7 +2321,7 @@ export function createAuthUserRevokeRoleResponse(init?: AuthUserRevokeRoleRespon
 
 export function toJsonAuthUserRevokeRoleResponse(
   m: AuthUserRevokeRoleResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -2517,7 +2517,7 @@ export function createAuthRoleAddResponse(init?: AuthRoleAddResponseInit): AuthR
   }
 }
 
-export function toJsonAuthRoleAddResponse(m: AuthRoleAddResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthRoleAddResponse(m: AuthRoleAddResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -2734,7 +2734,7 @@ export function createAuthRoleGetResponse(init?: AuthRoleGetResponseInit): AuthR
   }
 }
 
-export function toJsonAuthRoleGetResponse(m: AuthRoleGetResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthRoleGetResponse(m: AuthRoleGetResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.perm !== undefined && m.perm.length > 0) json['perm'] = lists(m.perm, (item) => toJsonPermission(item, lists))
@@ -2913,7 +2913,7 @@ export function createAuthRoleListResponse(init?: AuthRoleListResponseInit): Aut
   }
 }
 
-export function toJsonAuthRoleListResponse(m: AuthRoleListResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAuthRoleListResponse(m: AuthRoleListResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.roles !== undefined && m.roles.length > 0) json['roles'] = m.roles.map((item) => item)
@@ -3112,7 +3112,7 @@ export function createAuthRoleDeleteResponse(init?: AuthRoleDeleteResponseInit):
 
 export function toJsonAuthRoleDeleteResponse(
   m: AuthRoleDeleteResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -3242,7 +3242,7 @@ export function createAuthRoleGrantPermissionRequest(
 
 export function toJsonAuthRoleGrantPermissionRequest(
   m: AuthRoleGrantPermissionRequestInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = m.name
@@ -3354,7 +3354,7 @@ export function createAuthRoleGrantPermissionResponse(
 
 export function toJsonAuthRoleGrantPermissionResponse(
   m: AuthRoleGrantPermissionResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -3614,7 +3614,7 @@ export function createAuthRoleRevokePermissionResponse(
 
 export function toJsonAuthRoleRevokePermissionResponse(
   m: AuthRoleRevokePermissionResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromBool, fromList, fromObject, fromText, fromUint64, optional, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'
@@ -442,7 +442,7 @@ export function createMemberAddResponse(init?: MemberAddResponseInit): MemberAdd
   }
 }
 
-export function toJsonMemberAddResponse(m: MemberAddResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMemberAddResponse(m: MemberAddResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.member !== undefined) json['member'] = toJsonMember(m.member, lists)
@@ -663,7 +663,7 @@ export function createMemberRemoveResponse(init?: MemberRemoveResponseInit): Mem
   }
 }
 
-export function toJsonMemberRemoveResponse(m: MemberRemoveResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMemberRemoveResponse(m: MemberRemoveResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.members !== undefined && m.members.length > 0)
@@ -903,7 +903,7 @@ export function createMemberUpdateResponse(init?: MemberUpdateResponseInit): Mem
   }
 }
 
-export function toJsonMemberUpdateResponse(m: MemberUpdateResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMemberUpdateResponse(m: MemberUpdateResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.members !== undefined && m.members.length > 0)
@@ -1123,7 +1123,7 @@ export function createMemberListResponse(init?: MemberListResponseInit): MemberL
   }
 }
 
-export function toJsonMemberListResponse(m: MemberListResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMemberListResponse(m: MemberListResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.members !== undefined && m.members.length > 0)
@@ -1342,7 +1342,7 @@ export function createMemberPromoteResponse(init?: MemberPromoteResponseInit): M
   }
 }
 
-export function toJsonMemberPromoteResponse(m: MemberPromoteResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMemberPromoteResponse(m: MemberPromoteResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.members !== undefined && m.members.length > 0)

@@ -10,7 +10,7 @@ import {
   toJsonKeyValue,
   writeKeyValue,
 } from '../mvccpb/kv.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -622,7 +622,7 @@ export function createRangeResponse(init?: RangeResponseInit): RangeResponse {
   }
 }
 
-export function toJsonRangeResponse(m: RangeResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRangeResponse(m: RangeResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.kvs !== undefined && m.kvs.length > 0) json['kvs'] = lists(m.kvs, (item) => toJsonKeyValue(item, lists))
@@ -729,7 +729,7 @@ export function createRangeStreamResponse(init?: RangeStreamResponseInit): Range
   }
 }
 
-export function toJsonRangeStreamResponse(m: RangeStreamResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRangeStreamResponse(m: RangeStreamResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.rangeResponse !== undefined) json['range_response'] = toJsonRangeResponse(m.rangeResponse, lists)
   return json
@@ -1044,7 +1044,7 @@ export function createPutResponse(init?: PutResponseInit): PutResponse {
   }
 }
 
-export function toJsonPutResponse(m: PutResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonPutResponse(m: PutResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.prevKv !== undefined) json['prev_kv'] = toJsonKeyValue(m.prevKv, lists)
@@ -1318,7 +1318,7 @@ export function createDeleteRangeResponse(init?: DeleteRangeResponseInit): Delet
   }
 }
 
-export function toJsonDeleteRangeResponse(m: DeleteRangeResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonDeleteRangeResponse(m: DeleteRangeResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.deleted !== undefined && m.deleted !== 0) json['deleted'] = String(m.deleted)
@@ -1523,7 +1523,7 @@ function createRequestOpCase(init: RequestOpInit['request']): RequestOp['request
   }
 }
 
-export function toJsonRequestOp(m: RequestOpInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRequestOp(m: RequestOpInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.request !== undefined) {
     switch (m.request.case) {
@@ -1756,7 +1756,7 @@ function createResponseOpCase(init: ResponseOpInit['response']): ResponseOp['res
   }
 }
 
-export function toJsonResponseOp(m: ResponseOpInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonResponseOp(m: ResponseOpInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.response !== undefined) {
     switch (m.response.case) {
@@ -2242,7 +2242,7 @@ export function createTxnRequest(init?: TxnRequestInit): TxnRequest {
   }
 }
 
-export function toJsonTxnRequest(m: TxnRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonTxnRequest(m: TxnRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.compare !== undefined && m.compare.length > 0)
     json['compare'] = lists(m.compare, (item) => toJsonCompare(item, lists))
@@ -2395,7 +2395,7 @@ export function createTxnResponse(init?: TxnResponseInit): TxnResponse {
   }
 }
 
-export function toJsonTxnResponse(m: TxnResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonTxnResponse(m: TxnResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.succeeded !== undefined && m.succeeded) json['succeeded'] = m.succeeded
@@ -2616,7 +2616,7 @@ export function createCompactionResponse(init?: CompactionResponseInit): Compact
   }
 }
 
-export function toJsonCompactionResponse(m: CompactionResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonCompactionResponse(m: CompactionResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBase64Latin1,
   fromBool,
@@ -287,7 +287,7 @@ export function createLeaseGrantResponse(init?: LeaseGrantResponseInit): LeaseGr
   }
 }
 
-export function toJsonLeaseGrantResponse(m: LeaseGrantResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLeaseGrantResponse(m: LeaseGrantResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.id !== undefined && m.id !== 0n) json['ID'] = String(m.id)
@@ -488,7 +488,7 @@ export function createLeaseRevokeResponse(init?: LeaseRevokeResponseInit): Lease
   }
 }
 
-export function toJsonLeaseRevokeResponse(m: LeaseRevokeResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLeaseRevokeResponse(m: LeaseRevokeResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -708,7 +708,7 @@ export function createLeaseCheckpointRequest(init?: LeaseCheckpointRequestInit):
 
 export function toJsonLeaseCheckpointRequest(
   m: LeaseCheckpointRequestInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.checkpoints !== undefined && m.checkpoints.length > 0)
@@ -814,7 +814,7 @@ export function createLeaseCheckpointResponse(init?: LeaseCheckpointResponseInit
 
 export function toJsonLeaseCheckpointResponse(
   m: LeaseCheckpointResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -1038,7 +1038,7 @@ export function createLeaseKeepAliveResponse(init?: LeaseKeepAliveResponseInit):
 
 export function toJsonLeaseKeepAliveResponse(
   m: LeaseKeepAliveResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -1316,7 +1316,7 @@ export function createLeaseTimeToLiveResponse(init?: LeaseTimeToLiveResponseInit
 
 export function toJsonLeaseTimeToLiveResponse(
   m: LeaseTimeToLiveResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
@@ -1601,7 +1601,7 @@ export function createLeaseLeasesResponse(init?: LeaseLeasesResponseInit): Lease
   }
 }
 
-export function toJsonLeaseLeasesResponse(m: LeaseLeasesResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLeaseLeasesResponse(m: LeaseLeasesResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.leases !== undefined && m.leases.length > 0)

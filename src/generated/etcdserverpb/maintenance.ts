@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -441,7 +441,7 @@ export function createAlarmResponse(init?: AlarmResponseInit): AlarmResponse {
   }
 }
 
-export function toJsonAlarmResponse(m: AlarmResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonAlarmResponse(m: AlarmResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.alarms !== undefined && m.alarms.length > 0)
@@ -674,7 +674,7 @@ export function createDowngradeResponse(init?: DowngradeResponseInit): Downgrade
   }
 }
 
-export function toJsonDowngradeResponse(m: DowngradeResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonDowngradeResponse(m: DowngradeResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
@@ -1173,7 +1173,7 @@ export function createStatusResponse(init?: StatusResponseInit): StatusResponse 
   }
 }
 
-export function toJsonStatusResponse(m: StatusResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonStatusResponse(m: StatusResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.version !== undefined && m.version !== '') json['version'] = m.version
@@ -1595,7 +1595,7 @@ export function createDefragmentResponse(init?: DefragmentResponseInit): Defragm
   }
 }
 
-export function toJsonDefragmentResponse(m: DefragmentResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonDefragmentResponse(m: DefragmentResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -1766,7 +1766,7 @@ export function createHashResponse(init?: HashResponseInit): HashResponse {
   }
 }
 
-export function toJsonHashResponse(m: HashResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonHashResponse(m: HashResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.hash !== undefined && m.hash !== 0) json['hash'] = m.hash
@@ -2005,7 +2005,7 @@ export function createHashKVResponse(init?: HashKVResponseInit): HashKVResponse 
   }
 }
 
-export function toJsonHashKVResponse(m: HashKVResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonHashKVResponse(m: HashKVResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.hash !== undefined && m.hash !== 0) json['hash'] = m.hash
@@ -2218,7 +2218,7 @@ export function createSnapshotResponse(init?: SnapshotResponseInit): SnapshotRes
   }
 }
 
-export function toJsonSnapshotResponse(m: SnapshotResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonSnapshotResponse(m: SnapshotResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.remainingBytes !== undefined && m.remainingBytes !== 0) json['remaining_bytes'] = String(m.remainingBytes)
@@ -2420,7 +2420,7 @@ export function createMoveLeaderResponse(init?: MoveLeaderResponseInit): MoveLea
   }
 }
 
-export function toJsonMoveLeaderResponse(m: MoveLeaderResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonMoveLeaderResponse(m: MoveLeaderResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json

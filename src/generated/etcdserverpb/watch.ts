@@ -10,7 +10,7 @@ import {
   toJsonEvent,
   writeEvent,
 } from '../mvccpb/kv.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBase64Latin1,
   fromBool,
@@ -224,7 +224,7 @@ function createWatchRequestCase(init: WatchRequestInit['requestUnion']): WatchRe
   }
 }
 
-export function toJsonWatchRequest(m: WatchRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonWatchRequest(m: WatchRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.requestUnion !== undefined) {
     switch (m.requestUnion.case) {
@@ -877,7 +877,7 @@ export function createWatchResponse(init?: WatchResponseInit): WatchResponse {
   }
 }
 
-export function toJsonWatchResponse(m: WatchResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonWatchResponse(m: WatchResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.watchId !== undefined && m.watchId !== 0) json['watch_id'] = String(m.watchId)

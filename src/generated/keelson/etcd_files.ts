@@ -3,7 +3,7 @@
  * The records that Keelson reads and writes in etcd's files: the database (which is also the snapshot format) and the WAL.
  * Names and field numbers follow etcd's leasepb, walpb, raftpb and etcdserverpb.
  */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromInt64,
@@ -785,7 +785,7 @@ export function createWalSnapshot(init?: WalSnapshotInit): WalSnapshot {
   }
 }
 
-export function toJsonWalSnapshot(m: WalSnapshotInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonWalSnapshot(m: WalSnapshotInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.term !== undefined && m.term !== 0) json['term'] = String(m.term)

@@ -10,7 +10,7 @@ import {
   toJsonResponseHeader,
   writeResponseHeader,
 } from '../etcdserverpb/header.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -584,7 +584,7 @@ export function createTreeResponse(init?: TreeResponseInit): TreeResponse {
   }
 }
 
-export function toJsonTreeResponse(m: TreeResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonTreeResponse(m: TreeResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.entries !== undefined && m.entries.length > 0)
@@ -1198,7 +1198,7 @@ export function createSearchResponse(init?: SearchResponseInit): SearchResponse 
   }
 }
 
-export function toJsonSearchResponse(m: SearchResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonSearchResponse(m: SearchResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.matches !== undefined && m.matches.length > 0)
@@ -1752,7 +1752,7 @@ export function createWeighResponse(init?: WeighResponseInit): WeighResponse {
   }
 }
 
-export function toJsonWeighResponse(m: WeighResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonWeighResponse(m: WeighResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.weights !== undefined && m.weights.length > 0)
@@ -2249,7 +2249,7 @@ export function createHistoryResponse(init?: HistoryResponseInit): HistoryRespon
   }
 }
 
-export function toJsonHistoryResponse(m: HistoryResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonHistoryResponse(m: HistoryResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.revisions !== undefined && m.revisions.length > 0)
@@ -2663,7 +2663,7 @@ export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevisi
   }
 }
 
-export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
@@ -2821,7 +2821,7 @@ export function createChangesResponse(init?: ChangesResponseInit): ChangesRespon
   }
 }
 
-export function toJsonChangesResponse(m: ChangesResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonChangesResponse(m: ChangesResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.revisions !== undefined && m.revisions.length > 0)
@@ -3237,7 +3237,7 @@ export function createLockQueue(init?: LockQueueInit): LockQueue {
   }
 }
 
-export function toJsonLockQueue(m: LockQueueInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLockQueue(m: LockQueueInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = latin1ToBase64(m.name)
   if (m.claims !== undefined && m.claims.length > 0)
@@ -3384,7 +3384,7 @@ export function createLocksResponse(init?: LocksResponseInit): LocksResponse {
   }
 }
 
-export function toJsonLocksResponse(m: LocksResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLocksResponse(m: LocksResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.locks !== undefined && m.locks.length > 0)
@@ -3889,7 +3889,7 @@ export function createImport(init?: ImportInit): Import {
   }
 }
 
-export function toJsonImport(m: ImportInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonImport(m: ImportInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.entries !== undefined && m.entries.length > 0)
     json['entries'] = lists(m.entries, (item) => toJsonImportEntry(item, lists))
@@ -4109,7 +4109,7 @@ function createEditRequestCase(init: EditRequestInit['edit']): EditRequest['edit
   }
 }
 
-export function toJsonEditRequest(m: EditRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonEditRequest(m: EditRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.edit !== undefined) {
     switch (m.edit.case) {
@@ -4499,7 +4499,7 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
   }
 }
 
-export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.changes !== undefined && m.changes.length > 0)

@@ -3,7 +3,7 @@
  * Calls between members and the membership controller on the peer port: pod status, admission of empty volumes and membership
  * changes. They do not need client authentication, and they work while an alarm is active.
  */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -647,7 +647,7 @@ export function createLifecycleStatusResponse(init?: LifecycleStatusResponseInit
 
 export function toJsonLifecycleStatusResponse(
   m: LifecycleStatusResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.slot !== undefined && m.slot !== '') json['slot'] = m.slot
@@ -1095,7 +1095,7 @@ export function createLifecycleMembersResponse(init?: LifecycleMembersResponseIn
 
 export function toJsonLifecycleMembersResponse(
   m: LifecycleMembersResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.clusterId !== undefined && m.clusterId !== 0n) json['cluster_id'] = String(m.clusterId)
@@ -1617,7 +1617,7 @@ export function createLifecycleChangeResponse(init?: LifecycleChangeResponseInit
 
 export function toJsonLifecycleChangeResponse(
   m: LifecycleChangeResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.held !== undefined && m.held !== '') json['held'] = m.held

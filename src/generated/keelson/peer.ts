@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Raft messages between members. See src/consensus/peer for the transport. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -482,7 +482,7 @@ export function createRaftMessage(init?: RaftMessageInit): RaftMessage {
   }
 }
 
-export function toJsonRaftMessage(m: RaftMessageInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRaftMessage(m: RaftMessageInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.type !== undefined && m.type !== 0) json['type'] = toEnum(m.type, MessageTypeName)
   if (m.to !== undefined && m.to !== 0n) json['to'] = String(m.to)
@@ -1195,7 +1195,7 @@ export function createSnapshotMark(init?: SnapshotMarkInit): SnapshotMark {
   }
 }
 
-export function toJsonSnapshotMark(m: SnapshotMarkInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonSnapshotMark(m: SnapshotMarkInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.index !== undefined && m.index !== 0) json['index'] = String(m.index)
   if (m.term !== undefined && m.term !== 0) json['term'] = String(m.term)

@@ -217,7 +217,7 @@ import {
   writeAlarmRequest,
   writeDowngradeVersionTestRequest,
 } from '../etcdserverpb/maintenance.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -1245,7 +1245,7 @@ function createCommandCase(init: CommandInit['request']): Command['request'] {
   }
 }
 
-export function toJsonCommand(m: CommandInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonCommand(m: CommandInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.id !== undefined && m.id !== 0n) json['id'] = String(m.id)
   if (m.term !== undefined && m.term !== 0n) json['term'] = String(m.term)
@@ -1975,7 +1975,7 @@ export function createClusterMemberAttrSetRequest(init?: ClusterMemberAttrSetReq
 
 export function toJsonClusterMemberAttrSetRequest(
   m: ClusterMemberAttrSetRequestInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.memberId !== undefined && m.memberId !== 0n) json['member_ID'] = String(m.memberId)
@@ -2794,7 +2794,7 @@ export function createAppliedProposalsRecord(init?: AppliedProposalsRecordInit):
 
 export function toJsonAppliedProposalsRecord(
   m: AppliedProposalsRecordInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.since !== undefined && m.since !== 0) json['since'] = String(m.since)

@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Region administration. This service exists only in clusters that run with --enable-c-raft. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromList, fromObject, fromText, fromUint64, fromUint64Number, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'
@@ -182,7 +182,7 @@ export function createRegionAddRequest(init?: RegionAddRequestInit): RegionAddRe
   }
 }
 
-export function toJsonRegionAddRequest(m: RegionAddRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRegionAddRequest(m: RegionAddRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = m.name
   if (m.members !== undefined && m.members.length > 0)
@@ -384,7 +384,7 @@ export function createRegionsResponse(init?: RegionsResponseInit): RegionsRespon
   }
 }
 
-export function toJsonRegionsResponse(m: RegionsResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRegionsResponse(m: RegionsResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.regions !== undefined && m.regions.length > 0)
     json['regions'] = lists(m.regions, (item) => toJsonRegion(item, lists))
@@ -548,7 +548,7 @@ export function createRegion(init?: RegionInit): Region {
   }
 }
 
-export function toJsonRegion(m: RegionInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonRegion(m: RegionInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = m.name
   if (m.role !== undefined && m.role !== '') json['role'] = m.role

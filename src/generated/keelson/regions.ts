@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** C-Raft messages and records. See docs/internals/c-raft.md. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,
@@ -1299,7 +1299,7 @@ function createPacketCase(init: PacketInit['body']): Packet['body'] {
   }
 }
 
-export function toJsonPacket(m: PacketInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonPacket(m: PacketInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.topology !== undefined && m.topology !== 0) json['topology'] = m.topology
   if (m.body !== undefined) {

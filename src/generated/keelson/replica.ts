@@ -29,7 +29,7 @@ import {
   toJsonEvent,
   writeEvent,
 } from '../mvccpb/kv.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBool,
   fromEnum,
@@ -961,7 +961,7 @@ export function createReplicaStatus(init?: ReplicaStatusInit): ReplicaStatus {
   }
 }
 
-export function toJsonReplicaStatus(m: ReplicaStatusInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonReplicaStatus(m: ReplicaStatusInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.phase !== undefined && m.phase !== 0) json['phase'] = toEnum(m.phase, ReplicaPhaseName)
   if (m.endpoints !== undefined && m.endpoints.length > 0) json['endpoints'] = m.endpoints.map((item) => item)
@@ -1515,7 +1515,7 @@ function createReplicaLeaderRequestCase(init: ReplicaLeaderRequestInit['request'
   }
 }
 
-export function toJsonReplicaLeaderRequest(m: ReplicaLeaderRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonReplicaLeaderRequest(m: ReplicaLeaderRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.request !== undefined) {
     switch (m.request.case) {
@@ -1671,7 +1671,7 @@ export function createReplicaLeaderResponse(init?: ReplicaLeaderResponseInit): R
   }
 }
 
-export function toJsonReplicaLeaderResponse(m: ReplicaLeaderResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonReplicaLeaderResponse(m: ReplicaLeaderResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.status !== undefined) json['status'] = toJsonReplicaStatus(m.status, lists)
   if (m.error !== undefined && m.error !== '') json['error'] = m.error
@@ -2105,7 +2105,7 @@ export function createReplicaStateChange(init?: ReplicaStateChangeInit): Replica
   }
 }
 
-export function toJsonReplicaStateChange(m: ReplicaStateChangeInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonReplicaStateChange(m: ReplicaStateChangeInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.state !== undefined) json['state'] = toJsonReplicaState(m.state, lists)
   if (m.skipRevisions !== undefined && m.skipRevisions !== 0) json['skip_revisions'] = String(m.skipRevisions)
@@ -2358,7 +2358,7 @@ export function createSourceChanges(init?: SourceChangesInit): SourceChanges {
   }
 }
 
-export function toJsonSourceChanges(m: SourceChangesInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonSourceChanges(m: SourceChangesInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.stateVersion !== undefined && m.stateVersion !== 0) json['state_version'] = String(m.stateVersion)
   if (m.leases !== undefined && m.leases.length > 0)
@@ -2662,7 +2662,7 @@ export function createSourceAuth(init?: SourceAuthInit): SourceAuth {
   }
 }
 
-export function toJsonSourceAuth(m: SourceAuthInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonSourceAuth(m: SourceAuthInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.enabled !== undefined && m.enabled) json['enabled'] = m.enabled
   if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)

@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Stored key-value pairs and their events. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -365,7 +365,7 @@ export function createEvent(init?: EventInit): Event {
   }
 }
 
-export function toJsonEvent(m: EventInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonEvent(m: EventInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.type !== undefined && m.type !== 0) json['type'] = toEnum(m.type, EventTypeName)
   if (m.kv !== undefined) json['kv'] = toJsonKeyValue(m.kv, lists)

@@ -20,7 +20,7 @@ import {
   toJsonKeyValue,
   writeKeyValue,
 } from '../mvccpb/kv.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,
@@ -281,7 +281,7 @@ export function createCampaignResponse(init?: CampaignResponseInit): CampaignRes
   }
 }
 
-export function toJsonCampaignResponse(m: CampaignResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonCampaignResponse(m: CampaignResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.leader !== undefined) json['leader'] = toJsonLeaderKey(m.leader, lists)
@@ -643,7 +643,7 @@ export function createLeaderResponse(init?: LeaderResponseInit): LeaderResponse 
   }
 }
 
-export function toJsonLeaderResponse(m: LeaderResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLeaderResponse(m: LeaderResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.kv !== undefined) json['kv'] = toJsonKeyValue(m.kv, lists)
@@ -743,7 +743,7 @@ export function createResignRequest(init?: ResignRequestInit): ResignRequest {
   }
 }
 
-export function toJsonResignRequest(m: ResignRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonResignRequest(m: ResignRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.leader !== undefined) json['leader'] = toJsonLeaderKey(m.leader, lists)
   return json
@@ -841,7 +841,7 @@ export function createResignResponse(init?: ResignResponseInit): ResignResponse 
   }
 }
 
-export function toJsonResignResponse(m: ResignResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonResignResponse(m: ResignResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json
@@ -953,7 +953,7 @@ export function createProclaimRequest(init?: ProclaimRequestInit): ProclaimReque
   }
 }
 
-export function toJsonProclaimRequest(m: ProclaimRequestInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonProclaimRequest(m: ProclaimRequestInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.leader !== undefined) json['leader'] = toJsonLeaderKey(m.leader, lists)
   if (m.value !== undefined && m.value.length > 0) json['value'] = toBase64(m.value)
@@ -1053,7 +1053,7 @@ export function createProclaimResponse(init?: ProclaimResponseInit): ProclaimRes
   }
 }
 
-export function toJsonProclaimResponse(m: ProclaimResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonProclaimResponse(m: ProclaimResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json

@@ -10,7 +10,7 @@ import {
   toJsonResponseHeader,
   writeResponseHeader,
 } from '../etcdserverpb/header.ts'
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromBase64Latin1, fromInt64, fromObject, latin1ToBase64, optional, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'
@@ -238,7 +238,7 @@ export function createLockResponse(init?: LockResponseInit): LockResponse {
   }
 }
 
-export function toJsonLockResponse(m: LockResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonLockResponse(m: LockResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
@@ -432,7 +432,7 @@ export function createUnlockResponse(init?: UnlockResponseInit): UnlockResponse 
   }
 }
 
-export function toJsonUnlockResponse(m: UnlockResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonUnlockResponse(m: UnlockResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.header !== undefined) json['header'] = toJsonResponseHeader(m.header, lists)
   return json

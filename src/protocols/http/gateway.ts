@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import { BrokenInvariant, unreachable } from '../../base/assert.ts'
 import { Code } from '../../base/errors.ts'
 import { parseTimeout } from '../../base/grpc-timeout.ts'
-import { allAtOnce, JsonError, whenReached } from '../../generated/runtime/codec.ts'
+import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
 import type { HostedMethod, HostedService, Log, Observer, Timers } from '../api/service.ts'
 import {
@@ -108,13 +108,13 @@ function serve(
       observer.onMessage(definition.path, 'sent', bytes)
       if (shape === 'alone') wire.backlog?.reserve(bytes)
       const isLong = bytes > largeResponseBytes
-      const json = definition.response.toJson(message, isLong ? whenReached : allAtOnce)
+      const json = definition.response.toJson(message, isLong ? lazyLists : eagerLists)
       const shaped = shape === 'result' ? { result: json } : json
       return isLong ? jsonPieces(shaped) : JSON.stringify(shaped)
     },
     toChunkedText: (chunked) => {
       observer.onMessage(definition.path, 'sent', chunked.bytes)
-      return chunkedJson(chunked, (part) => definition.response.toJson(part, whenReached))
+      return chunkedJson(chunked, (part) => definition.response.toJson(part, lazyLists))
     },
     onEnd: (code, span) => observer.onHandled(definition.path, code, (timers.nowMs() - startMs) / 1000, span),
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import fc from 'fast-check'
 import { RangeResponse, TxnResponse, type TxnResponseInit } from '../../generated/etcdserverpb/kv.ts'
-import { whenReached } from '../../generated/runtime/codec.ts'
+import { lazyLists } from '../../generated/runtime/codec.ts'
 import { chunkedJson, jsonPieces } from './json-text.ts'
 
 type Response = NonNullable<NonNullable<TxnResponseInit['responses']>[number]['response']>
@@ -18,7 +18,7 @@ const txn: fc.Memo<TxnResponseInit> = fc.memo((levels) => {
 test('a response serialized in pieces equals the one serialized at once', () => {
   fc.assert(
     fc.property(txn(3), (answer) => {
-      const pieces = [...jsonPieces({ result: TxnResponse.toJson(answer, whenReached) })]
+      const pieces = [...jsonPieces({ result: TxnResponse.toJson(answer, lazyLists) })]
       assert.equal(pieces.join(''), JSON.stringify({ result: TxnResponse.toJson(answer) }))
     }),
   )
@@ -41,7 +41,7 @@ test('a chunked response with asynchronous chunks equals the one serialized at o
       }
       const answer = { bytes: RangeResponse.size(whole), next, close: () => undefined }
       let text = ''
-      for (const piece of chunkedJson(answer, (part) => RangeResponse.toJson(part, whenReached)))
+      for (const piece of chunkedJson(answer, (part) => RangeResponse.toJson(part, lazyLists)))
         text += (await piece) ?? ''
       assert.equal(text, JSON.stringify(RangeResponse.toJson(whole)))
     }),
@@ -52,7 +52,7 @@ test('a list is converted to JSON lazily, as its pieces are requested', () => {
   let reached = 0
   const kv = { key: 'k', value: Buffer.alloc(100_000) }
   const counting = Object.defineProperty({ ...kv }, 'version', { get: () => ++reached })
-  const answer = RangeResponse.toJson({ kvs: Array.from({ length: 100 }, () => counting) }, whenReached)
+  const answer = RangeResponse.toJson({ kvs: Array.from({ length: 100 }, () => counting) }, lazyLists)
   const pieces = jsonPieces(answer)
   assert.equal(reached, 0)
   pieces.next()

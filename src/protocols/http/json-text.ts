@@ -3,7 +3,7 @@
  * faster than the client reads it.
  */
 
-import { type JsonObject, type JsonValue, LaterList } from '../../generated/runtime/codec.ts'
+import { type JsonObject, type JsonValue, LazyList } from '../../generated/runtime/codec.ts'
 import type { ChunkedResponse } from '../api/service.ts'
 
 /**
@@ -16,14 +16,14 @@ export type JsonPiece = string | Promise<void>
 /** The approximate length of a piece. A single value is never split. */
 const pieceCharacters = 256 * 1024
 
-/** Each `LaterList` is converted to JSON only as its pieces are requested. */
+/** Each `LazyList` is converted to JSON only as its pieces are requested. */
 export function jsonPieces(value: JsonValue): Generator<JsonPiece, void> {
   return coalescePieces(serializeValue(value))
 }
 
 /**
  * Serializes a chunked response. It has one large list, and each later chunk adds items to that list.
- * @param toJson must return lists as `LaterList`
+ * @param toJson must return lists as `LazyList`
  */
 export function chunkedJson<T>(
   answer: ChunkedResponse<T>,
@@ -54,21 +54,21 @@ function* serializeChunks<T>(answer: ChunkedResponse<T>, toJson: (part: T) => Js
   for (const [name, field] of Object.entries(first === undefined ? {} : toJson(first))) {
     yield `${before}${JSON.stringify(name)}:`
     before = ','
-    if (field instanceof LaterList) yield* serializeChunkedList(field, answer, (part) => toJson(part)[name])
+    if (field instanceof LazyList) yield* serializeChunkedList(field, answer, (part) => toJson(part)[name])
     else yield* serializeValue(field)
   }
   yield '}'
 }
 
 function* serializeChunkedList<T>(
-  first: LaterList,
+  first: LazyList,
   answer: ChunkedResponse<T>,
   listOf: (part: T) => JsonValue | undefined,
 ): Generator<JsonPiece> {
   let before = '['
   let list: JsonValue | undefined = first
   for (;;) {
-    for (const item of list instanceof LaterList ? list.walk() : []) {
+    for (const item of list instanceof LazyList ? list.walk() : []) {
       yield before
       yield* serializeValue(item)
       before = ','
@@ -91,7 +91,7 @@ function* readNextChunk<T>(answer: ChunkedResponse<T>): Generator<JsonPiece, T |
 }
 
 function* serializeValue(value: JsonValue): Generator<string> {
-  if (value instanceof LaterList) {
+  if (value instanceof LazyList) {
     let before = '['
     for (const item of value.walk()) {
       yield before
@@ -99,7 +99,7 @@ function* serializeValue(value: JsonValue): Generator<string> {
       before = ','
     }
     yield before === '[' ? '[]' : ']'
-  } else if (isObject(value) && holdsLaterList(value)) {
+  } else if (isObject(value) && holdsLazyList(value)) {
     let before = '{'
     for (const [name, field] of Object.entries(value)) {
       yield `${before}${JSON.stringify(name)}:`
@@ -114,9 +114,9 @@ function isObject(value: JsonValue): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function holdsLaterList(value: JsonObject): boolean {
+function holdsLazyList(value: JsonObject): boolean {
   for (const field of Object.values(value)) {
-    if (field instanceof LaterList || (isObject(field) && holdsLaterList(field))) return true
+    if (field instanceof LazyList || (isObject(field) && holdsLazyList(field))) return true
   }
   return false
 }

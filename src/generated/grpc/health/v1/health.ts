@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** gRPC's health checking protocol. */
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson } from '../../../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../../../runtime/codec.ts'
 import { fromEnum, fromMap, fromObject, fromText, optional, pick, toEnum, toMap } from '../../../runtime/json.ts'
 import { type FieldNames, Reader } from '../../../runtime/reader.ts'
 import type { ServiceDefinition } from '../../../runtime/service.ts'
@@ -398,7 +398,7 @@ export function createHealthListResponseStatusesEntry(
 
 export function toJsonHealthListResponseStatusesEntry(
   m: HealthListResponseStatusesEntryInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.key !== undefined && m.key !== '') json['key'] = m.key
@@ -503,7 +503,7 @@ export function createHealthListResponse(init?: HealthListResponseInit): HealthL
   }
 }
 
-export function toJsonHealthListResponse(m: HealthListResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonHealthListResponse(m: HealthListResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.statuses !== undefined && m.statuses.length > 0)
     json['statuses'] = toMap(m.statuses, (item) => {

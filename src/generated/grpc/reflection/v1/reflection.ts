@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { allAtOnce, type Codec, type JsonObject, type ListsToJson, toBuffer } from '../../../runtime/codec.ts'
+import { eagerLists, type Codec, type JsonObject, type ListsToJson, toBuffer } from '../../../runtime/codec.ts'
 import {
   fromBase64,
   fromInt32,
@@ -234,7 +234,7 @@ function createServerReflectionRequestCase(
 
 export function toJsonServerReflectionRequest(
   m: ServerReflectionRequestInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.host !== undefined && m.host !== '') json['host'] = m.host
@@ -657,7 +657,7 @@ function createServerReflectionResponseCase(
 
 export function toJsonServerReflectionResponse(
   m: ServerReflectionResponseInit,
-  lists: ListsToJson = allAtOnce,
+  lists: ListsToJson = eagerLists,
 ): JsonObject {
   const json: JsonObject = {}
   if (m.validHost !== undefined && m.validHost !== '') json['valid_host'] = m.validHost
@@ -1042,7 +1042,7 @@ export function createListServiceResponse(init?: ListServiceResponseInit): ListS
   }
 }
 
-export function toJsonListServiceResponse(m: ListServiceResponseInit, lists: ListsToJson = allAtOnce): JsonObject {
+export function toJsonListServiceResponse(m: ListServiceResponseInit, lists: ListsToJson = eagerLists): JsonObject {
   const json: JsonObject = {}
   if (m.service !== undefined && m.service.length > 0)
     json['service'] = lists(m.service, (item) => toJsonServiceResponse(item, lists))
