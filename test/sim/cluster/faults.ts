@@ -22,7 +22,7 @@ export interface FaultContext {
   /** The leader in half of the cases. */
   readonly target: Machine
   readonly forMs: number
-  readonly tell: (what: string) => void
+  readonly note: (what: string) => void
 }
 
 export type Fault = (strike: FaultContext) => Promise<void>
@@ -67,7 +67,7 @@ const networkFaults = {
     ])
   },
   flap: async (s) => {
-    s.tell(`the links of ${s.target.name} flap for ${s.forMs} ms`)
+    s.note(`the links of ${s.target.name} flap for ${s.forMs} ms`)
     for (const untilMs = s.world.nowMs + s.forMs; s.world.nowMs < untilMs; ) {
       const undo = cut([...linksFrom(s), ...linksTo(s)])
       await s.world.outside.sleep(s.random.below(1_500))
@@ -76,8 +76,8 @@ const networkFaults = {
       await s.world.outside.sleep(s.random.below(400))
     }
   },
-  resetConnections: async ({ world, target, tell }) => {
-    tell(`the connections of ${target.name} are reset`)
+  resetConnections: async ({ world, target, note }) => {
+    note(`the connections of ${target.name} are reset`)
     world.network.reset(target.address)
   },
   slowLinks: (s) => {
@@ -119,7 +119,7 @@ const networkFaults = {
   doubleMessages: (s) => {
     const double: MessageInterceptor = (message) => {
       if (!mayBeDuplicated(message) || !s.random.chance(0.3)) return undefined
-      if (message.type === 'MsgProp') s.world.story.count('proposals doubled')
+      if (message.type === 'MsgProp') s.world.runLog.count('proposals doubled')
       return [0, s.random.below(2_500)]
     }
     return holdFault(s, 'messages come twice', intercept(s, double))
@@ -175,17 +175,17 @@ const processFaults = {
     s.target.process?.terminate()
     return holdFault(s, `${s.target.name} is told to stop, and not started`, [s.target.supervisor.shut()])
   },
-  changeEngine: async ({ target, random, tell }) => {
+  changeEngine: async ({ target, random, note }) => {
     target.storageEngine = target.storageEngine === 'memory' ? 'rocksdb' : 'memory'
-    tell(`${target.name} gets --storage-engine ${target.storageEngine}`)
+    note(`${target.name} gets --storage-engine ${target.storageEngine}`)
     target.crash(drawStop({ random }))
     if (random.chance(0.5)) target.crashAtFileCall(drawStop({ random }), random.between(1, 80))
   },
   sleep,
   sleepOnceElected,
-  jumpClock: async ({ target, random, tell }) => {
+  jumpClock: async ({ target, random, note }) => {
     const ms = random.pick([-1, 1]) * random.below(random.pick([5_000, 36_000_000]))
-    tell(`the wall clock of ${target.name} jumps by ${ms} ms`)
+    note(`the wall clock of ${target.name} jumps by ${ms} ms`)
     target.wallOffsetMs += ms
     if (target.process !== undefined) target.process.wallOffsetMs += ms
   },
@@ -236,8 +236,8 @@ export const faults = {
 }
 
 /** Keeps the fault in place for its duration, then undoes it. */
-async function holdFault({ world, forMs, tell }: FaultContext, what: string, undo: readonly Undo[]): Promise<void> {
-  tell(`${what}, until ${((world.nowMs + forMs) / 1000).toFixed(3)} s`)
+async function holdFault({ world, forMs, note }: FaultContext, what: string, undo: readonly Undo[]): Promise<void> {
+  note(`${what}, until ${((world.nowMs + forMs) / 1000).toFixed(3)} s`)
   await world.outside.sleep(forMs)
   for (const step of undo) step()
 }
@@ -419,15 +419,15 @@ async function crashAfterRemoval(s: FaultContext): Promise<void> {
 }
 
 /** Kills the target and flips a bit in the first `bytes` of a file before it restarts. */
-function flipBit({ world, target, random, tell }: FaultContext, path: string, bytes: number): void {
+function flipBit({ world, target, random, note }: FaultContext, path: string, bytes: number): void {
   const { disk } = target.drive
   if (target.repair !== undefined || bytes === 0) return
   target.crash('kill')
   const bit = random.below(bytes * 8)
   const undo = disk.flipBit(path, bit)
   if (undo === undefined) return
-  tell(`bit ${bit} of ${path} flips on ${target.name}; it is put right if a start is refused`)
-  world.story.count('bits flipped on disk')
+  note(`bit ${bit} of ${path} flips on ${target.name}; it is put right if a start is refused`)
+  world.runLog.count('bits flipped on disk')
   target.repair = () => {
     undo()
     target.repair = undefined

@@ -89,12 +89,12 @@ export class Machine {
   }
 
   end(how: Stop, told: string): void {
-    const { network, story } = this.#world
+    const { network, runLog } = this.#world
     const { process } = this
     this.drive.disk.stop(how)
     if (process === undefined) return
     this.#isRefusedAgain = process.host === undefined && told === this.#lastExitReason
-    if (!this.#isRefusedAgain) story.tell(`${this.name} ${told}`)
+    if (!this.#isRefusedAgain) runLog.note(`${this.name} ${told}`)
     this.#lastExitReason = told
     this.process = undefined
     process.alive = false
@@ -111,8 +111,8 @@ export class Machine {
   #start(): void {
     if (this.retired) return
     this.#world.network.withoutPower.delete(this.address)
-    this.#world.story.count('starts')
-    if (this.#lastExitReason !== '' && !this.#isRefusedAgain) this.#world.story.tell(`${this.name} starts again`)
+    this.#world.runLog.count('starts')
+    if (this.#lastExitReason !== '' && !this.#isRefusedAgain) this.#world.runLog.note(`${this.name} starts again`)
     this.process = new MemberProcess(this.#world, this)
   }
 }

@@ -55,7 +55,7 @@ export class MemberProcess extends Process {
   onUnplanned(error: unknown, method: string): void {
     const { drive, name } = this.#machine
     if (!drive.hasFailed)
-      this.#world.story.failWith('a call fails only with a known error', error, `${method} at ${name}: `)
+      this.#world.runLog.failWith('a call fails only with a known error', error, `${method} at ${name}: `)
   }
 
   /** SIGTERM. */
@@ -95,11 +95,11 @@ export class MemberProcess extends Process {
     if (this.#stopping) return
     const methods = this.#services.hosted.flatMap((service) => service.methods)
     this.methods = new Map(methods.map((method) => [method.definition.path, method]))
-    this.#world.story.tell(`${this.#machine.name} serves clients`)
+    this.#world.runLog.note(`${this.#machine.name} serves clients`)
   }
 
   #hostOptions(): HostInTest {
-    const { profile, story, origin, site } = this.#world
+    const { profile, runLog, origin, site } = this.#world
     const { name, address, peerUrls, options } = this.#machine
     const tokens = new SimpleTokens(0, (limit) => this.entropy.below(limit))
     const logger = this.#logger()
@@ -134,13 +134,13 @@ export class MemberProcess extends Process {
       },
       onFatal,
       onDiskRecovered: () => {
-        story.count('disks recovered')
+        runLog.count('disks recovered')
         this.terminate('reopens its data directory')
       },
       onRemoved: () => void this.setTimer(removedLingerMs, () => this.#onRemoved()),
       onReplaced: () => {
-        story.tell(`${name} installs a state from the leader`)
-        story.count('states installed')
+        runLog.note(`${name} installs a state from the leader`)
+        runLog.count('states installed')
         this.#services?.onSnapshotInstall()
       },
     }
@@ -153,10 +153,10 @@ export class MemberProcess extends Process {
   }
 
   #logger(): Logger {
-    const { story } = this.#world
-    if (!story.verbose) return silentLogger
+    const { runLog } = this.#world
+    if (!runLog.verbose) return silentLogger
     const write = (line: string): void =>
-      story.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
+      runLog.trace(() => `${this.#machine.name} logs ${line.slice(line.indexOf('"msg"') + 6, -2)}`)
     return createLoggerTo({ write, close: () => undefined }, { level: 'info', format: 'json' })
   }
 
@@ -185,7 +185,7 @@ export class MemberProcess extends Process {
 
   #judge(error: unknown): void {
     if (!this.alive || (!isBug(error) && this.#hasReasonToEnd())) return
-    this.#world.story.failWith('a member ends only for a reason', error, `${this.#machine.name}: `)
+    this.#world.runLog.failWith('a member ends only for a reason', error, `${this.#machine.name}: `)
   }
 
   #hasReasonToEnd(): boolean {

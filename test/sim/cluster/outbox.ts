@@ -42,7 +42,7 @@ export class Outbox {
         this.#world.promises.onStart(this.#machine.name, member.consensus.status())
       }
       if (message.type === 'parcel') return send(to, message, urgent)
-      this.#world.story.trace(() => this.#describe(message))
+      this.#world.runLog.trace(() => this.#describe(message))
       this.#world.promises.onSend(this.#machine.name, message)
       checkOffer(message)
       this.#world.largestMessageBytes = Math.max(this.#world.largestMessageBytes, payloadBytes(message))
@@ -70,7 +70,7 @@ export class Outbox {
       if (level >= ProtocolLevel.EarlyCommit) offerableIndex = Number.POSITIVE_INFINITY
       else if (offerableIndex === Number.POSITIVE_INFINITY) offerableIndex = consensus.status().lastIndex
       if (type !== 'MsgFastOffer' || index <= offerableIndex) return
-      this.#world.story.fail(
+      this.#world.runLog.fail(
         'every member can decode a message',
         `${this.#machine.name} makes an offer at level ${level}`,
       )

@@ -13,7 +13,7 @@ export interface Violation {
 export class RunLog {
   readonly lines: string[] = []
   /** Event counts, by name. */
-  readonly census: Record<string, number> = {}
+  readonly eventCounts: Record<string, number> = {}
   /** If true, calls, messages and the members' log output are recorded too. */
   readonly verbose: boolean
   violation: Violation | undefined
@@ -25,17 +25,17 @@ export class RunLog {
     this.verbose = verbose
   }
 
-  tell(line: string): void {
+  note(line: string): void {
     if (this.violation === undefined)
       this.lines.push(`${(this.#scheduler.nowMs / 1000).toFixed(4).padStart(9)} s  ${line}`)
   }
 
   trace(line: () => string): void {
-    if (this.verbose) this.tell(`    ${line()}`)
+    if (this.verbose) this.note(`    ${line()}`)
   }
 
   count(name: string): void {
-    this.census[name] = (this.census[name] ?? 0) + 1
+    this.eventCounts[name] = (this.eventCounts[name] ?? 0) + 1
   }
 
   /** Records a violation and stops the run. */

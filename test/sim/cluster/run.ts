@@ -21,8 +21,8 @@ import { World } from './world.ts'
 export interface Outcome {
   readonly plan: Plan
   readonly violation: Violation | undefined
-  readonly story: readonly string[]
-  readonly census: Readonly<Record<string, number>>
+  readonly runLog: readonly string[]
+  readonly eventCounts: Readonly<Record<string, number>>
   readonly fingerprint: string
   readonly simulatedSeconds: number
   readonly processorSeconds: number
@@ -38,12 +38,12 @@ export async function run(plan: Plan, verbose: boolean): Promise<Outcome> {
 /** Starts the cluster, and runs the scheduler until `drive` finishes or a rule is violated. */
 export async function simulate(world: World, drive: () => Promise<void>): Promise<Omit<Outcome, 'plan'>> {
   const before = process.cpuUsage()
-  const { scheduler, network, story, profile } = world
+  const { scheduler, network, runLog, profile } = world
   await using engines = new Engines({ real: profile.engine === 'rocksdb' })
   useRuntime({ scheduler, network, engines, wal: profile.wal })
   setLimits(profile)
   const onUncaught = (error: unknown): void =>
-    story.failWith(
+    runLog.failWith(
       error instanceof HistoryViolation ? 'no revision is given twice' : 'nothing is thrown that nobody catches',
       error,
     )
@@ -55,10 +55,10 @@ export async function simulate(world: World, drive: () => Promise<void>): Promis
   process.off('uncaughtException', onUncaught)
   const { user, system } = process.cpuUsage(before)
   return {
-    violation: story.violation,
-    story: story.lines,
-    census: story.census,
-    fingerprint: story.fingerprint(),
+    violation: runLog.violation,
+    runLog: runLog.lines,
+    eventCounts: runLog.eventCounts,
+    fingerprint: runLog.fingerprint(),
     simulatedSeconds: scheduler.nowMs / 1000,
     processorSeconds: (user + system) / 1e6,
   }
@@ -79,7 +79,7 @@ async function driveWorld(world: World, pending: PlannedFault[]): Promise<void> 
   const strikes = await beginFaults(world, pending)
   const next = world.successor && driveWorld(world.successor, pending)
   await Promise.all(strikes)
-  world.story.tell(`the faults are over for the cluster of ${world.machines[0]?.name}`)
+  world.runLog.note(`the faults are over for the cluster of ${world.machines[0]?.name}`)
   // The last fault to finish may have been a restore.
   const successor = next ?? (world.successor && driveWorld(world.successor, pending))
   await awaitRecovery(inspector)
@@ -114,6 +114,6 @@ async function strike(world: World, { number, name, forMs, seed }: PlannedFault)
   const random = new Random(seed)
   const anybody = random.pick(world.inService)
   const target = random.chance(0.5) ? (world.leader ?? anybody) : anybody
-  world.story.count('faults')
-  await faults[name]({ world, random, target, forMs, tell: (what) => world.story.tell(`fault ${number}: ${what}`) })
+  world.runLog.count('faults')
+  await faults[name]({ world, random, target, forMs, note: (what) => world.runLog.note(`fault ${number}: ${what}`) })
 }

@@ -77,8 +77,8 @@ test('whole members keep their guarantees under every kind of fault', async () =
   }
   for (const seed of coveringSeeds()) await pass(seed)
   for (const [what, mayReach] of Object.entries(milestones)) {
-    for (const { seed } of plans.filter(mayReach).slice(0, 30)) if (!(what in totals.census)) await pass(seed)
-    assert.ok(what in totals.census, `no run got as far as ${what}: ${totals}`)
+    for (const { seed } of plans.filter(mayReach).slice(0, 30)) if (!(what in totals.eventCounts)) await pass(seed)
+    assert.ok(what in totals.eventCounts, `no run got as far as ${what}: ${totals}`)
   }
 })
 

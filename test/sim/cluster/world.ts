@@ -45,7 +45,7 @@ export class World {
   readonly profile: Profile
   readonly scheduler: Scheduler
   readonly network: Network
-  readonly story: RunLog
+  readonly runLog: RunLog
   /** The process that runs the clients, faults and checks. */
   readonly outside: Process
   readonly machines: Machine[] = []
@@ -83,12 +83,12 @@ export class World {
     this.revision = this.firstRevision
     this.#random = new Random(seed)
     this.scheduler = neighbor?.scheduler ?? new Scheduler()
-    this.story = neighbor?.story ?? new RunLog(this.scheduler, verbose)
+    this.runLog = neighbor?.runLog ?? new RunLog(this.scheduler, verbose)
     this.network = neighbor?.network ?? new Network(drawSeed(this.#random), profile.latencyMs)
     this.outside = new Process(this.scheduler, 'outside', drawSeed(this.#random))
-    this.history = new History(this.story, this.scheduler)
-    this.replicas = new ReplicaChecker(this.story)
-    this.promises = new RaftPromises(this.story)
+    this.history = new History(this.runLog, this.scheduler)
+    this.replicas = new ReplicaChecker(this.runLog)
+    this.promises = new RaftPromises(this.runLog)
   }
 
   get nowMs(): number {
@@ -130,7 +130,7 @@ export class World {
 
   restore(from: Omit<Origin, 'world'>): World {
     const plan = { seed: drawSeed(this.#random), profile: this.profile }
-    this.successor = new World(plan, this.story.verbose, { origin: { ...from, world: this } })
+    this.successor = new World(plan, this.runLog.verbose, { origin: { ...from, world: this } })
     this.successor.bootstrapCluster()
     return this.successor
   }

@@ -51,7 +51,7 @@ export async function checkPromoted({ fenceId, promotedRevision }: ReplicaState,
   await within(source, recoveryMs, 'the former source serves reads', async () => {
     const revision = (await new Client(source, 'inspector').call(kv.range, { key: 'probe' })).header?.revision
     if (revision === promotedRevision) return
-    source.story.fail(
+    source.runLog.fail(
       'there is one writer',
       `the source is at revision ${revision} after a promotion at ${promotedRevision}`,
     )

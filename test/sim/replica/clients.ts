@@ -67,7 +67,7 @@ export class Clients {
 
   /** @throws CallFailed */
   async put(client: Client, site: World, key: string, leaseId = 0n): Promise<void> {
-    const { story } = this.#replica
+    const { runLog } = this.#replica
     const value = `${client.name} ${++this.#values}`
     // A write through the replica may be held for a whole pause, and must then be performed exactly once.
     const options = { at: client.random.pick(site.machines), deadlineMs: client.random.pick([deadlineMs, 7_000]) }
@@ -76,7 +76,7 @@ export class Clients {
     const write = `put ${key}=${value}`
     const other = this.writes.get(revision)
     if (other !== undefined)
-      story.fail('there is one writer', `revision ${revision} is "${other}", and also "${write}"`)
+      runLog.fail('there is one writer', `revision ${revision} is "${other}", and also "${write}"`)
     this.writes.set(revision, [write])
     if (site === this.#replica) this.acknowledgedByReplica.push(revision)
   }
@@ -128,9 +128,9 @@ export class Clients {
   }
 
   #onEvents({ canceled, compactRevision, events }: WatchResponse): 'more' | 'enough' {
-    const { story, history } = this.#replica
+    const { runLog, history } = this.#replica
     const fail = (what: string): void =>
-      story.fail('watches are gapless', `the watch at revision ${this.watchedRevision} ${what}`)
+      runLog.fail('watches are gapless', `the watch at revision ${this.watchedRevision} ${what}`)
     if (!this.#isWatching) return 'enough'
     if (compactRevision > 0) {
       // No client compacts, so only a promotion without the source does.

@@ -33,14 +33,14 @@ export class Faults {
   }
 
   #onStep(step: Step, remote: Machine | undefined): CallFault | undefined {
-    const { story, nowMs } = this.#replica
+    const { runLog, nowMs } = this.#replica
     const number = this.steps.push(step)
     let callFault: CallFault | undefined
     if (this.scripted?.call === step.name) [callFault, this.scripted] = [this.scripted, undefined]
-    if (!step.isCall) story.tell(`step ${number}: ${step.name}`)
+    if (!step.isCall) runLog.note(`step ${number}: ${step.name}`)
     for (const { name, forMs } of this.#planned.filter((fault) => fault.step === number)) {
-      story.tell(`step ${number}: ${step.name}: FAULT ${name} for ${forMs} ms`)
-      story.count('faults')
+      runLog.note(`step ${number}: ${step.name}: FAULT ${name} for ${forMs} ms`)
+      runLog.count('faults')
       this.#healedAtMs = Math.max(this.#healedAtMs, nowMs + forMs)
       if (isCallFault(name)) callFault = { name, forMs }
       else this.#inject(name, forMs, remote ?? this.#sites.remote.leader)

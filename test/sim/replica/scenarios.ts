@@ -51,7 +51,7 @@ async function promoteOnce(scene: Scene): Promise<void> {
   const error = await faults.injectDuring(() => runCommand(replica, promote, unchecked))
   const state = await awaitStableState(replica)
   if (state.phase === PRIMARY ? error?.includes('was aborted') : error === undefined) {
-    replica.story.fail(
+    replica.runLog.fail(
       'a command reports its outcome',
       `the cluster is ${ReplicaPhaseName[state.phase]} after "${error ?? 'success'}"`,
     )
@@ -95,7 +95,7 @@ async function promoteTwoReplicas(scene: Scene): Promise<void> {
   // The loser must fail again, now that it can see the winner's fence from the start.
   for (const world of both) await runCommand(world, promote, unchecked)
   const [winner = replica, other] = findWinners()
-  if (other !== undefined) replica.story.fail('there is one writer', 'both replicas are primary')
+  if (other !== undefined) replica.runLog.fail('there is one writer', 'both replicas are primary')
   const state = await awaitStableState(winner)
   await checkPromoted(state, sites.source)
   await within(replica, recoveryMs, 'no fence is left behind', async () => {
@@ -118,7 +118,7 @@ async function disarmAfterPromotion(scene: Scene): Promise<void> {
         await client.call(maintenance.alarm, { action: AlarmAction.DEACTIVATE, alarm: AlarmType.CORRUPT, memberId })
       }
     })
-    replica.story.tell('the operator has disarmed the alarms of the source')
+    replica.runLog.note('the operator has disarmed the alarms of the source')
     await replica.outside.sleep(1_100)
   })
   await checkFences(sites.source, [(await awaitStableState(replica)).fenceId])
@@ -130,7 +130,7 @@ async function disarmAfterPromotion(scene: Scene): Promise<void> {
 async function promoteWithoutSource(scene: Scene): Promise<void> {
   const { replica } = scene
   if ((await runCommand(replica, promote, { sourceLost: true })) === undefined) {
-    replica.story.fail('there is one writer', 'the replica was promoted although its source has a quorum')
+    replica.runLog.fail('there is one writer', 'the replica was promoted although its source has a quorum')
   }
   await loseSource(scene)
 }
@@ -167,7 +167,7 @@ async function loseSource(scene: Scene): Promise<void> {
     (revision) => revision > promotedRevision && revision < defaultRevisionBump,
   )
   if (lost !== undefined)
-    replica.story.fail('nothing acknowledged is lost', `the promotion at ${promotedRevision} skipped revision ${lost}`)
+    replica.runLog.fail('nothing acknowledged is lost', `the promotion at ${promotedRevision} skipped revision ${lost}`)
 }
 
 /** The way back. If a fault stops the feed, the operator starts again with a new target. */
@@ -201,7 +201,7 @@ async function feedAndDemote(scene: Scene): Promise<void> {
  * replica reconnects, so only a comparison of the histories shows the difference.
  */
 async function restoreSource({ sites, replica, clients, faults }: Scene): Promise<void> {
-  const { story, outside } = replica
+  const { runLog, outside } = replica
   const backup = await takeSnapshot(sites.source)
   await outside.sleep(500)
   await checkWritable(replica, clients)
@@ -216,12 +216,12 @@ async function restoreSource({ sites, replica, clients, faults }: Scene): Promis
     await within(source, recoveryMs, 'the restored source accepts writes', () =>
       client.call(kv.put, { key: `restored/${i}` }),
     )
-  story.tell(`the source was restored, and has written ${count} revisions`)
+  runLog.note(`the source was restored, and has written ${count} revisions`)
   await faults.injectDuring(() =>
     within(replica, patienceMs, 'a replica detects another history', async () => {
       const revision = replica.newestMember?.machine.store.revision ?? 0
       if (revision > lastRevision)
-        story.fail(
+        runLog.fail(
           'a replica holds one history',
           `it has revision ${revision}, but its history ended at ${lastRevision}`,
         )
@@ -258,8 +258,8 @@ async function runCommand<M extends MethodDefinition>(
   // Like a person, the operator tries another member if one does not respond.
   const result = await catchCallFailed(client.call(method, request, { deadlineMs: client.random.pick([1_500, 8_000]) }))
   const error = result instanceof CallFailed ? result.message : undefined
-  world.story.tell(`${method.name} at the cluster of ${world.machines[0]?.name}: ${error ?? 'succeeded'}`)
-  world.story.count(`${method.name} ${error === undefined ? 'succeeded' : 'failed'}`)
+  world.runLog.note(`${method.name} at the cluster of ${world.machines[0]?.name}: ${error ?? 'succeeded'}`)
+  world.runLog.count(`${method.name} ${error === undefined ? 'succeeded' : 'failed'}`)
   return error
 }
 

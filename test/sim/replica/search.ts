@@ -51,7 +51,7 @@ export function formatCommand({ seed, scenario, faults, mutant }: RunRequest): s
 }
 
 /** Formats the run's event log and the command that reproduces it. */
-export function formatReport({ request, story, violation }: Outcome): string {
+export function formatReport({ request, runLog, violation }: Outcome): string {
   const result = violation === undefined ? 'passed' : `BROKEN: ${violation.rule}\n  ${violation.detail}`
-  return [...story, result, `again: ${formatCommand(request)}`].join('\n')
+  return [...runLog, result, `again: ${formatCommand(request)}`].join('\n')
 }

@@ -23,8 +23,8 @@ for (const scenario of scenarioNames) {
     const plans = await planSweep(simulator, { seed: 1, scenario })
     assert.ok(plans.length > 1, 'the scenario has no steps')
     for (const plan of plans.filter((_, i) => i % sampleStride === 0)) {
-      const { census } = await pass(plan)
-      assert.equal(census['faults'] ?? 0, plan.faults.length, 'the run did not reach the step of its fault')
+      const { eventCounts } = await pass(plan)
+      assert.equal(eventCounts['faults'] ?? 0, plan.faults.length, 'the run did not reach the step of its fault')
     }
   })
 }

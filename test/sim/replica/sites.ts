@@ -95,7 +95,7 @@ export class Sites {
   #start(site: Site, members: number): World {
     const { source } = this
     const plan = { seed: drawSeed(source.newRandom()), profile: { ...source.profile, members } }
-    const world = new World(plan, source.story.verbose, { site: { ...site, neighbor: source } })
+    const world = new World(plan, source.runLog.verbose, { site: { ...site, neighbor: source } })
     world.bootstrapCluster()
     return world
   }
@@ -125,7 +125,7 @@ export class Sites {
       server,
       onRequest: (method, request) => {
         const name = describeCall(method, request)
-        world.story.trace(() => `${owner.address} calls ${machine.name}: ${name}`)
+        world.runLog.trace(() => `${owner.address} calls ${machine.name}: ${name}`)
         return onStep({ name, isCall: true }, machine)
       },
       readSnapshot: () => takeSnapshot(world),

@@ -24,7 +24,7 @@ interface Excerpt {
 }
 
 export class History {
-  readonly #story: RunLog
+  readonly #runLog: RunLog
   readonly #scheduler: Scheduler
   /** Keyed by revision. Revisions that were compacted before any watcher saw them are missing. */
   readonly #events = new Map<number, readonly Event[]>()
@@ -36,8 +36,8 @@ export class History {
   readonly #promisedMs = new Map<string, number>()
   readonly #goneMs = new Map<string, number>()
 
-  constructor(story: RunLog, scheduler: Scheduler) {
-    this.#story = story
+  constructor(runLog: RunLog, scheduler: Scheduler) {
+    this.#runLog = runLog
     this.#scheduler = scheduler
   }
 
@@ -48,7 +48,7 @@ export class History {
       return
     }
     this.#events.set(revision, events)
-    this.#story.count('revisions watched')
+    this.#runLog.count('revisions watched')
     for (const event of events) {
       if (event.type === EventType.DELETE) this.onGone(event.kv?.key ?? '')
       else if (event.kv?.value.length && !event.kv.key.startsWith(revertedPrefix)) this.#onPut(revision, textOf(event))
@@ -87,7 +87,7 @@ export class History {
     for (const excerpt of this.#excerpts) this.#checkExcerpt(excerpt)
     for (const put of this.#rejectedPuts) {
       if (this.#puts.has(put))
-        this.#story.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
+        this.#runLog.fail('a refused write has no effect', `revision ${this.#puts.get(put)} is ${put}`)
     }
   }
 
@@ -102,7 +102,7 @@ export class History {
     const [told, happened] = [events, wanted].map((some) => some.map(({ kv }) => kv && rowOf(kv)).join('; '))
     if (told === happened) return
     const detail = `a narrow watch has "${told}" for the revisions ${after + 1} to ${upTo}, which are "${happened}"`
-    this.#story.fail('watches are whole and in order', detail)
+    this.#runLog.fail('watches are whole and in order', detail)
   }
 
   #checkListing({ revision, kvs, range }: Listing): void {
@@ -122,7 +122,7 @@ export class History {
       ...found.filter((row) => !wanted.includes(row)).map((row) => `has ${row}`),
     ]
     if (differences.length > 0)
-      this.#story.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
+      this.#runLog.fail('reads agree with watches', `a read at revision ${revision} ${differences.join(', ')}`)
   }
 
   /**
@@ -134,7 +134,7 @@ export class History {
       if (last === undefined) continue
       if (rowOf(last) !== rowOf(previous)) {
         const detail = `revision ${revision} is said to replace ${rowOf(previous)}, and replaced ${rowOf(last)}`
-        this.#story.fail('watches tell the previous state', detail)
+        this.#runLog.fail('watches tell the previous state', detail)
       }
       return
     }
@@ -142,19 +142,19 @@ export class History {
 
   #onPut(revision: number, put: string): void {
     const first = this.#puts.get(put)
-    if (first !== undefined) this.#story.fail('a write is done once', `revisions ${first} and ${revision} are ${put}`)
+    if (first !== undefined) this.#runLog.fail('a write is done once', `revisions ${first} and ${revision} are ${put}`)
     this.#puts.set(put, revision)
   }
 
   #compare(rule: string, revision: number, told: readonly string[]): void {
     const known = this.#events.get(revision)?.map(textOf).join('; ')
     if (known === undefined || known === told.join('; ')) return
-    this.#story.fail(rule, `revision ${revision} is "${known}", and also "${told.join('; ')}"`)
+    this.#runLog.fail(rule, `revision ${revision} is "${known}", and also "${told.join('; ')}"`)
   }
 
   #checkLease(key: string): void {
     const earlyMs = (this.#promisedMs.get(key) ?? 0) - (this.#goneMs.get(key) ?? Number.POSITIVE_INFINITY)
-    if (earlyMs > 0) this.#story.fail('no lease ends early', `${key} is gone ${Math.ceil(earlyMs)} ms before its time`)
+    if (earlyMs > 0) this.#runLog.fail('no lease ends early', `${key} is gone ${Math.ceil(earlyMs)} ms before its time`)
   }
 }
 

@@ -12,7 +12,7 @@ export function inspectMembers(world: World): void {
     inspectQueues(world, machine)
     for (const id of member.consensus.fullStatus().progress.keys()) {
       if (member.machine.membership.isRemoved(id))
-        world.story.fail('a removed member has no say', `${name} still counts ${id.toString(16)}`)
+        world.runLog.fail('a removed member has no say', `${name} still counts ${id.toString(16)}`)
     }
   }
 }
@@ -22,7 +22,7 @@ export function inspectMembers(world: World): void {
  * @returns true if all members could be compared
  */
 export async function compareHashes(client: Client, machines: readonly Machine[]): Promise<boolean> {
-  const { revision, story } = client.world
+  const { revision, runLog } = client.world
   const first = new Map<number, { readonly name: string; readonly hash: number }>()
   const answered = machines.map(async (at) => {
     const answer = await catchCallFailed(client.call(maintenance.hashKv, { revision }, { at }))
@@ -30,7 +30,7 @@ export async function compareHashes(client: Client, machines: readonly Machine[]
     const other = first.get(answer.compactRevision) ?? { name: at.name, hash: answer.hash }
     first.set(answer.compactRevision, other)
     if (other.hash !== answer.hash)
-      story.fail('members agree', `${other.name} and ${at.name} differ at revision ${revision}`)
+      runLog.fail('members agree', `${other.name} and ${at.name} differ at revision ${revision}`)
     return true
   })
   return (await Promise.all(answered)).every(Boolean) && first.size === 1

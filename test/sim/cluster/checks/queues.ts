@@ -46,9 +46,9 @@ export function setLimits({ smallQueues }: Profile): void {
 export function inspectQueues(world: World, machine: Machine): void {
   for (const [queue, depth] of machine.process?.queueDepths() ?? []) {
     const { bound } = limits[queue]
-    if (depth >= 0.9 * bound) world.story.count(`full ${queue}`)
+    if (depth >= 0.9 * bound) world.runLog.count(`full ${queue}`)
     if (depth < 0 || depth > bound + excessAllowed(queue, world, machine))
-      world.story.fail('queues stay within their bounds', `${machine.name}: ${queue} holds ${depth} of ${bound}`)
+      world.runLog.fail('queues stay within their bounds', `${machine.name}: ${queue} holds ${depth} of ${bound}`)
   }
 }
 
@@ -56,20 +56,20 @@ export function inspectQueues(world: World, machine: Machine): void {
  * Runs `handle`, which gives the member a request. Checks that a member whose apply backlog is too large does not
  * propose it.
  */
-export function checkAdmission({ story }: World, member: Member | undefined, handle: () => void): void {
+export function checkAdmission({ runLog }: World, member: Member | undefined, handle: () => void): void {
   const waiting = member?.proposals.count ?? 0
   handle()
   if (member === undefined || member.proposals.count <= waiting) return
   const backlog = member.consensus.applyBacklog
   if (backlog > limits.applyBacklog.bound)
-    story.fail('queues stay within their bounds', `a write is taken while ${backlog} entries wait to be applied`)
+    runLog.fail('queues stay within their bounds', `a write is taken while ${backlog} entries wait to be applied`)
 }
 
 /** Called when a command is applied. No command may be applied while the write-behind buffer is full. */
-export function checkWriteBehind({ story, profile }: World, { name, member }: Machine): void {
+export function checkWriteBehind({ runLog, profile }: World, { name, member }: Machine): void {
   const bytes = member?.machine.pendingBytes ?? 0
   if (bytes > (profile.config.writeBehindBytes ?? limits.writeBehind.bound) + compactionBytes)
-    story.fail('queues stay within their bounds', `${name} goes on applying with ${bytes} bytes in the write-behind`)
+    runLog.fail('queues stay within their bounds', `${name} goes on applying with ${bytes} bytes in the write-behind`)
 }
 
 /** How far a queue may exceed its bound. A byte-bounded queue that is not full accepts one more item of any size. */

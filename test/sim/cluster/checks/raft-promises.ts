@@ -7,22 +7,22 @@ import type { BasicStatus } from '../../../../src/consensus/raft/ready.ts'
 import type { RunLog } from '../run-log.ts'
 
 export class RaftPromises {
-  readonly #story: RunLog
+  readonly #runLog: RunLog
   /** Keyed by term. */
   readonly #leaders = new Map<number, string>()
   /** Each member's last vote and highest acknowledgement. */
   readonly #votes = new Map<string, Message>()
   readonly #acknowledged = new Map<string, Message>()
 
-  constructor(story: RunLog) {
-    this.#story = story
+  constructor(runLog: RunLog) {
+    this.#runLog = runLog
   }
 
   onSend(name: string, message: Message): void {
     if (message.reject) return
     if (message.type === 'MsgApp') this.#onLeading(name, message.term)
-    else if (message.type === 'MsgFastVote') this.#story.count('fast votes')
-    else if (message.type === 'MsgFastOffer') this.#story.count('offers')
+    else if (message.type === 'MsgFastVote') this.#runLog.count('fast votes')
+    else if (message.type === 'MsgFastOffer') this.#runLog.count('offers')
     else if (message.type === 'MsgVoteResp') this.#onVote(name, message)
     else if (message.type === 'MsgAppResp') {
       const { term = 0, index = 0 } = this.#acknowledged.get(name) ?? {}
@@ -33,7 +33,7 @@ export class RaftPromises {
   onStart(name: string, { term, vote, lastIndex }: BasicStatus): void {
     const voted = this.#votes.get(name)
     if (voted !== undefined && (term < voted.term || (term === voted.term && vote !== voted.to))) {
-      this.#story.fail(
+      this.#runLog.fail(
         'a vote survives a crash',
         `${name} voted in term ${voted.term}, and starts in term ${term} without that vote`,
       )
@@ -41,7 +41,7 @@ export class RaftPromises {
     const acknowledged = this.#acknowledged.get(name)
     if (acknowledged !== undefined && term <= acknowledged.term && lastIndex < acknowledged.index) {
       const detail = `${name} acknowledged index ${acknowledged.index} in term ${acknowledged.term}, and starts with a log up to ${lastIndex}`
-      this.#story.fail('acknowledged entries stay in the log', detail)
+      this.#runLog.fail('acknowledged entries stay in the log', detail)
     }
   }
 
@@ -59,7 +59,7 @@ export class RaftPromises {
   #onVote(name: string, message: Message): void {
     const before = this.#votes.get(name)
     if (before?.term === message.term && before.to !== message.to) {
-      this.#story.fail('one vote a term', `${name} votes twice in term ${message.term}`)
+      this.#runLog.fail('one vote a term', `${name} votes twice in term ${message.term}`)
     }
     this.#votes.set(name, message)
   }
@@ -67,9 +67,9 @@ export class RaftPromises {
   #onLeading(name: string, term: number): void {
     const known = this.#leaders.get(term)
     if (known === name) return
-    if (known !== undefined) this.#story.fail('one leader a term', `${known} and ${name} lead term ${term}`)
+    if (known !== undefined) this.#runLog.fail('one leader a term', `${known} and ${name} lead term ${term}`)
     this.#leaders.set(term, name)
-    this.#story.tell(`${name} leads term ${term}`)
-    this.#story.count('leaders')
+    this.#runLog.note(`${name} leads term ${term}`)
+    this.#runLog.count('leaders')
   }
 }

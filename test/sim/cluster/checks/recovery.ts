@@ -67,7 +67,7 @@ export async function checkRestored(world: World): Promise<void> {
   const revision = world.firstRevision
   await client.repeat(async () => {
     origin.world.history.onListing(origin.revision, (await client.call(kv.range, { ...allKeys, revision })).kvs)
-    world.story.count('restored keys compared')
+    world.runLog.count('restored keys compared')
     await client.pause(5_000)
   })
 }
@@ -100,7 +100,7 @@ export async function within(
     if (outcome !== false && !(outcome instanceof CallFailed)) return
     if (world.nowMs > untilMs) {
       const last = outcome === false ? '' : `: ${outcome.message}`
-      world.story.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describe)].join('\n  '))
+      world.runLog.fail(rule, [`not within ${limitMs} ms${last}`, ...world.inService.map(describe)].join('\n  '))
     }
     await world.outside.sleep(300)
   }

@@ -10,14 +10,14 @@ const counters = ['revision', 'compacted revision', 'number of leases', 'auth re
 export class ReplicaChecker {
   /** The highest compact revision that any member has applied. */
   compactRevision = 0
-  readonly #story: RunLog
+  readonly #runLog: RunLog
   /** Keyed by log index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
   #rulesInForceAt = Number.POSITIVE_INFINITY
   #mayDowngrade = false
 
-  constructor(story: RunLog) {
-    this.#story = story
+  constructor(runLog: RunLog) {
+    this.#runLog = runLog
   }
 
   /** Called after a command has executed, just before its entry counts as applied. */
@@ -32,7 +32,7 @@ export class ReplicaChecker {
     this.#first.set(appliedIndex, first)
     const i = state.findIndex((value, at) => value !== first.state[at])
     if (i < 0) return
-    this.#story.fail(
+    this.#runLog.fail(
       'members agree',
       `after entry ${appliedIndex + 1} the ${counters[i]} is ${state[i]} at ${name}, and was ${first.state[i]} at ${first.name}`,
     )
@@ -41,6 +41,6 @@ export class ReplicaChecker {
   #checkVersion(index: number, rules: number): void {
     if (rules > 0) this.#rulesInForceAt = Math.min(this.#rulesInForceAt, index)
     else if (index > this.#rulesInForceAt && !this.#mayDowngrade)
-      this.#story.fail('the cluster version never goes back', `entry ${index + 1} puts its rules out of force`)
+      this.#runLog.fail('the cluster version never goes back', `entry ${index + 1} puts its rules out of force`)
   }
 }

@@ -77,7 +77,7 @@ export class Client {
       return 'enough'
     })
     if (first === undefined) throw new CallFailed('no response')
-    this.world.story.count(method.name)
+    this.world.runLog.count(method.name)
     const { serializable } = request as { readonly serializable?: boolean }
     if (linearizable.has(method) && !serializable)
       this.#checkRevision(method, first as ResponseOf<typeof kv.put>, floor)
@@ -94,10 +94,10 @@ export class Client {
     { at = this.#pickMember(), token, deadlineMs = 3_000, next }: CallOptions,
     take: (response: ResponseOf<M>) => 'more' | 'enough',
   ): Promise<void> {
-    const { story, outside } = this.world
+    const { runLog, outside } = this.world
     const server = at.process
-    story.count('requests')
-    story.trace(() => `${this.name} asks ${at.name}: ${method.name} ${brief(request)}`)
+    runLog.count('requests')
+    runLog.trace(() => `${this.name} asks ${at.name}: ${method.name} ${brief(request)}`)
     if (server === undefined) throw new CallFailed('connection refused')
     const error = await new Promise<string | undefined>((resolve) => {
       let open = true
@@ -109,7 +109,7 @@ export class Client {
       }
       const onMessage = (response: unknown): void => {
         if (!open) return
-        story.trace(() => `${this.name} hears from ${at.name}: ${brief(response)}`)
+        runLog.trace(() => `${this.name} hears from ${at.name}: ${brief(response)}`)
         if (take(response as ResponseOf<M>) === 'enough') onEnd(undefined)
       }
       const timer = outside.after(deadlineMs, () => onEnd('deadline exceeded'))
@@ -118,14 +118,14 @@ export class Client {
       const sendNext = (): void => {
         if (!open) return
         const further = next?.()
-        story.trace(() => `${this.name} tells ${at.name}: ${brief(further)}`)
+        runLog.trace(() => `${this.name} tells ${at.name}: ${brief(further)}`)
         exchange.request(further)
         outside.after(this.random.below(this.random.pick([2, 1_500])), sendNext)
       }
       if (next !== undefined) sendNext()
     })
     if (error === undefined) return
-    story.trace(() => `${this.name} hears from ${at.name}: ${error}`)
+    runLog.trace(() => `${this.name} hears from ${at.name}: ${error}`)
     throw new CallFailed(error)
   }
 
@@ -139,6 +139,6 @@ export class Client {
     this.world.revision = Math.max(this.world.revision, revision)
     if (revision >= floor) return
     const detail = `${this.name}: a ${name} is answered at revision ${revision}; ${floor} was known before it was asked`
-    this.world.story.fail('the revision never goes back', detail)
+    this.world.runLog.fail('the revision never goes back', detail)
   }
 }

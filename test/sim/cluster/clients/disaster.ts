@@ -5,12 +5,12 @@ import type { World } from '../world.ts'
 import { operations } from './operator.ts'
 
 export async function forceNewCluster(strike: FaultContext): Promise<void> {
-  const { world, random, forMs, tell } = strike
+  const { world, random, forMs, note } = strike
   for (let ms = 0; ms < 2_000 && completeFollower(world) === undefined; ms++) await world.outside.sleep(1)
   const survivor = completeFollower(world)
   if (survivor === undefined) return
-  tell(`only ${survivor.name} is left, and starts with --force-new-cluster`)
-  world.story.count('new clusters forced')
+  note(`only ${survivor.name} is left, and starts with --force-new-cluster`)
+  world.runLog.count('new clusters forced')
   for (const machine of world.machines) if (machine !== survivor) machine.scrap()
   survivor.crash('power')
   survivor.forcesNewCluster = true

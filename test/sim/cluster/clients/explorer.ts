@@ -65,5 +65,5 @@ function pairOf({ key, value }: Pick<KeyValue, 'key' | 'value'>): string {
 
 function expectSame({ world }: Client, what: string, found: readonly string[], wanted: readonly string[]): void {
   if (found.join() !== wanted.join())
-    world.story.fail('the explorer agrees with reads', `${what} has [${found}], a range has [${wanted}]`)
+    world.runLog.fail('the explorer agrees with reads', `${what} has [${found}], a range has [${wanted}]`)
 }

@@ -99,12 +99,12 @@ class Session {
 
   #take(response: WatchResponse): void {
     const { header, watchId, created, canceled, fragment, events } = response
-    const { story } = this.#client.world
+    const { runLog } = this.#client.world
     const revision = header?.revision ?? 0
     const watch = this.#created.get(watchId)
     if (created) this.#onCreated(response)
     else if (watchId === wholeStream) {
-      story.count('progress requests answered')
+      runLog.count('progress requests answered')
       for (const each of this.#created.values()) this.#advance(each, revision, [])
     } else if (watch === undefined) {
       // A cancel response may arrive for a watch that a compaction has already canceled.
@@ -113,7 +113,7 @@ class Session {
       this.#created.delete(watchId)
       this.#watches.delete(watch)
     } else if (fragment) {
-      story.count('fragments')
+      runLog.count('fragments')
       this.#fragments.push(...events)
     } else this.#advance(watch, events.at(-1)?.kv?.modRevision ?? revision, [...this.#fragments.splice(0), ...events])
   }
@@ -143,15 +143,15 @@ class Session {
   }
 
   #expectPrevious(events: readonly Event[]): void {
-    const { replicas, story } = this.#client.world
+    const { replicas, runLog } = this.#client.world
     for (const { kv, prevKv } of events) {
       if (kv === undefined || prevKv !== undefined || kv.version === 1 || kv.modRevision <= replicas.compactRevision)
         continue
-      story.fail('watches tell the previous state', `none comes with ${kv.key} at revision ${kv.modRevision}`)
+      runLog.fail('watches tell the previous state', `none comes with ${kv.key} at revision ${kv.modRevision}`)
     }
   }
 
   #fail(what: string): void {
-    this.#client.world.story.fail('watches are whole and in order', `the informer ${what}`)
+    this.#client.world.runLog.fail('watches are whole and in order', `the informer ${what}`)
   }
 }

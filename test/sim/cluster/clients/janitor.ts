@@ -20,6 +20,6 @@ export async function freeSpaceOnAlarm(client: Client): Promise<boolean> {
     return false
   const { header } = await client.call(kv.deleteRange, withPrefix('churn/'))
   await client.call(kv.compact, { revision: header?.revision ?? 0 })
-  client.world.story.count('compactions under an alarm')
+  client.world.runLog.count('compactions under an alarm')
   return false
 }

@@ -16,7 +16,7 @@ export async function useKeys(world: World): Promise<void> {
   await Promise.all(Array.from({ length: clients }, (_, i) => work(world, i, workloads)))
   for (const workload of workloads) {
     const problem = workload.problem()
-    if (problem !== undefined) world.story.fail('histories are linearizable', problem)
+    if (problem !== undefined) world.runLog.fail('histories are linearizable', problem)
   }
 }
 

@@ -27,11 +27,11 @@ async function queryRevokedLease(client: Client): Promise<void> {
   const { header } = await client.call(lease.leaseRevoke, { id }, { at, deadlineMs })
   const { leader } = world
   if (leader === undefined || !lagsOnlyByEarlyCommit(leader, header?.raftTerm)) return
-  world.story.count('lagging leaders queried')
+  world.runLog.count('lagging leaders queried')
   const method = random.pick([lease.leaseKeepAlive, lease.leaseTimeToLive])
   const response = await client.call(method, { id }, { at: leader, deadlineMs })
   if (response.ttl > 0 && response.header?.raftTerm === header?.raftTerm) {
-    world.story.fail('a revoked lease stays revoked', `${leader.name} reports ${response.ttl} s in a ${method.name}`)
+    world.runLog.fail('a revoked lease stays revoked', `${leader.name} reports ${response.ttl} s in a ${method.name}`)
   }
 }
 

@@ -44,7 +44,7 @@ async function hold(client: Client, key: string): Promise<void> {
  * bad one.
  */
 function checkCheckpoint(
-  { leader, nowMs, story, promises }: World,
+  { leader, nowMs, runLog, promises }: World,
   { header, id }: LeaseKeepAliveResponse,
   untilMs: number,
 ): void {
@@ -56,7 +56,7 @@ function checkCheckpoint(
   if (promises.hasLeaderAfter(member.raftTerm)) return
   const seconds = member.machine.leases.get(id)?.remainingTtlSeconds ?? 0
   if (seconds > 0 && nowMs + seconds * 1000 < untilMs)
-    story.fail(
+    runLog.fail(
       'no lease ends early',
       `a checkpoint leaves ${seconds} s of the ${Math.ceil(untilMs - nowMs)} ms that are promised`,
     )
@@ -64,7 +64,7 @@ function checkCheckpoint(
 
 /** The successor must honor lease time that a replaced leader promised, although it never learns of the promise. */
 export function checkSuccessor(
-  { leader, nowMs, story }: World,
+  { leader, nowMs, runLog }: World,
   { header, id, ttl }: LeaseKeepAliveResponse,
   requestedMs: number,
 ): void {
@@ -72,7 +72,7 @@ export function checkSuccessor(
   const earlyMs =
     requestedMs + ttl * 1000 - nowMs - (leader.member.leases.lessor.remainingMs(id) ?? Number.POSITIVE_INFINITY)
   if (earlyMs <= 0) return
-  story.fail(
+  runLog.fail(
     'no lease ends early',
     `a renewal in term ${header?.raftTerm} promises ${Math.ceil(earlyMs)} ms more than ${leader.name} will give`,
   )

@@ -56,12 +56,12 @@ export function list(world: World): Promise<void> {
     const past = random.chance(0.5) ? 0 : Math.max(1, world.revision - random.below(30))
     const { header, kvs, count } = await read(client, { ...keys, revision: past, serializable: random.chance(0.3) })
     if (count !== kvs.length)
-      world.story.fail('a range has as many keys as it says', `a ${name} one says ${count}, and has ${kvs.length}`)
+      world.runLog.fail('a range has as many keys as it says', `a ${name} one says ${count}, and has ${kvs.length}`)
     const inOrder = (a: KeyValue, b: KeyValue): boolean =>
       name === 'sorted' ? a.value.compare(b.value) >= 0 : a.key < b.key
     const misplaced = kvs.find((each, i) => i > 0 && !inOrder(kvs[i - 1] ?? each, each))
     if (misplaced !== undefined)
-      world.story.fail('a range is in order', `${misplaced.key} is out of place in a ${name} one`)
+      world.runLog.fail('a range is in order', `${misplaced.key} is out of place in a ${name} one`)
     world.history.onListing(past || (header?.revision ?? 0), kvs, keys)
   })
 }

@@ -33,7 +33,7 @@ async function takeTurn(client: Client, name: keyof typeof contests): Promise<vo
   const { kvs } = await client.call(kv.range, { key: `${name}/`, rangeEnd: `${name}0` })
   const queue = kvs.toSorted((a, b) => a.createRevision - b.createRevision).map(({ key }) => key)
   if (queue.indexOf(won.key) > 0) {
-    client.world.story.fail('locks and elections are exclusive', `${won.key} has won while ${queue[0]} is still there`)
+    client.world.runLog.fail('locks and elections are exclusive', `${won.key} has won while ${queue[0]} is still there`)
   }
   await client.pause(2_000)
   await (client.random.chance(0.7) ? won.release() : client.call(lease.leaseRevoke, { id }))

@@ -10,22 +10,22 @@ const machinesMax = 6
 const restoresMax = 2
 
 export const operations = {
-  moveLeader: operation(async (client, { world, random, target, tell }) => {
+  moveLeader: operation(async (client, { world, random, target, note }) => {
     const next = random.pick(world.machines)
-    tell(`the leader is asked to hand over to ${next.name}`)
+    note(`the leader is asked to hand over to ${next.name}`)
     await client.call(maintenance.moveLeader, { targetId: next.member?.memberId ?? 0n }, { at: world.leader ?? target })
   }),
-  compact: operation(async (client, { world, random, tell }) => {
+  compact: operation(async (client, { world, random, note }) => {
     const revision = Math.max(1, world.revision - random.pick([0, 1, 10]))
-    tell(`compaction at revision ${revision}`)
+    note(`compaction at revision ${revision}`)
     await client.call(kv.compact, { revision, physical: random.chance(0.5) })
   }),
-  defragment: operation(async (client, { target, tell }) => {
-    tell(`${target.name} is defragmented`)
+  defragment: operation(async (client, { target, note }) => {
+    note(`${target.name} is defragmented`)
     await client.call(maintenance.defragment, {}, { at: target })
   }),
-  downgrade: operation(async (client, { world, forMs, tell }) => {
-    tell(`a downgrade is enabled, and canceled ${forMs} ms later`)
+  downgrade: operation(async (client, { world, forMs, note }) => {
+    note(`a downgrade is enabled, and canceled ${forMs} ms later`)
     await client.call(maintenance.downgrade, { action: DowngradeAction.ENABLE, version: '3.6' })
     await world.outside.sleep(forMs)
     await client.call(maintenance.downgrade, { action: DowngradeAction.CANCEL })
@@ -43,12 +43,12 @@ export const operations = {
 function operation(work: (client: Client, strike: FaultContext) => Promise<void>): Fault {
   return async (strike) => {
     const outcome = await catchCallFailed(work(new Client(strike.world, 'operator', strike.random), strike))
-    if (outcome instanceof CallFailed) strike.tell(`the operator hears: ${outcome.message}`)
+    if (outcome instanceof CallFailed) strike.note(`the operator hears: ${outcome.message}`)
   }
 }
 
-async function restore(client: Client, { world, random, target, tell }: FaultContext): Promise<void> {
-  tell(`a backup is taken from ${target.name}`)
+async function restore(client: Client, { world, random, target, note }: FaultContext): Promise<void> {
+  note(`a backup is taken from ${target.name}`)
   const pieces: Buffer[] = []
   await client.stream(maintenance.snapshot, {}, { at: target }, ({ blob }) => {
     pieces.push(blob)
@@ -62,17 +62,17 @@ async function restore(client: Client, { world, random, target, tell }: FaultCon
   const revision = await (await backup()).revision()
   if (world.successor !== undefined || world.generation >= restoresMax) return
   const { machines } = world.restore({ backup, revision })
-  tell(`${machines.map(({ name }) => name).join(', ')}: a new cluster, restored at revision ${revision}`)
-  world.story.count('restores')
+  note(`${machines.map(({ name }) => name).join(', ')}: a new cluster, restored at revision ${revision}`)
+  world.runLog.count('restores')
   for (const machine of machines) if (random.chance(0.5)) machine.crashAtFileCall('power', random.between(1, 60))
 }
 
-async function join(_: Client, { world, tell }: FaultContext): Promise<void> {
+async function join(_: Client, { world, note }: FaultContext): Promise<void> {
   if (world.inService.length >= machinesMax) return
   const urls = (): string[] => world.inService.flatMap(({ peerUrls }) => peerUrls)
   const config = { initialClusterState: 'existing' as const, join: urls() }
   const machine = world.addMachine({ config })
-  tell(`${machine.name} starts with --join`)
+  note(`${machine.name} starts with --join`)
   // If all members named in `--join` have been removed, the operator corrects the flag.
   const looking = world.outside.every(500, () => {
     const named = world.inService.filter(({ peerUrls }) => config.join.includes(peerUrls[0] ?? ''))
@@ -84,10 +84,10 @@ async function join(_: Client, { world, tell }: FaultContext): Promise<void> {
   })
 }
 
-async function addVoter(client: Client, { world, tell }: FaultContext): Promise<void> {
+async function addVoter(client: Client, { world, note }: FaultContext): Promise<void> {
   if (world.inService.length >= machinesMax) return
   const self = peerOf(world.nextNumber)
-  tell(`${self.name} is added as a voter`)
+  note(`${self.name} is added as a voter`)
   world.addMachine({
     config: {
       initialClusterState: 'existing',
@@ -103,11 +103,11 @@ async function addVoter(client: Client, { world, tell }: FaultContext): Promise<
   await client.call(cluster.memberAdd, { peerUrls: [...self.peerUrls] })
 }
 
-async function remove(client: Client, { random, target, tell }: FaultContext): Promise<void> {
+async function remove(client: Client, { random, target, note }: FaultContext): Promise<void> {
   const { members } = await client.call(cluster.memberList, { linearizable: true })
   const leaving = members.find(({ peerUrls }) => peerUrls[0] === target.peerUrls[0])
   if (leaving === undefined || members.filter(({ isLearner }) => !isLearner).length < 2) return
-  tell(`${target.name} is removed`)
+  note(`${target.name} is removed`)
   await client.call(cluster.memberRemove, { id: leaving.id })
   if (random.chance(0.5)) target.scrap()
 }

@@ -35,7 +35,7 @@ async function enable(client: Client): Promise<void> {
 }
 
 async function grantAndWithdraw(client: Client, name: string): Promise<void> {
-  const { story, inService } = client.world
+  const { runLog, inService } = client.world
   await client.call(auth.userAdd, { name, password })
   await client.call(auth.roleAdd, { name })
   await client.call(auth.roleGrantPermission, { name, perm: { permType: PermissionType.READWRITE, key: name } })
@@ -49,11 +49,11 @@ async function grantAndWithdraw(client: Client, name: string): Promise<void> {
   await client.random.pick(withdrawals)(client, name)
   const second = client.random.chance(0.5) ? await overlapping : first
   const { token } = second instanceof CallFailed ? first : second
-  story.count('rights withdrawn')
+  runLog.count('rights withdrawn')
   const tries = inService.flatMap((at) =>
     [kv.range, kv.put].map(async (method) => {
       if ((await catchCallFailed(client.call(method, { key: name }, { token, at }))) instanceof CallFailed) return
-      story.fail('rights withdrawn are withdrawn', `${at.name} answers a ${method.name} of ${name}`)
+      runLog.fail('rights withdrawn are withdrawn', `${at.name} answers a ${method.name} of ${name}`)
     }),
   )
   await Promise.all(tries)

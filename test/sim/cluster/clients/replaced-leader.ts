@@ -16,7 +16,7 @@ export async function probeReplacedLeaders(world: World): Promise<void> {
     const { leader } = world
     const old = world.machines.find((machine) => machine !== leader && machine.member?.isLeader)
     if (leader === undefined || old === undefined) continue
-    world.story.count('replaced leaders asked')
+    world.runLog.count('replaced leaders asked')
     await Promise.all([renew(client, old), probeForStaleState(client, { leader, old })].map(catchCallFailed))
   }
 }
@@ -37,7 +37,7 @@ async function probeForStaleState(client: Client, { leader, old }: Record<'leade
     catchCallFailed(client.call(kv.range, { key: 'news' }, { at: old, deadlineMs })),
   ])
   if (ttl < 0)
-    client.world.story.fail(
+    client.world.runLog.fail(
       'no lease ends early',
       `${old.name} calls a lease gone that ${leader.name} has just granted`,
     )

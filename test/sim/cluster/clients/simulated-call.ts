@@ -174,7 +174,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
   }
 
   async #takeParts(answer: ChunkedResponse<unknown>): Promise<void> {
-    const { story } = this.#world
+    const { runLog } = this.#world
     const { entropy } = this.#server
     const parts: Buffer[] = []
     while (!this.ended) {
@@ -185,9 +185,9 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     }
     if (this.ended) return
     const bytes = Buffer.concat(parts)
-    story.count('answers in parts')
+    runLog.count('answers in parts')
     if (bytes.length !== answer.bytes)
-      story.fail('an answer is as long as announced', `its parts have ${bytes.length} of ${answer.bytes} bytes`)
+      runLog.fail('an answer is as long as announced', `its parts have ${bytes.length} of ${answer.bytes} bytes`)
     this.#send(bytes)
     this.end()
   }
@@ -199,7 +199,7 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
   #send(bytes: Buffer): void {
     if (this.ended) return
     const { method, onMessage } = this.#caller
-    this.#world.story.onResponse(bytes)
+    this.#world.runLog.onResponse(bytes)
     this.#toClient.post(this.#delayMs(), () => onMessage(method.response.decode(bytes)))
   }
 

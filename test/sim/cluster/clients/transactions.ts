@@ -44,8 +44,8 @@ async function revoke(client: Client, id: bigint): Promise<void> {
   await client.call(lease.leaseRevoke, { id })
   const { kvs } = await client.call(kv.range, keys)
   const left = kvs.find((each) => each.lease === id)
-  const { story } = client.world
-  if (left !== undefined) story.fail('keys end with their lease', `${left.key} outlives lease ${id.toString(16)}`)
+  const { runLog } = client.world
+  if (left !== undefined) runLog.fail('keys end with their lease', `${left.key} outlives lease ${id.toString(16)}`)
 }
 
 function kvsOf(op: ResponseOp | undefined): readonly KeyValue[] {

@@ -60,6 +60,6 @@ export class Watcher {
 
   #fail(what: string): void {
     const { world, name } = this.#client
-    world.story.fail('watches are whole and in order', `the ${name}, at revision ${this.revision}, ${what}`)
+    world.runLog.fail('watches are whole and in order', `the ${name}, at revision ${this.revision}, ${what}`)
   }
 }

@@ -1,12 +1,12 @@
 /** Formats simulation outcomes as text. */
 import type { Outcome } from '../run.ts'
 
-export function formatRunLog({ plan, story, violation, simulatedSeconds }: Outcome): string {
+export function formatRunLog({ plan, runLog, violation, simulatedSeconds }: Outcome): string {
   const end =
     violation === undefined
       ? 'passed'
       : `BROKEN: ${violation.rule}, at ${simulatedSeconds.toFixed(4)} s\n  ${violation.detail}`
-  return [`seed ${plan.seed}: ${JSON.stringify(plan.profile)}`, ...story, end].join('\n')
+  return [`seed ${plan.seed}: ${JSON.stringify(plan.profile)}`, ...runLog, end].join('\n')
 }
 
 /** Formats the run's event log and the command that reproduces it. */
@@ -18,16 +18,16 @@ export function formatRunReport(outcome: Outcome, mutant?: string): string {
 }
 
 export class Totals {
-  readonly census: Record<string, number> = {}
+  readonly eventCounts: Record<string, number> = {}
   #runs = 0
   #simulated = 0
   #processor = 0
 
-  add({ census, simulatedSeconds, processorSeconds }: Omit<Outcome, 'plan'>): void {
+  add({ eventCounts, simulatedSeconds, processorSeconds }: Omit<Outcome, 'plan'>): void {
     this.#runs++
     this.#simulated += simulatedSeconds
     this.#processor += processorSeconds
-    for (const [name, count] of Object.entries(census)) this.census[name] = (this.census[name] ?? 0) + count
+    for (const [name, count] of Object.entries(eventCounts)) this.eventCounts[name] = (this.eventCounts[name] ?? 0) + count
   }
 
   get extent(): string {
@@ -35,8 +35,8 @@ export class Totals {
   }
 
   toString(): string {
-    const counts = Object.entries(this.census).map(([name, count]) => `${name} ${count}`)
-    const { requests, faults } = this.census
+    const counts = Object.entries(this.eventCounts).map(([name, count]) => `${name} ${count}`)
+    const { requests, faults } = this.eventCounts
     const rate = (count = 0): number => Math.round(count / this.#processor)
     const rates = `${rate(this.#simulated)} simulated seconds, ${rate(requests)} requests, ${rate(faults)} faults`
     return `${this.extent}\nin each second: ${rates}\n${counts.sort().join(', ')}`
