@@ -18,7 +18,7 @@ import {
   writePermission,
   writeUserAddOptions,
 } from '../authpb/auth.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBase64Latin1,
   fromBool,

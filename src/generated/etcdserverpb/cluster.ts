@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromBool, fromList, fromObject, fromText, fromUint64, optional, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'

@@ -10,7 +10,7 @@ import {
   toJsonKeyValue,
   writeKeyValue,
 } from '../mvccpb/kv.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBase64Latin1,

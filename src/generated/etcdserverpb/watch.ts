@@ -10,7 +10,7 @@ import {
   toJsonEvent,
   writeEvent,
 } from '../mvccpb/kv.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBase64Latin1,
   fromBool,

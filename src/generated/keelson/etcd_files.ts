@@ -3,7 +3,7 @@
  * The records that Keelson reads and writes in etcd's files: the database (which is also the snapshot format) and the WAL.
  * Names and field numbers follow etcd's leasepb, walpb, raftpb and etcdserverpb.
  */
-import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromInt64,

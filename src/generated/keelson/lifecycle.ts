@@ -3,7 +3,7 @@
  * Calls between members and the membership controller on the peer port: pod status, admission of empty volumes and membership
  * changes. They do not need client authentication, and they work while an alarm is active.
  */
-import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,

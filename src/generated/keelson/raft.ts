@@ -217,7 +217,7 @@ import {
   writeAlarmRequest,
   writeDowngradeVersionTestRequest,
 } from '../etcdserverpb/maintenance.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson, noBytes, toBuffer } from '../runtime/codec.ts'
 import {
   fromBase64,
   fromBool,

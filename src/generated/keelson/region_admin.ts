@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** Region administration. This service exists only in clusters that run with --enable-c-raft. */
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromList, fromObject, fromText, fromUint64, fromUint64Number, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'

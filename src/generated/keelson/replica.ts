@@ -29,7 +29,7 @@ import {
   toJsonEvent,
   writeEvent,
 } from '../mvccpb/kv.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import {
   fromBool,
   fromEnum,

@@ -11,17 +11,18 @@ export type JsonValue = null | boolean | number | string | JsonValue[] | LazyLis
 export type JsonObject = { [name: string]: JsonValue }
 
 /** Strategy for converting repeated message fields to JSON. */
-export type ListsToJson = <T>(items: readonly T[], one: (item: T) => JsonObject) => JsonObject[] | LazyList
+export type ListsToJson = <T>(items: readonly T[], convert: (item: T) => JsonObject) => JsonObject[] | LazyList
 
-export const eagerLists: ListsToJson = (items, one) => items.map(one)
+/** Converts all items immediately. */
+export const eagerLists: ListsToJson = (items, convert) => items.map(convert)
 
 /**
  * Converts each item only when the writer reaches it, so only part of a large response is in memory as JSON at any
  * time.
  */
-export const lazyLists: ListsToJson = (items, one) =>
+export const lazyLists: ListsToJson = (items, convert) =>
   new LazyList(function* () {
-    for (const item of items) yield one(item)
+    for (const item of items) yield convert(item)
   })
 
 /** A lazy list whose items are converted to JSON during iteration. */

@@ -10,7 +10,7 @@ import {
   toJsonResponseHeader,
   writeResponseHeader,
 } from '../etcdserverpb/header.ts'
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../runtime/codec.ts'
 import { fromBase64Latin1, fromInt64, fromObject, latin1ToBase64, optional, pick } from '../runtime/json.ts'
 import { type FieldNames, Reader } from '../runtime/reader.ts'
 import type { ServiceDefinition } from '../runtime/service.ts'

@@ -1,6 +1,6 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
 /** gRPC's health checking protocol. */
-import { eagerLists, type Codec, type JsonObject, type ListsToJson } from '../../../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson } from '../../../runtime/codec.ts'
 import { fromEnum, fromMap, fromObject, fromText, optional, pick, toEnum, toMap } from '../../../runtime/json.ts'
 import { type FieldNames, Reader } from '../../../runtime/reader.ts'
 import type { ServiceDefinition } from '../../../runtime/service.ts'

@@ -1,5 +1,5 @@
 // Made by `npm run generate -- proto` from proto/: do not edit.
-import { eagerLists, type Codec, type JsonObject, type ListsToJson, toBuffer } from '../../../runtime/codec.ts'
+import { type Codec, eagerLists, type JsonObject, type ListsToJson, toBuffer } from '../../../runtime/codec.ts'
 import {
   fromBase64,
   fromInt32,
