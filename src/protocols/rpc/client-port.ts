@@ -325,7 +325,11 @@ function respondToClientError({ code = '' }: NodeJS.ErrnoException, connection: 
  * Errors for input that does not look like HTTP/1. The sender would not understand a response, and etcd sends none
  * either.
  */
-const notHttpErrorCodes: ReadonlySet<string> = new Set(['HPE_INVALID_METHOD', 'HPE_INVALID_CONSTANT', 'HPE_INVALID_VERSION'])
+const notHttpErrorCodes: ReadonlySet<string> = new Set([
+  'HPE_INVALID_METHOD',
+  'HPE_INVALID_CONSTANT',
+  'HPE_INVALID_VERSION',
+])
 
 const clientErrorStatus: Readonly<Record<string, string>> = {
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',

@@ -47,7 +47,7 @@ test('a message is reassembled from pieces without consuming the bytes after it'
       let at = 0
       for (const length of lengths) {
         const to = Math.min(bytes.length, at + length)
-        while (at < to && !partial.isWhole) at = partial.take(bytes, at, to)
+        while (at < to && !partial.isComplete) at = partial.take(bytes, at, to)
       }
       assert.equal(at, prefix.length + message.length)
       assert.deepEqual(partial.buffer.subarray(0, partial.bytes), bytes.subarray(0, at))

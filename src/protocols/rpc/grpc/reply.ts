@@ -26,7 +26,11 @@ const maxReserveBytes = 2_048
 export function sendReply(session: GrpcSession, stream: Stream, route: Route, response: unknown): number {
   const reserveBytes = estimateReserveBytes(route)
   let bytes = -1
-  if (reserveBytes <= maxReserveBytes && stream.remoteClosed && session.replyBlocks.ready(stream.connection.sender.encoder)) {
+  if (
+    reserveBytes <= maxReserveBytes &&
+    stream.remoteClosed &&
+    session.replyBlocks.ready(stream.connection.sender.encoder)
+  ) {
     bytes = tryWriteReply(session, stream, route, response, reserveBytes)
   }
   if (bytes < 0) bytes = sendBuffered(stream, route, response)
@@ -35,7 +39,13 @@ export function sendReply(session: GrpcSession, stream: Stream, route: Route, re
 }
 
 /** Returns -1, having written nothing, if the message does not fit the buffer or the flow control windows. */
-function tryWriteReply(session: GrpcSession, stream: Stream, route: Route, response: unknown, reserveBytes: number): number {
+function tryWriteReply(
+  session: GrpcSession,
+  stream: Stream,
+  route: Route,
+  response: unknown,
+  reserveBytes: number,
+): number {
   const { sender } = stream.connection
   const { output } = sender
   const { head, trailers } = session.replyBlocks
@@ -63,7 +73,9 @@ function tryWriteReply(session: GrpcSession, stream: Stream, route: Route, respo
 export function sendMessage(stream: Stream, route: Route, response: unknown): number {
   const reserveBytes = estimateReserveBytes(route)
   let bytes =
-    stream.waiting === undefined && reserveBytes <= maxReserveBytes ? tryWriteMessage(stream, route, response, reserveBytes) : -1
+    stream.waiting === undefined && reserveBytes <= maxReserveBytes
+      ? tryWriteMessage(stream, route, response, reserveBytes)
+      : -1
   if (bytes < 0) {
     const body = encodeBody(route, response)
     stream.connection.sender.body(stream, body)

@@ -141,12 +141,15 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     if (pending === undefined) return
     const { sender } = this.connection
     if (chunk === undefined) {
-      if (pending.remainingBytes !== 0) throw new Error(`the response chunks ended ${pending.remainingBytes} bytes short of the announced size`)
+      if (pending.remainingBytes !== 0)
+        throw new Error(`the response chunks ended ${pending.remainingBytes} bytes short of the announced size`)
       this.#closeChunks(pending)
       sender.end(this, this.withTrailing(okTrailers))
       return
     }
-    const body = pending.begun ? this.route.response.encode(chunk) : encodeBody(this.route, chunk, pending.remainingBytes)
+    const body = pending.begun
+      ? this.route.response.encode(chunk)
+      : encodeBody(this.route, chunk, pending.remainingBytes)
     pending.remainingBytes -= body.length - (pending.begun ? 0 : prefixBytes)
     pending.begun = true
     sender.body(this, body)

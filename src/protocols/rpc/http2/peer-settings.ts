@@ -36,6 +36,7 @@ export function applySettings(
   const windowDelta = initialWindow - sender.initialWindow
   sender.initialWindow = initialWindow
   if (windowDelta === 0) return undefined
-  for (const stream of [...streams]) if (!sender.adjustStreamWindow(stream, windowDelta)) return ErrorCode.FlowControlError
+  for (const stream of [...streams])
+    if (!sender.adjustStreamWindow(stream, windowDelta)) return ErrorCode.FlowControlError
   return undefined
 }

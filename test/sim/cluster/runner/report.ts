@@ -27,7 +27,8 @@ export class Totals {
     this.#runs++
     this.#simulated += simulatedSeconds
     this.#processor += processorSeconds
-    for (const [name, count] of Object.entries(eventCounts)) this.eventCounts[name] = (this.eventCounts[name] ?? 0) + count
+    for (const [name, count] of Object.entries(eventCounts))
+      this.eventCounts[name] = (this.eventCounts[name] ?? 0) + count
   }
 
   get extent(): string {
