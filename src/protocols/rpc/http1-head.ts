@@ -32,8 +32,7 @@ export function toHttp1Head(head: RequestHead): Http1Head | { readonly error: st
     else if (name !== 'content-length') values.push(value)
   }
   for (const [name, values] of fields) {
-    if (values.some((value) => control.test(value)))
-      return { error: `a controlCharacter character in the field ${name}` }
+    if (values.some((value) => control.test(value))) return { error: `a control character in the field ${name}` }
   }
   return { method, path: head.path.replace(/[^!-~]/g, percentEncode), fields }
 }
