@@ -66,9 +66,7 @@ export class CallLimiter {
 
   /** Passes the permit to the next waiting call. */
   #release(): void {
-    for (;;) {
-      const next = this.#waiting[this.#next]
-      if (next === undefined) break
+    for (let next = this.#waiting[this.#next]; next !== undefined; next = this.#waiting[this.#next]) {
       this.#next++
       if (this.#next >= 1024 && this.#next * 2 >= this.#waiting.length) {
         this.#waiting = this.#waiting.slice(this.#next)

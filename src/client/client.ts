@@ -11,7 +11,6 @@ import { checkOptions } from './arguments.ts'
 import { Auth } from './auth.ts'
 import { Cluster } from './cluster.ts'
 import type { Election } from './election.ts'
-import { callError } from './errors.ts'
 import { KeyPrefix } from './key-prefix.ts'
 import type { Bytes } from './keys.ts'
 import { Maintenance } from './maintenance.ts'
@@ -76,14 +75,7 @@ export class Client extends Namespace implements AsyncDisposable {
 
   /** Like `call`, for a server-streaming method. Leaving the loop cancels the stream. */
   async *stream<M extends MethodDefinition>(method: M, request: RequestInitOf<M>): AsyncGenerator<ResponseOf<M>> {
-    const { stream } = await this.#transport.serverStream(method, request)
-    try {
-      yield* stream as AsyncIterable<ResponseOf<M>>
-    } catch (error) {
-      throw callError(error)
-    } finally {
-      stream.cancel()
-    }
+    yield* this.#transport.readStream(method, request)
   }
 
   /**

@@ -10,7 +10,7 @@ import type { Bytes, KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import type { Session } from './session.ts'
 import { op } from './txn.ts'
-import { QueueEntry, queuePrefix } from './wait-queue.ts'
+import { oldestKeyOnly, QueueEntry, queuePrefix } from './wait-queue.ts'
 
 /** The current leader of an election. */
 export interface Leader {
@@ -54,12 +54,7 @@ export class Election {
 
   /** Returns the current leader, or undefined if there is none. */
   async leader(): Promise<Leader | undefined> {
-    const { header, kvs } = await this.#client.kv.get(queuePrefix(this.#name), {
-      prefix: true,
-      sortBy: 'createRevision',
-      order: 'ascending',
-      limit: 1,
-    })
+    const { header, kvs } = await this.#client.kv.get(queuePrefix(this.#name), oldestKeyOnly)
     const [kv] = kvs
     return kv === undefined ? undefined : { header, kv }
   }
@@ -86,13 +81,7 @@ export class Election {
   /** Follows one leader until its key is deleted. */
   async *#observeOne(signal: AbortSignal | undefined): AsyncGenerator<Leader> {
     const prefix = queuePrefix(this.#name)
-    const { header, kvs } = await this.#client.kv.get(prefix, {
-      prefix: true,
-      sortBy: 'createRevision',
-      order: 'ascending',
-      limit: 1,
-      signal,
-    })
+    const { header, kvs } = await this.#client.kv.get(prefix, { ...oldestKeyOnly, signal })
     const after = header.revision + 1
     const leader =
       kvs[0] === undefined ? await this.#waitForFirstCandidate(prefix, after, signal) : { header, kv: kvs[0] }

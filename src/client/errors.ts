@@ -33,7 +33,7 @@ export class WatchCanceled extends Error {
   constructor(text: string, compactRevision: number, header: Header) {
     super(text)
     this.header = header
-    this.reason = reasonOf(text)
+    this.reason = reasons.get(text)
     this.compactRevision = compactRevision
   }
 }
@@ -63,17 +63,12 @@ export class NotLeading extends Error {
 
 const reasons = new Map(Object.entries(errorTable).map(([reason, { text }]) => [text as string, reason as Reason]))
 
-/** Looks up a message in the error table. */
-function reasonOf(text: string): Reason | undefined {
-  return reasons.get(text)
-}
-
 /** Converts a gRPC error to a typed error. Other errors are returned unchanged. */
 export function callError(error: unknown): Error {
   if (!isServiceError(error)) return toError(error)
-  const reason = reasonOf(error.details)
+  const reason = reasons.get(error.details)
   if (reason !== undefined) return new RequestError(reason, { cause: error })
-  const code = knownCode(error.code)
+  const code = codeNames[error.code] === undefined ? Code.Unknown : (error.code as number as Code)
   // grpc-js includes times and addresses in the messages for these two codes. etcd's clients show the plain message.
   if (code === Code.DeadlineExceeded) return new RequestError('DeadlineExceeded', { cause: error })
   if (code === Code.Canceled) return new RequestError('Canceled', { cause: error })
@@ -115,8 +110,4 @@ export function wasNeverProcessed(error: unknown): boolean {
 
 function isServiceError(error: unknown): error is grpc.ServiceError {
   return error instanceof Error && 'code' in error && 'details' in error && typeof error.details === 'string'
-}
-
-function knownCode(code: number): Code {
-  return codeNames[code] === undefined ? Code.Unknown : (code as Code)
 }

@@ -96,20 +96,18 @@ export class KeepAlive implements AsyncDisposable {
           this.#options.onRenewed?.(renewal)
           await pause(Math.max(0, lastsMs / 3 - elapsedMs), undefined, { signal })
         }
-        await this.#pauseBefore(attempt, signal)
       } catch (error) {
         if (signal.aborted) break
-        if (isTransient(error)) await this.#pauseBefore(attempt, signal)
-        else if (!renewed && this.#transport.forgetToken(error)) renewed = true
-        else this.#lost.abort(error)
+        if (!isTransient(error)) {
+          if (!renewed && this.#transport.forgetToken(error)) renewed = true
+          else this.#lost.abort(error)
+          continue
+        }
       }
+      await sleep(realClock, retryDelayMs(Math.max(1, attempt)), signal)
     }
     clearTimeout(this.#watchdog)
     if (closed.aborted && !this.#closed.signal.aborted) this.#lost.abort(closed.reason)
-  }
-
-  async #pauseBefore(attempt: number, signal: AbortSignal): Promise<void> {
-    await sleep(realClock, retryDelayMs(Math.max(1, attempt)), signal)
   }
 
   #resetWatchdog(ttlMs: number, elapsedMs = 0): void {

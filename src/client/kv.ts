@@ -1,9 +1,8 @@
 /** The KV API: put, get, delete, transactions and compaction. */
 
 import { keyBytes } from '../base/bytes.ts'
-import { KvService, type RangeStreamResponse } from '../generated/etcdserverpb/kv.ts'
+import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { checkArgument, checkOptions, must, type OptionRules } from './arguments.ts'
-import { callError } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
 import { type Bytes, wireRange } from './keys.ts'
@@ -93,21 +92,9 @@ export class Kv {
    * filters are not supported. A server without RangeStream returns `Unimplemented`.
    */
   async *getStream(key: Bytes, options: GetOptions & CallOptions = {}): AsyncGenerator<GetResult> {
-    const method = KvService.methods.rangeStream
     const request = this.#prefix.request(getRequest(key, checkOptions('kv.getStream', options, getCallRules)))
-    const { stream } = await this.#transport.serverStream(method, request, options)
-    const cancel = () => stream.cancel()
-    options.signal?.addEventListener('abort', cancel, { once: true })
-    try {
-      for await (const piece of stream as AsyncIterable<RangeStreamResponse>) {
-        if (piece.rangeResponse !== undefined) yield getResult(this.#prefix.rangeResponse(piece.rangeResponse))
-      }
-    } catch (error) {
-      options.signal?.throwIfAborted()
-      throw callError(error)
-    } finally {
-      options.signal?.removeEventListener('abort', cancel)
-      stream.cancel()
+    for await (const { rangeResponse } of this.#transport.readStream(KvService.methods.rangeStream, request, options)) {
+      if (rangeResponse !== undefined) yield getResult(this.#prefix.rangeResponse(rangeResponse))
     }
   }
 

@@ -5,8 +5,8 @@
  * and exposed as `digest`. A saved snapshot file ends with them.
  */
 import { createHash } from 'node:crypto'
-import { MaintenanceService, type SnapshotResponse } from '../generated/etcdserverpb/maintenance.ts'
-import { callError, SnapshotDamaged } from './errors.ts'
+import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
+import { SnapshotDamaged } from './errors.ts'
 import type { CallOptions, Transport } from './transport.ts'
 
 export const digestBytes = 32
@@ -40,28 +40,17 @@ export class Snapshot implements AsyncIterable<Buffer> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer> {
-    const { signal } = this.#options
-    const { stream } = await this.#transport.serverStream(MaintenanceService.methods.snapshot, {}, this.#options)
-    const cancel = () => stream.cancel()
-    signal?.addEventListener('abort', cancel, { once: true })
+    const responses = this.#transport.readStream(MaintenanceService.methods.snapshot, {}, this.#options)
     const hash = createHash('sha256')
     let held: Buffer = Buffer.alloc(0)
-    try {
-      for await (const { blob, version, remainingBytes } of stream as AsyncIterable<SnapshotResponse>) {
-        this.#bytes ??= blob.length + remainingBytes
-        if (version !== '') this.#version = version
-        const bytes = held.length === 0 ? blob : Buffer.concat([held, blob])
-        const passed = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
-        held = bytes.subarray(passed.length)
-        hash.update(passed)
-        if (passed.length > 0) yield passed
-      }
-    } catch (error) {
-      signal?.throwIfAborted()
-      throw callError(error)
-    } finally {
-      signal?.removeEventListener('abort', cancel)
-      stream.cancel()
+    for await (const { blob, version, remainingBytes } of responses) {
+      this.#bytes ??= blob.length + remainingBytes
+      if (version !== '') this.#version = version
+      const bytes = held.length === 0 ? blob : Buffer.concat([held, blob])
+      const passed = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
+      held = bytes.subarray(passed.length)
+      hash.update(passed)
+      if (passed.length > 0) yield passed
     }
     const digest = hash.digest()
     if (!digest.equals(held)) {

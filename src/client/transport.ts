@@ -18,7 +18,7 @@ import { abortable } from './background.ts'
 import { CallLimiter } from './call-limiter.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { credentialsFor, parseEndpoint, type TlsOptions } from './endpoint.ts'
-import { isUnavailable, WatchCanceled, wasNeverProcessed } from './errors.ts'
+import { callError, isUnavailable, WatchCanceled, wasNeverProcessed } from './errors.ts'
 import { isRepeatable, retryDelayMs } from './retry.ts'
 import { sendUnary } from './unary-call.ts'
 
@@ -157,9 +157,9 @@ export class Transport {
   ): Promise<ResponseOf<M>> {
     const link = await this.connect(options)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs ?? 5000
-    const endMs = timeoutMs === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
+    const end = timeoutMs === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
     // A call without a timeout, such as waiting for a lock, bypasses the limiter so that it cannot block other calls.
-    if (timeoutMs === 0 || options.atOnce === true) return this.#callUntil(method, request, options, link, endMs)
+    if (timeoutMs === 0 || options.atOnce === true) return this.#callUntil(method, request, options, link, end)
     const release = await this.#limiter.acquire(options.signal)
     try {
       return await this.#callUntil(method, request, options, link, performance.now() + timeoutMs)
@@ -215,6 +215,26 @@ export class Transport {
     const { link, metadata, deadline } = await this.#openStream(method, options)
     const { encode, decode } = codecsOf(method)
     return { link, stream: link.grpc.makeServerStreamRequest(method.path, encode, decode, request, metadata, deadline) }
+  }
+
+  /** Starts a server-streaming call and yields its messages. Leaving the loop or aborting the signal cancels it. */
+  async *readStream<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    options: CallOptions = {},
+  ): AsyncGenerator<ResponseOf<M>> {
+    const { stream } = await this.serverStream(method, request, options)
+    const cancel = () => stream.cancel()
+    options.signal?.addEventListener('abort', cancel, { once: true })
+    try {
+      yield* stream as AsyncIterable<ResponseOf<M>>
+    } catch (error) {
+      options.signal?.throwIfAborted()
+      throw callError(error)
+    } finally {
+      options.signal?.removeEventListener('abort', cancel)
+      stream.cancel()
+    }
   }
 
   /** Starts a bidirectional stream. It has no deadline unless `timeoutMs` is given. */

@@ -20,6 +20,9 @@ export function queuePrefix(name: string): string {
   return `${name}/`
 }
 
+/** Read options that select the head of a queue, given the queue's prefix. */
+export const oldestKeyOnly = { prefix: true, sortBy: 'createRevision', order: 'ascending', limit: 1 } as const
+
 export class QueueEntry {
   readonly #session: Session<Namespace>
   readonly #prefix: string
@@ -55,7 +58,7 @@ export class QueueEntry {
   ): Promise<QueueEntry> {
     const prefix = queuePrefix(name)
     const key = prefix + session.leaseId.toString(16)
-    const head = op.get(prefix, { prefix: true, sortBy: 'createRevision', order: 'ascending', limit: 1 })
+    const head = op.get(prefix, oldestKeyOnly)
     const { header, succeeded, results } = await session.client.kv.txn(
       {
         compare: [compare.createRevision(key, '=', 0)],
