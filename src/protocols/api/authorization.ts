@@ -4,8 +4,7 @@
  * services.
  */
 import { RequestError } from '../../base/errors.ts'
-import type { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
-import { AlarmAction } from '../../generated/etcdserverpb/maintenance.ts'
+import { AlarmAction, type MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Call, Identity, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
 import type { Handlers } from './service.ts'
 
@@ -20,14 +19,7 @@ export function whenAuthorized(
   const denial = backend.auth.authorize(call, need)
   if (denial === undefined) proceed()
   else if (denial instanceof RequestError) fail(denial)
-  else {
-    denial
-      .then((finalDenial) => {
-        if (finalDenial === undefined) proceed()
-        else fail(finalDenial)
-      })
-      .catch(fail)
-  }
+  else denial.then((finalDenial) => (finalDenial === undefined ? proceed() : fail(finalDenial))).catch(fail)
 }
 
 /**
@@ -71,13 +63,8 @@ export function withMaintenanceAuth(
       handle: (request: Request, call: C) => void,
     ) =>
     (request: Request, call: C): void => {
-      whenAuthorized(
-        backend,
-        call,
-        need(request),
-        (error) => call.fail(error),
-        () => handle(request, call),
-      )
+      const fail = (error: unknown): void => call.fail(error)
+      whenAuthorized(backend, call, need(request), fail, () => handle(request, call))
     }
   const admin = (): RequiredPermission => 'admin'
   return {
@@ -90,13 +77,8 @@ export function withMaintenanceAuth(
     moveLeader: withAuth(admin, handlers.moveLeader),
     downgrade: withAuth(admin, handlers.downgrade),
     snapshot: (request, stream) => {
-      whenAuthorized(
-        backend,
-        stream,
-        'admin',
-        (error) => stream.end(error),
-        () => handlers.snapshot(request, stream),
-      )
+      const fail = (error: unknown): void => stream.end(error)
+      whenAuthorized(backend, stream, 'admin', fail, () => handlers.snapshot(request, stream))
     },
   }
 }

@@ -1,46 +1,34 @@
 /** The Cluster service: membership. Its response headers carry no revision. */
-import type { ClusterService, MemberRemoveResponseInit } from '../../generated/etcdserverpb/cluster.ts'
+import type { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import type { MemberInfo, MemberPort } from '../../server/member/member-port.ts'
 import { whenAuthorized } from './authorization.ts'
-import { clusterHeader } from './header.ts'
-import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
+import { header } from './header.ts'
+import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 
 export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterService> {
-  const replyMembers = (call: UnaryCall<MemberRemoveResponseInit>, changed: Promise<readonly MemberInfo[]>): void => {
-    changed.then(
-      (members) => call.reply({ header: clusterHeader(backend), members: sortById(members) }),
-      (error: unknown) => call.fail(error),
-    )
-  }
+  const toResponse = (members: readonly MemberInfo[]) => ({ header: header(backend, 0), members: sortById(members) })
   return {
-    memberAdd(request, call) {
-      backend.cluster.addMember(request.peerUrls, request.isLearner, call).then(
-        ({ member, members }) => call.reply({ header: clusterHeader(backend), member, members: sortById(members) }),
-        (error: unknown) => call.fail(error),
-      )
+    memberAdd({ peerUrls, isLearner }, call) {
+      const added = backend.cluster.addMember(peerUrls, isLearner, call)
+      replyWhenResolved(call, added, ({ member, members }) => ({ ...toResponse(members), member }))
     },
 
     memberRemove(request, call) {
-      replyMembers(call, backend.cluster.removeMember(request.id, call))
+      replyWhenResolved(call, backend.cluster.removeMember(request.id, call), toResponse)
     },
 
     memberUpdate(request, call) {
-      replyMembers(call, backend.cluster.updateMember(request.id, request.peerUrls, call))
+      replyWhenResolved(call, backend.cluster.updateMember(request.id, request.peerUrls, call), toResponse)
     },
 
     memberPromote(request, call) {
-      replyMembers(call, backend.cluster.promoteMember(request.id, call))
+      replyWhenResolved(call, backend.cluster.promoteMember(request.id, call), toResponse)
     },
 
     memberList(request, call) {
+      const fail = (error: unknown): void => call.fail(error)
       const reply = (): void => {
-        whenAuthorized(
-          backend,
-          call,
-          'authenticated',
-          (error) => call.fail(error),
-          () => call.reply({ header: clusterHeader(backend), members: sortById(backend.cluster.members()) }),
-        )
+        whenAuthorized(backend, call, 'authenticated', fail, () => call.reply(toResponse(backend.cluster.members())))
       }
       if (!request.linearizable) return reply()
       backend.linearize(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)), 'cluster')

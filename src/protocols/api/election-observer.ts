@@ -11,7 +11,7 @@ import type { Event, KeyValue } from '../../state/mvcc/key-value.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
 import { toConcurrencyError } from './concurrency-error.ts'
 import { header } from './header.ts'
-import { type LockQueue, queuePrefix } from './lock-queue.ts'
+import { type LockQueue, queuePrefix, watchDefaults } from './lock-queue.ts'
 import type { ResponseStream } from './service.ts'
 
 export class ElectionObserver {
@@ -105,17 +105,7 @@ export class ElectionObserver {
           return this.#writable
         },
       })
-      this.#watches.create({
-        key,
-        rangeEnd,
-        startRevision: revision + 1,
-        watchId: 1,
-        prevKv: false,
-        fragment: false,
-        progressNotify: false,
-        noPut: false,
-        noDelete: false,
-      })
+      this.#watches.create({ ...watchDefaults, key, rangeEnd, startRevision: revision + 1, watchId: 1 })
     })
     try {
       await last

@@ -3,7 +3,7 @@
  * the value that the leader has proclaimed.
  */
 import { Code } from '../../base/errors.ts'
-import { DeleteRangeRequest, PutRequest, type RequestOpInit } from '../../generated/etcdserverpb/kv.ts'
+import type { RequestOpInit } from '../../generated/etcdserverpb/kv.ts'
 import type {
   CampaignRequest,
   CampaignResponseInit,
@@ -16,11 +16,8 @@ import type {
 import type { MemberPort } from '../../server/member/member-port.ts'
 import { respondAsync } from './concurrency-error.ts'
 import { ElectionObserver } from './election-observer.ts'
-import type { LockQueue } from './lock-queue.ts'
-import { type CallContext, type Failure, failure, type Handlers, type UnaryCall } from './service.ts'
-
-const noLeader = (): Failure => failure(Code.Unknown, 'election: no leader')
-const notLeader = (): Failure => failure(Code.Unknown, 'election: not leader')
+import type { LockQueue, QueuePosition } from './lock-queue.ts'
+import { type CallContext, failure, type Handlers, type UnaryCall } from './service.ts'
 
 export function electionHandlers(backend: MemberPort, queue: LockQueue): Handlers<typeof ElectionService> {
   return {
@@ -38,7 +35,7 @@ export function electionHandlers(backend: MemberPort, queue: LockQueue): Handler
     leader({ name }, call) {
       respondAsync(call, async (): Promise<LeaderResponseInit> => {
         const { header, kv } = await queue.oldest(name, call)
-        if (kv === undefined) throw noLeader()
+        if (kv === undefined) throw failure(Code.Unknown, 'election: no leader')
         return { header, kv }
       })
     },
@@ -51,8 +48,7 @@ export function electionHandlers(backend: MemberPort, queue: LockQueue): Handler
     resign({ leader }, call) {
       respondAsync(call, async (): Promise<ResignResponseInit> => {
         const { key, rev } = requireLeaderKey(leader)
-        const value = DeleteRangeRequest.create({ key })
-        const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value } }
+        const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value: { key } } }
         const { header } = await queue.txn({ key, createRevision: rev }, [remove], [], call)
         return { header }
       })
@@ -85,13 +81,13 @@ async function campaign(
 
 async function proclaim(
   queue: LockQueue,
-  { key, revision, lease }: { readonly key: string; readonly revision: number; readonly lease: bigint },
+  { key, revision, lease }: QueuePosition,
   value: Buffer,
   caller: CallContext,
 ): Promise<ProclaimResponseInit> {
-  const put: RequestOpInit = { request: { case: 'requestPut', value: PutRequest.create({ key, value, lease }) } }
+  const put: RequestOpInit = { request: { case: 'requestPut', value: { key, value, lease } } }
   const { succeeded, header } = await queue.txn({ key, createRevision: revision }, [put], [], caller)
-  if (succeeded !== true) throw notLeader()
+  if (succeeded !== true) throw failure(Code.Unknown, 'election: not leader')
   return { header }
 }
 

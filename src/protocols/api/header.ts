@@ -6,8 +6,3 @@ import type { MemberPort } from '../../server/member/member-port.ts'
 export function header(backend: MemberPort, revision: number = backend.revision): ResponseHeader {
   return { clusterId: backend.clusterId, memberId: backend.memberId, revision, raftTerm: backend.raftTerm }
 }
-
-/** The header for the Cluster service, which has no revision. */
-export function clusterHeader(backend: MemberPort): ResponseHeader {
-  return header(backend, 0)
-}

@@ -4,18 +4,12 @@
  */
 import type { CallContext, UnaryCall, UnaryHandler } from './service.ts'
 
-interface Settle<Response> {
-  readonly resolve: (response: Response) => void
-  readonly reject: (error: unknown) => void
-}
+/** The base class of a call that takes its deadline, identity and metadata from another call. */
+export class DelegatingCall<Caller extends CallContext = CallContext> {
+  protected readonly caller: Caller
 
-class InnerCall<Response> implements UnaryCall<Response> {
-  protected readonly caller: CallContext
-  readonly #settle: Settle<Response>
-
-  constructor(caller: CallContext, settle: Settle<Response>) {
+  constructor(caller: Caller) {
     this.caller = caller
-    this.#settle = settle
   }
 
   get deadlineMs(): number | undefined {
@@ -34,16 +28,27 @@ class InnerCall<Response> implements UnaryCall<Response> {
     return this.caller.connection
   }
 
-  get span(): CallContext['span'] {
-    return this.caller.span
-  }
-
   metadata(name: string): string | undefined {
     return this.caller.metadata(name)
   }
 
   metadataBytes(name: string): Buffer | undefined {
     return this.caller.metadataBytes(name)
+  }
+}
+
+class InnerCall<Response> extends DelegatingCall implements UnaryCall<Response> {
+  readonly reply: (response: Response) => void
+  readonly fail: (error: unknown) => void
+
+  constructor(caller: CallContext, reply: (response: Response) => void, fail: (error: unknown) => void) {
+    super(caller)
+    this.reply = reply
+    this.fail = fail
+  }
+
+  get span(): CallContext['span'] {
+    return this.caller.span
   }
 
   setResponseMetadata(): void {
@@ -52,14 +57,6 @@ class InnerCall<Response> implements UnaryCall<Response> {
 
   onCancel(): void {
     // The calling service learns of cancellation from its own call.
-  }
-
-  reply(response: Response): void {
-    this.#settle.resolve(response)
-  }
-
-  fail(error: unknown): void {
-    this.#settle.reject(error)
   }
 }
 
@@ -80,7 +77,7 @@ export function callHandler<Request, Response>(
   request: Request,
   caller: CallContext,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => handler(request, new InnerCall(caller, { resolve, reject })))
+  return new Promise((resolve, reject) => handler(request, new InnerCall(caller, resolve, reject)))
 }
 
 /** Like `callHandler`, but runs even if the client has gone. The member's own request timeout still applies. */
@@ -89,5 +86,5 @@ export function callHandlerDetached<Request, Response>(
   request: Request,
   caller: CallContext,
 ): Promise<Response> {
-  return new Promise((resolve, reject) => handler(request, new DetachedCall(caller, { resolve, reject })))
+  return new Promise((resolve, reject) => handler(request, new DetachedCall(caller, resolve, reject)))
 }

@@ -1,13 +1,14 @@
 /** Validates KV requests before anything is read or written. Each function returns the first error, in etcd's order. */
 import { RequestError } from '../../base/errors.ts'
-import type {
-  DeleteRangeRequest,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  SortOrder,
+  SortTarget,
+  type TxnRequest,
 } from '../../generated/etcdserverpb/kv.ts'
-import { SortOrder, SortTarget } from '../../generated/etcdserverpb/kv.ts'
 import { putsCollide } from './txn-keys.ts'
 
 export function checkRange(request: RangeRequest): RequestError | undefined {
@@ -77,25 +78,18 @@ function checkTxnOps(request: TxnRequest, opsMax: number, levels: number): Reque
   for (const compare of request.compare) {
     if (compare.key.length === 0) return new RequestError('EmptyKey')
   }
-  const remaining = { opsMax: opsMax - ops, levels: levels - 1 }
-  return checkOps(request.success, remaining) ?? checkOps(request.failure, remaining)
+  return checkOps(request.success, opsMax - ops, levels - 1) ?? checkOps(request.failure, opsMax - ops, levels - 1)
 }
 
-/** The limits that remain for a nested transaction. */
-interface RemainingLimits {
-  readonly opsMax: number
-  readonly levels: number
-}
-
-function checkOps(ops: readonly RequestOp[], remaining: RemainingLimits): RequestError | undefined {
+function checkOps(ops: readonly RequestOp[], opsMax: number, levels: number): RequestError | undefined {
   for (const op of ops) {
-    const error = checkOp(op, remaining)
+    const error = checkOp(op, opsMax, levels)
     if (error !== undefined) return error
   }
   return undefined
 }
 
-function checkOp({ request }: RequestOp, { opsMax, levels }: RemainingLimits): RequestError | undefined {
+function checkOp({ request }: RequestOp, opsMax: number, levels: number): RequestError | undefined {
   switch (request?.case) {
     case 'requestRange':
       return checkRange(request.value)

@@ -11,13 +11,12 @@ import type {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponseInit,
   LeaseService,
-  LeaseTimeToLiveResponseInit,
 } from '../../generated/etcdserverpb/lease.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
 import { leaseGrantCost } from '../../server/member/state/quota.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
-import type { BidiStream, Handlers, UnaryCall } from './service.ts'
+import { type BidiStream, type Handlers, replyWhenResolved, type UnaryCall } from './service.ts'
 
 /** The maximum lease TTL in seconds. Clients rely on this value. */
 const leaseTtlSecondsMax = 9_000_000_000
@@ -53,22 +52,11 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
     },
 
     leaseTimeToLive({ id, keys }, call) {
-      backend.leases
-        .timeToLive(id, keys, call)
-        .then((lease) => {
-          const response: LeaseTimeToLiveResponseInit =
-            lease === undefined
-              ? { header: header(backend), id, ttl: -1 }
-              : {
-                  header: header(backend),
-                  id,
-                  ttl: lease.remainingSeconds,
-                  grantedTtl: lease.grantedSeconds,
-                  keys: keys ? lease.keys : [],
-                }
-          call.reply(response)
-        })
-        .catch((error: unknown) => call.fail(error))
+      replyWhenResolved(call, backend.leases.timeToLive(id, keys, call), (lease) => {
+        if (lease === undefined) return { header: header(backend), id, ttl: -1 }
+        const { remainingSeconds: ttl, grantedSeconds: grantedTtl } = lease
+        return { header: header(backend), id, ttl, grantedTtl, keys: keys ? lease.keys : [] }
+      })
     },
 
     leaseLeases(_request, call) {

@@ -18,9 +18,7 @@ import type { ResponseHeaderInit } from '../../generated/etcdserverpb/header.ts'
 import {
   CompareResult,
   CompareTarget,
-  DeleteRangeRequest,
   type KvService,
-  PutRequest,
   RangeRequest,
   type RangeRequestInit,
   type RequestOpInit,
@@ -34,14 +32,22 @@ import { LeaseGrantRequest, type LeaseService } from '../../generated/etcdserver
 import type { KeyValueInit } from '../../generated/mvccpb/kv.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
-import type { WatchRequest } from '../../state/mvcc/watcher.ts'
 import { callHandler, callHandlerDetached } from './inner-call.ts'
 import type { CallContext, Handlers, UnaryCall } from './service.ts'
 
 /** TTL of the lease created for a client that provides none. This lease is never renewed. */
 const defaultLeaseTtlSeconds = 60
 
-/** A position in the queue. */
+/** The settings of a watch for all events of one key. */
+export const watchDefaults = {
+  rangeEnd: '',
+  prevKv: false,
+  fragment: false,
+  progressNotify: false,
+  noPut: false,
+  noDelete: false,
+}
+
 export interface QueuePosition {
   readonly key: string
   /** The key's create revision. The key with the smallest one is the holder. */
@@ -66,12 +72,6 @@ interface Read {
   readonly kv: KeyValueInit | undefined
 }
 
-export interface LockQueuePorts {
-  readonly backend: MemberPort
-  readonly kv: Handlers<typeof KvService>
-  readonly lease: Handlers<typeof LeaseService>
-}
-
 export class LockQueue {
   readonly #backend: MemberPort
   readonly #kv: Handlers<typeof KvService>
@@ -80,15 +80,10 @@ export class LockQueue {
   readonly #waits = new Set<() => void>()
   #open = true
 
-  constructor({ backend, kv, lease }: LockQueuePorts) {
+  constructor(backend: MemberPort, kv: Handlers<typeof KvService>, lease: Handlers<typeof LeaseService>) {
     this.#backend = backend
     this.#kv = kv
     this.#lease = lease
-  }
-
-  /** The number of waiting calls. */
-  get waiting(): number {
-    return this.#waits.size
   }
 
   /** Closing aborts all waits and rejects new ones, because the member is about to stop. */
@@ -108,19 +103,16 @@ export class LockQueue {
   /** Returns the lease, or grants a new one if it is 0. */
   async ensureLease(lease: bigint, caller: CallContext): Promise<bigint> {
     if (lease !== 0n) return lease
-    const { id } = await callHandler(
-      this.#lease.leaseGrant,
-      LeaseGrantRequest.create({ ttl: defaultLeaseTtlSeconds, id: 0n }),
-      caller,
-    )
+    const request = LeaseGrantRequest.create({ ttl: defaultLeaseTtlSeconds })
+    const { id } = await callHandler(this.#lease.leaseGrant, request, caller)
     return defined(id, 'a granted lease has an id')
   }
 
   /** Joins the queue for the name, or finds this lease's existing position. */
   async enqueue(name: string, lease: bigint, value: Buffer, caller: CallContext): Promise<EnqueueResult> {
     const key = `${queuePrefix(name)}${lease.toString(16)}`
-    const put: RequestOpInit = { request: { case: 'requestPut', value: PutRequest.create({ key, value, lease }) } }
-    const own: RequestOpInit = { request: { case: 'requestRange', value: RangeRequest.create({ key }) } }
+    const put: RequestOpInit = { request: { case: 'requestPut', value: { key, value, lease } } }
+    const own: RequestOpInit = { request: { case: 'requestRange', value: { key } } }
     const oldest: RequestOpInit = { request: { case: 'requestRange', value: oldestKeyRequest(name) } }
     const isNew = { key, createRevision: 0 }
     const { succeeded, header, responses } = await this.txn(isNew, [put, oldest], [own, oldest], caller)
@@ -158,7 +150,7 @@ export class LockQueue {
           if (deleted === olderKey) continue
         }
         // Check the caller's own key last. Otherwise the lock could be granted to a caller whose lease has expired.
-        const own = await this.read(position.key, call)
+        const own = await this.#read({ key: position.key }, call)
         if (own.kv?.createRevision !== position.revision) return undefined
         if (olderKey === undefined) return own.header
       }
@@ -172,9 +164,7 @@ export class LockQueue {
    * Leaves the queue, even if the caller has disconnected. If that fails, the key is deleted when its lease expires.
    */
   async leave({ key, revision }: QueuePosition, caller: CallContext): Promise<void> {
-    const remove: RequestOpInit = {
-      request: { case: 'requestDeleteRange', value: DeleteRangeRequest.create({ key }) },
-    }
+    const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value: { key } } }
     try {
       await callHandlerDetached(this.#kv.txn, conditionalTxn({ key, createRevision: revision }, [remove], []), caller)
     } catch (error) {
@@ -190,11 +180,6 @@ export class LockQueue {
     caller: CallContext,
   ): Promise<TxnResponseInit> {
     return callHandler(this.#kv.txn, conditionalTxn(condition, success, failure), caller)
-  }
-
-  /** Reads one key linearizably. */
-  read(key: string, caller: CallContext): Promise<Read> {
-    return this.#read({ key }, caller)
   }
 
   /** Reads the key at the head of the queue. */
@@ -233,7 +218,8 @@ export class LockQueue {
           return true
         },
       })
-      for (const [i, key] of keys.entries()) watches.create(deleteWatchRequest(key, revision, i + 1))
+      const deletions = { ...watchDefaults, startRevision: revision, noPut: true }
+      for (const [i, key] of keys.entries()) watches.create({ ...deletions, key, watchId: i + 1 })
       this.#waits.add(stop)
     })
     return deleted.finally(() => {
@@ -253,28 +239,14 @@ export function queuePrefix(name: string): string {
   return `${name}/`
 }
 
-function oldestKeyRequest(name: string): RangeRequest {
+function oldestKeyRequest(name: string): RangeRequestInit {
   const prefix = queuePrefix(name)
   const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND, limit: 1 }
-  return RangeRequest.create({ key: prefix, rangeEnd: prefixEnd(prefix), ...order })
+  return { key: prefix, rangeEnd: prefixEnd(prefix), ...order }
 }
 
 function firstKv(op: ResponseOpInit | undefined): KeyValueInit | undefined {
   return op?.response?.case === 'responseRange' ? op.response.value.kvs?.[0] : undefined
-}
-
-function deleteWatchRequest(key: string, startRevision: number, watchId: number): WatchRequest {
-  return {
-    key,
-    rangeEnd: '',
-    startRevision,
-    watchId,
-    prevKv: false,
-    fragment: false,
-    progressNotify: false,
-    noPut: true,
-    noDelete: false,
-  }
 }
 
 function conditionalTxn(

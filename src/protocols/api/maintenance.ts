@@ -11,34 +11,28 @@ import { AlarmAction, DowngradeAction } from '../../generated/etcdserverpb/maint
 import { type Alarm, AlarmType, type MemberPort } from '../../server/member/member-port.ts'
 import { header } from './header.ts'
 import { sendAll } from './send-all.ts'
-import { type Handlers, runOrFail } from './service.ts'
+import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 
 /** The size of one snapshot message. */
 const snapshotBlobBytes = 32 * 1024
 
-const alarmChanges: ReadonlySet<number> = new Set([AlarmAction.ACTIVATE, AlarmAction.DEACTIVATE])
-
 export function maintenanceHandlers(backend: MemberPort): Handlers<typeof MaintenanceService> {
   return {
     alarm(request, call) {
-      if (request.action !== AlarmAction.GET) {
-        // A client can send any enum value, and an unknown one must not enter the Raft log.
-        if (!alarmChanges.has(request.action)) return call.fail(new RequestError('UnknownMethod'))
+      if (request.action === AlarmAction.GET) {
+        const reply = (): void => {
+          call.reply({ header: header(backend), alarms: filterAlarms(backend, request).map(alarmMember) })
+        }
+        backend.linearizeAsWrite(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)))
+      } else if (request.action === AlarmAction.ACTIVATE || request.action === AlarmAction.DEACTIVATE) {
         backend.propose({ case: 'alarm', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)
           call.reply({ header: header(backend, result.revision), alarms: result.alarms.map(alarmMember) })
         })
-        return
+      } else {
+        // A client can send any enum value, and an unknown one must not enter the Raft log.
+        call.fail(new RequestError('UnknownMethod'))
       }
-      backend.linearizeAsWrite(call, (error) => {
-        if (error !== undefined) return call.fail(error)
-        runOrFail(call, () => {
-          call.reply({
-            header: header(backend),
-            alarms: filterAlarms(backend.maintenance.alarms(), request).map(alarmMember),
-          })
-        })
-      })
     },
 
     status(_request, call) {
@@ -46,26 +40,18 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
     },
 
     defragment(_request, call) {
-      backend.maintenance
-        .defragment()
-        .then(() => call.reply({}))
-        .catch((error: unknown) => call.fail(error))
+      replyWhenResolved(call, backend.maintenance.defragment(), () => ({}))
     },
 
     hash(_request, call) {
-      backend.maintenance
-        .hash()
-        .then((hash) => call.reply({ header: header(backend), hash }))
-        .catch((error: unknown) => call.fail(error))
+      replyWhenResolved(call, backend.maintenance.hash(), (hash) => ({ header: header(backend), hash }))
     },
 
     hashKv({ revision }, call) {
-      backend.maintenance
-        .hashKv(revision)
-        .then(({ hash, compactRevision, hashRevision, revision: current }) =>
-          call.reply({ header: header(backend, current), hash, compactRevision, hashRevision }),
-        )
-        .catch((error: unknown) => call.fail(error))
+      replyWhenResolved(call, backend.maintenance.hashKv(revision), (result) => {
+        const { hash, compactRevision, hashRevision } = result
+        return { header: header(backend, result.revision), hash, compactRevision, hashRevision }
+      })
     },
 
     snapshot(_request, stream) {
@@ -76,20 +62,15 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
       if (backend.maintenance.status().leader !== backend.memberId) return call.fail(new RequestError('NotLeader'))
       const target = backend.cluster.members().find((member) => member.id === targetId)
       if (target === undefined || target.isLearner) return call.fail(new RequestError('BadLeaderTransferee'))
-      backend.maintenance
-        .moveLeader(targetId, call)
-        .then(() => call.reply({}))
-        .catch((error: unknown) => call.fail(error))
+      replyWhenResolved(call, backend.maintenance.moveLeader(targetId, call), () => ({}))
     },
 
     downgrade({ action, version }, call) {
       const name = downgradeActions[action]
       // A client can send any enum value.
       if (name === undefined) return call.fail(new RequestError('UnknownMethod'))
-      backend.maintenance
-        .downgrade(name, version)
-        .then((cluster) => call.reply({ header: header(backend), version: cluster }))
-        .catch((error: unknown) => call.fail(error))
+      const clusterVersion = backend.maintenance.downgrade(name, version)
+      replyWhenResolved(call, clusterVersion, (version) => ({ header: header(backend), version }))
     },
   }
 }
@@ -100,7 +81,8 @@ const downgradeActions: { readonly [action: number]: 'validate' | 'enable' | 'ca
   [DowngradeAction.CANCEL]: 'cancel',
 }
 
-function filterAlarms(alarms: readonly Alarm[], { alarm }: AlarmRequest): readonly Alarm[] {
+function filterAlarms(backend: MemberPort, { alarm }: AlarmRequest): readonly Alarm[] {
+  const alarms = backend.maintenance.alarms()
   return alarm === AlarmType.NONE ? alarms : alarms.filter((raised) => raised.alarm === alarm)
 }
 

@@ -1,5 +1,5 @@
 /** The member operations that health checks use. */
-import type { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
+import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import type { Alarm, Call, MemberPort } from '../../server/member/member-port.ts'
 import type { Timers } from './service.ts'
 
@@ -7,28 +7,15 @@ export interface Probe {
   alarms(): readonly Alarm[]
   hasLeader(): boolean
   isLearner(): boolean
+  /** True after a failed disk write. */
   isReadOnly(): boolean
-  /** Rejects with the error that a client's linearizable read would get. */
+  /** Needs a quorum, and has its own timeout. Both reads reject with the error that a client would get. */
   linearizableRead(): Promise<void>
   serializableRead(): Promise<void>
 }
 
 /** Checks only whether the lowest possible key exists. */
-const probeRequest: RangeRequest = {
-  key: '\0',
-  rangeEnd: '',
-  limit: 1,
-  revision: 0,
-  sortOrder: 0,
-  sortTarget: 0,
-  serializable: true,
-  keysOnly: true,
-  countOnly: false,
-  minModRevision: 0,
-  maxModRevision: 0,
-  minCreateRevision: 0,
-  maxCreateRevision: 0,
-}
+const probeRequest = RangeRequest.create({ key: '\0', limit: 1, serializable: true, keysOnly: true })
 
 export function createProbe(backend: MemberPort, timers: Timers): Probe {
   const serializableRead = async (): Promise<void> => {

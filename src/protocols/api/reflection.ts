@@ -11,21 +11,21 @@ import {
 } from '../../generated/grpc/reflection/v1/reflection.ts'
 import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import { type DescriptorFile, DescriptorIndex } from './descriptors.ts'
-import type { BidiStream, Handlers } from './service.ts'
+import type { Handlers } from './service.ts'
 
 type ReflectionResult = NonNullable<ServerReflectionResponseInit['messageResponse']>
 
 /** Built on first use, because most clients never use reflection. */
 let descriptorIndex: DescriptorIndex | undefined
 
-/** Defines an older version of the service, which has the same messages under another name. */
-export function legacyReflectionService(
-  version: 'v1alpha',
-): ServiceDefinition & Pick<typeof ServerReflectionService, 'methods'> {
-  const { serverReflectionInfo } = ServerReflectionService.methods
-  const name = `grpc.reflection.${version}.ServerReflection`
-  const path = `/${name}/${serverReflectionInfo.name}` as typeof serverReflectionInfo.path
-  return { name, methods: { serverReflectionInfo: { ...serverReflectionInfo, path } } }
+const { serverReflectionInfo } = ServerReflectionService.methods
+const legacyName = 'grpc.reflection.v1alpha.ServerReflection'
+const legacyPath = `/${legacyName}/${serverReflectionInfo.name}` as typeof serverReflectionInfo.path
+
+/** The older version of the service, which has the same messages under another name. */
+export const legacyReflectionService: ServiceDefinition & Pick<typeof ServerReflectionService, 'methods'> = {
+  name: legacyName,
+  methods: { serverReflectionInfo: { ...serverReflectionInfo, path: legacyPath } },
 }
 
 /** @param services returns the full names of the hosted services that have descriptors */
@@ -33,45 +33,32 @@ export function reflectionHandlers(services: () => readonly string[]): Handlers<
   return {
     serverReflectionInfo(stream) {
       descriptorIndex ??= new DescriptorIndex(fileDescriptors)
-      new Reflection(descriptorIndex, services, stream).start()
+      const reflection = new Reflection(descriptorIndex, services)
+      stream.onDrain(() => stream.resume())
+      stream.listen({
+        onMessage: (request) => {
+          const messageResponse = reflection.respond(request.messageRequest)
+          if (!stream.write({ validHost: request.host, originalRequest: request, messageResponse })) stream.pause()
+        },
+        onHalfClose: () => stream.end(),
+      })
     },
   }
 }
 
+/** Responds to the queries of one stream. */
 class Reflection {
   readonly #index: DescriptorIndex
   readonly #services: () => readonly string[]
-  readonly #stream: BidiStream<ServerReflectionRequest, ServerReflectionResponseInit>
   /** Files already sent on this stream. They are sent again only if requested explicitly. */
   readonly #sentFiles = new Set<string>()
 
-  constructor(
-    index: DescriptorIndex,
-    services: () => readonly string[],
-    stream: BidiStream<ServerReflectionRequest, ServerReflectionResponseInit>,
-  ) {
+  constructor(index: DescriptorIndex, services: () => readonly string[]) {
     this.#index = index
     this.#services = services
-    this.#stream = stream
   }
 
-  start(): void {
-    const stream = this.#stream
-    stream.onDrain(() => stream.resume())
-    stream.listen({
-      onMessage: (request) => {
-        const writable = stream.write({
-          validHost: request.host,
-          originalRequest: request,
-          messageResponse: this.#respond(request.messageRequest),
-        })
-        if (!writable) stream.pause()
-      },
-      onHalfClose: () => stream.end(),
-    })
-  }
-
-  #respond(query: ServerReflectionRequest['messageRequest']): ReflectionResult {
+  respond(query: ServerReflectionRequest['messageRequest']): ReflectionResult {
     switch (query?.case) {
       case 'fileByFilename':
         return this.#files(this.#index.file(query.value), `proto: file ${query.value} not found`)

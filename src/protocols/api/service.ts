@@ -219,6 +219,15 @@ export function runOrFail(call: { fail(error: unknown): void }, handle: () => vo
   }
 }
 
+/** Replies with the response for the promise's result, or fails the call if either step throws. */
+export function replyWhenResolved<T, Response>(
+  call: UnaryCall<Response>,
+  promise: Promise<T>,
+  toResponse: (result: T) => NoInfer<Response>,
+): void {
+  promise.then((result) => call.reply(toResponse(result))).catch((error: unknown) => call.fail(error))
+}
+
 export interface Timer {
   cancel(): void
 }

@@ -75,7 +75,7 @@ export function createServices(
   const largeResponses = new LargeResponses(backend)
   const kv = kvHandlers(backend, new LargeReadPacer(), largeResponses)
   const lease = leaseHandlers(backend)
-  const lockQueue = new LockQueue({ backend, kv, lease })
+  const lockQueue = new LockQueue(backend, kv, lease)
   const reflection = reflectionHandlers(() =>
     hosted.map(({ name }) => name).filter((name) => !name.includes('.v1alpha.')),
   )
@@ -92,7 +92,7 @@ export function createServices(
     ...(more?.(admission) ?? []),
     hostService(HealthService, health.handlers, admission),
     hostService(ServerReflectionService, reflection, admission),
-    hostService(legacyReflectionService('v1alpha'), reflection, admission),
+    hostService(legacyReflectionService, reflection, admission),
   ]
   return {
     hosted: startSpan === undefined ? hosted : tracedServices(hosted, startSpan),

@@ -8,6 +8,7 @@
 import { toError } from '../../base/error-message.ts'
 import { Code, codeNames } from '../../base/errors.ts'
 import type { Call } from '../../server/member/member-port.ts'
+import { DelegatingCall } from './inner-call.ts'
 import type { BidiStream, HostedMethod, HostedService, ResponseStream, UnaryCall } from './service.ts'
 
 type CallSpan = NonNullable<Call['span']>
@@ -32,16 +33,15 @@ const serverErrors: ReadonlySet<Code> = new Set([
 ])
 
 /** Wraps a call and ends its span when the call completes. */
-class TracedCall<Response> implements UnaryCall<Response> {
+class TracedCall<Response> extends DelegatingCall<UnaryCall<Response>> implements UnaryCall<Response> {
   readonly span: CallSpan
-  readonly #call: UnaryCall<Response>
   /** These two methods exist only if the wrapped call has them. */
   readonly whenDrained?: NonNullable<UnaryCall<Response>['whenDrained']>
   readonly replyInChunks?: NonNullable<UnaryCall<Response>['replyInChunks']>
   #ended = false
 
   constructor(call: UnaryCall<Response>, span: CallSpan) {
-    this.#call = call
+    super(call)
     this.span = span
     call.onCancel(() => this.#end(Code.Canceled))
     if (call.whenDrained !== undefined) this.whenDrained = (next) => call.whenDrained?.(next)
@@ -52,57 +52,34 @@ class TracedCall<Response> implements UnaryCall<Response> {
     }
   }
 
-  get deadlineMs(): number | undefined {
-    return this.#call.deadlineMs
-  }
-
-  get canceled(): boolean {
-    return this.#call.canceled
-  }
-
   get isBehind(): boolean {
-    return this.#call.isBehind === true
-  }
-
-  get commonName(): string | undefined {
-    return this.#call.commonName
-  }
-
-  get connection(): object | undefined {
-    return this.#call.connection
-  }
-
-  metadata(name: string): string | undefined {
-    return this.#call.metadata(name)
-  }
-
-  metadataBytes(name: string): Buffer | undefined {
-    return this.#call.metadataBytes(name)
+    return this.caller.isBehind === true
   }
 
   setResponseMetadata(...args: Parameters<UnaryCall<Response>['setResponseMetadata']>): void {
-    this.#call.setResponseMetadata(...args)
+    this.caller.setResponseMetadata(...args)
   }
 
   onCancel(listener: () => void): void {
-    this.#call.onCancel(listener)
+    this.caller.onCancel(listener)
   }
 
   reply(response: Response): void {
     this.#end(Code.OK)
-    this.#call.reply(response)
+    this.caller.reply(response)
   }
 
   fail(error: unknown): void {
     this.#end(codeOf(error), toError(error))
-    this.#call.fail(error)
+    this.caller.fail(error)
   }
 
   #end(code: Code, error?: Error): void {
     if (this.#ended) return
     this.#ended = true
-    this.span.set('rpc.status_code', statusName(code))
-    if (serverErrors.has(code)) this.span.set('error.type', statusName(code))
+    const status = statusNames[code] ?? 'UNKNOWN'
+    this.span.set('rpc.status_code', status)
+    if (serverErrors.has(code)) this.span.set('error.type', status)
     this.span.end(serverErrors.has(code) ? error : undefined)
   }
 }
@@ -113,13 +90,7 @@ function codeOf(error: unknown): Code {
 }
 
 /** Status names as the conventions spell them, such as `DEADLINE_EXCEEDED`. */
-const statusNames: Readonly<Record<string, string>> = Object.fromEntries(
-  Object.entries(codeNames).map(([code, name]) => [code, name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').toUpperCase()]),
-)
-
-function statusName(code: Code): string {
-  return statusNames[code] ?? 'UNKNOWN'
-}
+const statusNames = codeNames.map((name) => name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').toUpperCase())
 
 /** Wraps the services so that each call gets a span. */
 export function tracedServices(services: readonly HostedService[], start: StartSpan): readonly HostedService[] {

@@ -69,7 +69,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     hostService(ExplorerService, createForwardingHandlers(ExplorerService, transport, rewrites), interceptor),
     hostService(HealthService, createForwardingHandlers(HealthService, transport, rewrites), interceptor),
     hostService(ServerReflectionService, reflection, interceptor),
-    hostService(legacyReflectionService('v1alpha'), reflection, interceptor),
+    hostService(legacyReflectionService, reflection, interceptor),
   ]
   return { hosted, ranges }
 }
