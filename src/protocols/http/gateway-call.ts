@@ -241,7 +241,7 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
   }
 }
 
-const deadlineExceeded: Failure = { code: Code.DeadlineExceeded, message: 'context deadline exceeded' }
+export const deadlineExceeded: Failure = { code: Code.DeadlineExceeded, message: 'context deadline exceeded' }
 
 /** Sends `{"code":…,"message":…}` with the HTTP status for the code. */
 export function sendFailure(wire: GatewayTransport, { code, message }: Failure): void {

@@ -93,7 +93,8 @@ class WebSocketTransport implements GatewayTransport {
   read(onData: (chunk: Buffer) => void): void {
     this.#socket.on('message', (message) => {
       // Append a newline so that a message boundary also terminates a trailing number.
-      onData(Buffer.concat(Array.isArray(message) ? [...message, newline] : [toBuffer(message), newline]))
+      // With the default `binaryType` of `ws`, a message is always one Buffer.
+      onData(Buffer.concat([message as Buffer, newline]))
     })
   }
 
@@ -143,10 +144,6 @@ class WebSocketTransport implements GatewayTransport {
     if (this.#socket.bufferedAmount >= highWaterMarkBytes) this.#isFull = true
     return !this.#isFull
   }
-}
-
-function toBuffer(message: Buffer | ArrayBuffer): Buffer {
-  return Buffer.isBuffer(message) ? message : Buffer.from(message)
 }
 
 /** Finds a token outside the Authorization header. As in etcd, the cookie takes precedence. */

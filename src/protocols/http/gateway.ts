@@ -9,8 +9,9 @@ import { Code } from '../../base/errors.ts'
 import { parseTimeout } from '../../base/grpc-timeout.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
-import type { HostedMethod, HostedService, Log, Observer, Timers } from '../api/service.ts'
+import { failure, type HostedMethod, type HostedService, type Log, type Observer, type Timers } from '../api/service.ts'
 import {
+  deadlineExceeded,
   type GatewayCallOptions,
   GatewayStream,
   GatewayUnaryCall,
@@ -124,7 +125,7 @@ function serve(
       const call = new GatewayUnaryCall(wire, callOptions)
       const fail = (error: unknown): void => call.fail(error)
       readOne(wire, options, fail, (text) => {
-        if (call.expired) call.fail({ code: Code.DeadlineExceeded, message: 'context deadline exceeded' })
+        if (call.expired) call.fail(deadlineExceeded)
         else method.handle(parse(text), call)
       })
       return
@@ -158,20 +159,10 @@ function parseRequest(
   const bytes = definition.request.size(message)
   if (bytes > maxMessageBytes) {
     const text = `grpc: received message larger than max (${bytes} vs. ${maxMessageBytes})`
-    throw new RejectedRequestError(Code.ResourceExhausted, text)
+    throw failure(Code.ResourceExhausted, text)
   }
   observer.onMessage(definition.path, 'received', bytes)
   return message
-}
-
-/** A request that is rejected before it reaches a service. */
-class RejectedRequestError extends Error {
-  readonly code: Code
-
-  constructor(code: Code, message: string) {
-    super(message)
-    this.code = code
-  }
 }
 
 /** Reads the first message and, as in etcd, ignores the rest. An empty body is an empty message. */
@@ -181,37 +172,29 @@ function readOne(
   fail: (error: unknown) => void,
   handle: (text: string) => void,
 ): void {
-  const bytesMax = options.maxMessageBytes * jsonExpansion
-  const splitter = new JsonSplitter(bytesMax)
+  const splitter = new JsonSplitter(options.maxMessageBytes * jsonExpansion)
   let text: string | undefined
-  let over = false
-  let handled = false
-  const handleOnce = (found: string): void => {
-    if (handled) return
-    handled = true
-    handle(found)
+  /** True once the message has been handled or the call has failed. */
+  let done = false
+  const failAndStop = (error: unknown): void => {
+    done = true
+    fail(error)
+  }
+  const finish = (): void => {
+    done = true
+    if (text === undefined) splitter.end()
+    handle(text ?? '')
   }
   wire.read(
     (chunk) => {
-      if (over || text !== undefined) return
-      attempt(
-        (error) => {
-          over = true
-          handled = true
-          fail(error)
-        },
-        () => {
-          text = splitter.first(chunk)
-          if (text !== undefined && wire.hasMessageFraming) handleOnce(text)
-        },
-      )
+      if (done || text !== undefined) return
+      attempt(failAndStop, () => {
+        text = splitter.first(chunk)
+        if (text !== undefined && wire.hasMessageFraming) finish()
+      })
     },
     () => {
-      attempt(fail, () => {
-        if (over) return
-        if (text === undefined) splitter.end()
-        handleOnce(text ?? '')
-      })
+      if (!done) attempt(fail, finish)
     },
   )
 }
@@ -250,15 +233,11 @@ function attempt(fail: (error: unknown) => void, step: () => void): void {
     step()
   } catch (error) {
     if (error instanceof BrokenInvariant) throw error
-    fail(isBadRequest(error) ? { code: Code.InvalidArgument, message: error.message } : asFailure(error))
+    if (isBadRequest(error)) fail(failure(Code.InvalidArgument, error.message))
+    else fail(error instanceof JsonTooLongError ? failure(Code.ResourceExhausted, error.message) : error)
   }
 }
 
 function isBadRequest(error: unknown): error is Error {
   return error instanceof JsonError || error instanceof JsonStreamError || error instanceof SyntaxError
-}
-
-function asFailure(error: unknown): unknown {
-  if (error instanceof JsonTooLongError) return { code: Code.ResourceExhausted, message: error.message }
-  return error instanceof RejectedRequestError ? { code: error.code, message: error.message } : error
 }

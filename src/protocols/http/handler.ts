@@ -81,7 +81,7 @@ type Route = (request: IncomingMessage, response: ServerResponse) => unknown
 
 export function createHttpHandler(options: HttpHandlerOptions): RequestListener {
   const routes = createRoutes(options)
-  const respondsEarly = createAccessCheck(options)
+  const rules = accessRules(options)
   const routeOf = (path: string): Route | undefined => routes.find(path) ?? probeRoute(options.health, path)
   const servePlain = plainListener(options)
 
@@ -98,7 +98,7 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
     }
     decodeUnreserved(request)
     path = pathOf(request)
-    if (options.mount === 'client' && respondsEarly(request, response)) return
+    if (options.mount === 'client' && applyAccessRules(rules, request, response)) return
     if (options.mount === 'client' && options.gateway?.serve(path, request, response) === true) return
     const route = routeOf(path)
     if (route === undefined) {
@@ -145,7 +145,7 @@ function isReserved(path: string): boolean {
 export function createUpgradeHandler(
   options: HttpHandlerOptions,
 ): (request: IncomingMessage, socket: Duplex, head: Buffer) => boolean {
-  const respondsEarly = createAccessCheck(options)
+  const rules = accessRules(options)
   return (request, socket, head) => {
     const path = pathOf(request)
     const { gateway } = options
@@ -154,18 +154,11 @@ export function createUpgradeHandler(
     response.shouldKeepAlive = false
     response.assignSocket(socket as Socket)
     response.once('finish', () => socket.end())
-    if (respondsEarly(request, response)) return true
+    if (applyAccessRules(rules, request, response)) return true
     response.detachSocket(socket as Socket)
     gateway.upgrade(path, request, socket, head)
     return true
   }
-}
-
-function createAccessCheck(
-  options: HttpHandlerOptions,
-): (request: IncomingMessage, response: ServerResponse) => boolean {
-  const access = accessRules(options)
-  return (request, response) => applyAccessRules(access, request, response)
 }
 
 function accessRules(options: HttpHandlerOptions): AccessRules {
@@ -197,12 +190,7 @@ function createRoutes(options: HttpHandlerOptions): Router<Route> {
 function probeRoute(health: HealthPort, path: string): Route | undefined {
   const [, probe, only] = /^\/(livez|readyz)(?:\/([^/]+))?$/.exec(path) ?? []
   if (probe !== 'livez' && probe !== 'readyz') return undefined
-  return (request, response) => {
-    const served = serveProbe(health, probe, only, request, response)
-    if (served !== false) return served
-    sendNotFound(response)
-    return undefined
-  }
+  return (request, response) => serveProbe(health, probe, only, request, response)
 }
 
 /** The HTTP error boundary: an error in a route becomes a 500, and a broken invariant is rethrown to the process. */

@@ -8,26 +8,18 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorTable, RequestError } from '../../base/errors.ts'
-import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
-import { sendText } from './reply.ts'
+import { AlarmType, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
+import type { Probe } from '../api/probe.ts'
+import { sendNotFound, sendText } from './reply.ts'
 
-/** The member state that the checks inspect. The reads reject with the error that a client would get. */
-export interface HealthPort {
-  alarms(): readonly { readonly memberId: bigint; readonly alarm: number }[]
-  hasLeader(): boolean
-  isLearner(): boolean
-  /** True after a failed disk write. */
-  isReadOnly(): boolean
-  /** A read that needs a quorum. It has its own timeout. */
-  linearizableRead(): Promise<void>
-  serializableRead(): Promise<void>
+/** The member state that the checks inspect, and listeners for their results. */
+export interface HealthPort extends Probe {
   /** Called with the result of each `/health` request. */
   onHealth?(healthy: boolean): void
   /** Called with the result of each individual check. */
   onCheck?(probe: 'livez' | 'readyz', name: string, ok: boolean): void
 }
 
-const corruptAlarm = 2
 /** etcd has no such check. It is listed only when it fails, so that the output of a healthy member equals etcd's. */
 const writableCheck = 'disk_writable'
 
@@ -79,47 +71,34 @@ const checksByProbe: Readonly<Record<'livez' | 'readyz', ReadonlyMap<string, Hea
 }
 
 function isCorrupt(port: HealthPort): boolean {
-  return port.alarms().some(({ alarm }) => alarm === corruptAlarm)
+  return port.alarms().some(({ alarm }) => alarm === AlarmType.CORRUPT)
 }
 
 /**
  * Serves `GET /livez`, `/readyz` and single checks such as `/readyz/non_learner`. `?verbose` lists the checks, and
  * `?exclude=` skips one.
- * @returns false if there is no such check
  */
-export function serveProbe(
+export async function serveProbe(
   port: HealthPort,
   probe: 'livez' | 'readyz',
   only: string | undefined,
   request: IncomingMessage,
   response: ServerResponse,
-): Promise<void> | false {
-  const all = checksByProbe[probe]
-  const query = queryOf(request)
-  if (only === undefined) {
-    const excluded = new Set(query.getAll('exclude'))
-    if (!port.isReadOnly()) excluded.add(writableCheck)
-    const checks = [...all].filter(([name]) => !excluded.has(name))
-    return runChecks(port, probe, checks, query.has('verbose'), response)
-  }
-  const check = all.get(only)
-  return check === undefined ? false : runChecks(port, probe, [[only, check]], query.has('verbose'), response)
-}
-
-async function runChecks(
-  port: HealthPort,
-  probe: 'livez' | 'readyz',
-  checks: readonly (readonly [name: string, check: HealthCheck])[],
-  verbose: boolean,
-  response: ServerResponse,
 ): Promise<void> {
+  const query = queryOf(request)
+  const excluded = new Set(query.getAll('exclude'))
+  if (!port.isReadOnly()) excluded.add(writableCheck)
+  const checks = [...checksByProbe[probe]].filter(([name]) =>
+    only === undefined ? !excluded.has(name) : name === only,
+  )
+  if (only !== undefined && checks.length === 0) return sendNotFound(response)
   const results = await Promise.all(checks.map(async ([name, check]) => ({ name, failed: await check(port) })))
   for (const { name, failed } of results) port.onCheck?.(probe, name, failed === undefined)
   const lines = results.map(({ name, failed }) =>
     failed === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failed}\n`,
   )
   if (results.some(({ failed }) => failed !== undefined)) sendText(response, 503, `${lines.join('')}\n`)
-  else sendText(response, 200, `${verbose ? lines.join('') : ''}ok\n`)
+  else sendText(response, 200, `${query.has('verbose') ? lines.join('') : ''}ok\n`)
 }
 
 async function getReadError(read: () => Promise<void>): Promise<string | undefined> {
