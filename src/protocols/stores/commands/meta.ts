@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { completeUrl, thisMachine } from '../../../base/address.ts'
 import { parseAddressFlag, toAdvertiseUrl, toListenUrl } from './addresses.ts'
-import { isTrue, type StoreCommand, StoreUsageError } from './store-command.ts'
+import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
   id: {
@@ -40,7 +40,7 @@ export const meta: StoreCommand<typeof flags> = {
       throw new StoreUsageError(`invalid value ${JSON.stringify(values.port)} for -port: want a number up to 65535`)
     }
     const clients = { host: onLoopback ? 'localhost' : '', port: Number(values.port) }
-    const engine = isTrue(values.rocksdb) ? 'rocksdb' : 'memory'
+    const engine = values.rocksdb === 'true' ? 'rocksdb' : 'memory'
     return {
       name: values.id,
       'data-dir': resolve('data', engine, values.id),
@@ -50,7 +50,7 @@ export const meta: StoreCommand<typeof flags> = {
       'initial-advertise-peer-urls': own.url,
       'storage-engine': engine,
       'http-api': 'meta',
-      ...(isTrue(values.join)
+      ...(values.join === 'true'
         ? { join: peers.flatMap((peer) => (peer === own ? [] : [peer.url])).join() }
         : { 'initial-cluster': peers.map(({ url }, i) => `${i + 1}=${url}`).join() }),
     }

@@ -33,10 +33,6 @@ export interface StoreCommand<F extends StoreFlags = StoreFlags> {
 /** An invalid command line. */
 export class StoreUsageError extends Error {}
 
-export function isTrue(value: string): boolean {
-  return value === 'true'
-}
-
 /**
  * Parses flags as Go does: `-id x`, `-id=x` and `--id x` are equivalent, a boolean flag takes a value only after `=`,
  * and the first non-flag argument ends the flags.

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { addressFlags, parseAddressFlag, toAdvertiseUrl } from './addresses.ts'
 import { findCluster } from './find-cluster.ts'
-import { isTrue, type StoreCommand, StoreUsageError } from './store-command.ts'
+import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
   id: { word: 'NAME', fallback: '', doc: 'Name of this member. Defaults to its Raft address.' },
@@ -34,7 +34,7 @@ export const vault: StoreCommand<typeof flags> = {
       name,
       'data-dir': dataDir,
       ...(await addressFlags(name, { clients: http, peers: raft })),
-      'storage-engine': isTrue(values.inmem) ? 'memory' : 'rocksdb',
+      'storage-engine': values.inmem === 'true' ? 'memory' : 'rocksdb',
       'http-api': 'vault',
       ...(await findCluster({ name, peerUrl: toAdvertiseUrl(raft), dataDir, clientUrl })),
     }

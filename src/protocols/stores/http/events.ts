@@ -17,8 +17,7 @@ import {
 import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
 import type { Identity } from '../../../server/member/member-port.ts'
 import { recheckIdentity } from '../../api/authorization.ts'
-import type { BidiStream, RequestListener, Timer } from '../../api/service.ts'
-import { toFailure } from '../../api/service.ts'
+import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/service.ts'
 import { PlainContext } from '../../http/plain-context.ts'
 import type { TextQueue } from '../../http/text-queue.ts'
 import { HttpError, httpErrorJson, quoteValue } from './http-error.ts'
@@ -44,12 +43,12 @@ export interface WatchTarget {
  * @throws HttpError if the watch cannot be created
  */
 export async function sendEvents(context: RequestContext, watched: WatchTarget): Promise<void> {
-  const { request, response, options } = context
+  const { request, response } = context
   const last = request.headers['last-event-id']
   if (last !== undefined && !/^\d{1,15}$/.test(String(last))) {
     throw new HttpError(400, `Last-Event-ID must be a numeric event ID, not ${quoteValue(String(last))}`)
   }
-  const method = options.methods.find(definition, 'bidi')
+  const method = context.findMethod(definition, 'bidi')
   const { key, isPrefix } = watched
   const create = {
     key,
@@ -82,14 +81,8 @@ async function rejectFutureRevision(context: RequestContext, key: string, last: 
   throw new HttpError(410, reason)
 }
 
-interface Creation {
-  readonly key: string
-  readonly rangeEnd: string
-  readonly startRevision: number
-}
-
 interface EventStreamOptions extends WatchTarget {
-  readonly create: Creation
+  readonly create: { readonly key: string; readonly rangeEnd: string; readonly startRevision: number }
   readonly onEnd: () => void
   /** Called if the stream fails before the response has started, so the caller must send the error. */
   readonly onRejected: (problem: HttpError) => void

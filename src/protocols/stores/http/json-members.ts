@@ -1,21 +1,12 @@
-/**
- * A member of a JSON object. A string value is decoded, and any other value is kept as its source text, because a round
- * trip through `JSON.parse` would change large numbers.
- */
-
 import { errorMessage } from '../../../base/error-message.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 
-export interface JsonMember {
-  readonly name: string
-  readonly value: string
-}
-
 /**
- * Parses the members of a JSON object. If a name occurs twice, the last value wins.
+ * Parses a JSON object into its names and values. If a name occurs twice, the last value wins. A string value is
+ * decoded. Any other value is kept as its source text, because `JSON.parse` would change large numbers.
  * @throws `HttpError` if the text is not a JSON object
  */
-export function parseJsonMembers(text: string): readonly JsonMember[] {
+export function parseJsonMembers(text: string): Map<string, string> {
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
@@ -38,11 +29,11 @@ export function parseJsonMembers(text: string): readonly JsonMember[] {
     }
     members.set(name, value)
   }
-  return [...members].map(([name, value]) => ({ name, value }))
+  return members
 }
 
 /** `text` must be a valid JSON object. */
-function* scanMembers(text: string): Generator<JsonMember> {
+function* scanMembers(text: string): Generator<{ name: string; value: string }> {
   let at = text.indexOf('{') + 1
   for (;;) {
     const from = text.indexOf('"', at)

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer'
 import { Router } from '../../../base/router.ts'
 import { mayBeEmbedded } from '../../http/cross-origin.ts'
-import { decodeUtf8Body, readBody } from './body.ts'
+import { readBody, readTextBody } from './body.ts'
 import { formatEtag } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
 import { HttpError, quoteValue } from './http-error.ts'
@@ -14,9 +14,9 @@ import { writePairs } from './keys.ts'
 import { addMember, parsePeerUrl, removeMember } from './members.ts'
 import { readValue, watchKeys } from './reading.ts'
 
-const everyPath: Routes = { GET: read, PUT: write, POST: handleAddMember, DELETE: handleRemoveMember }
-
-export const meta: Dialect = new Router({ '*': everyPath })
+export const meta: Dialect = new Router<Routes>({
+  '*': { GET: read, PUT: write, POST: handleAddMember, DELETE: handleRemoveMember },
+})
 
 function nameOf({ path }: DialectRequest): string {
   return decodeKeyPath(path.slice(1))
@@ -42,10 +42,10 @@ async function read(input: DialectRequest): Promise<void> {
 }
 
 async function write(input: DialectRequest): Promise<void> {
-  const { context, prefix, maxRequestBytes } = input
+  const { context, prefix } = input
   const name = nameOf(input)
   if (name === '') throw new HttpError(400, 'the key is empty: PUT /KEY')
-  const value = await readBody(context.request, maxRequestBytes)
+  const value = await readBody(input)
   sendEmpty(context.response, 204, { etag: formatEtag(await writePairs(context, [{ key: prefix + name, value }])) })
 }
 
@@ -57,8 +57,7 @@ async function handleAddMember(input: DialectRequest): Promise<void> {
       `POST /ID adds a member, but ${quoteValue(keyText(id))} is not a number; use PUT to write a key`,
     )
   }
-  const url = decodeUtf8Body(await readBody(input.context.request, input.maxRequestBytes), 'the body')
-  await addMember(input.context, id, parsePeerUrl(url, 'the body'))
+  await addMember(input.context, id, parsePeerUrl(await readTextBody(input), 'the body'))
   sendEmpty(input.context.response, 204)
 }
 

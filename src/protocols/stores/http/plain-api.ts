@@ -9,13 +9,7 @@ import type { Dialect, DialectOptions, Route } from './dialect.ts'
 import { HttpError, quoteValue, sendHttpError } from './http-error.ts'
 import { LoginCache } from './login-cache.ts'
 import { meta } from './meta.ts'
-import {
-  MethodTable,
-  RequestContext,
-  type RequestContextOptions,
-  RpcError,
-  type ServicePorts,
-} from './request-context.ts'
+import { RequestContext, type RequestContextOptions, RpcError, type ServicePorts } from './request-context.ts'
 import { vault } from './vault.ts'
 import { rejectIgnoredOptions } from './write-options.ts'
 
@@ -32,9 +26,10 @@ export function createPlainApi(options: PlainApiOptions): PlainApi {
   const enabled = Object.entries(dialects).flatMap(([name, dialect]): Dialect[] =>
     options.dialects.some((wanted) => wanted === name) ? [dialect] : [],
   )
+  const methods = options.services.flatMap((service) => service.methods)
   const contextOptions: RequestContextOptions = {
     ...options,
-    methods: new MethodTable(options.services),
+    methods: new Map(methods.map((method) => [method.definition.path, method])),
     logins: new LoginCache(options.member),
   }
   const routesOf = (path: string) => enabled.map((dialect) => dialect.find(path)).find((routes) => routes !== undefined)

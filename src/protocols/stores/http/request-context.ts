@@ -32,34 +32,15 @@ export interface ServicePorts {
   readonly log: Log
 }
 
-/** The services' methods, keyed by path. */
-export class MethodTable {
-  readonly #methods: ReadonlyMap<string, HostedMethod>
-
-  constructor(services: readonly HostedService[]) {
-    const methods = services.flatMap((service) => service.methods)
-    this.#methods = new Map(methods.map((method) => [method.definition.path, method]))
-  }
-
-  find<K extends HostedMethod['kind']>({ path }: MethodDefinition, kind: K): Extract<HostedMethod, { kind: K }> {
-    const method = this.#methods.get(path)
-    if (method?.kind !== kind) throw new HttpError(501, `this member does not serve ${path}`)
-    return method as Extract<HostedMethod, { kind: K }>
-  }
-}
-
 class PlainCall extends PlainContext implements UnaryCall<unknown> {
   readonly backlog: ResponseBacklog | undefined
-  readonly #settle: { readonly reply: (response: unknown) => void; readonly fail: (error: unknown) => void }
+  readonly reply: (response: unknown) => void
+  readonly fail: (error: unknown) => void
 
-  constructor(
-    request: IncomingMessage,
-    response: ServerResponse,
-    token: string | undefined,
-    settle: { readonly reply: (response: unknown) => void; readonly fail: (error: unknown) => void },
-  ) {
+  constructor({ request, response }: RequestContext, token: string | undefined, on: Pick<PlainCall, 'reply' | 'fail'>) {
     super(request, response, token)
-    this.#settle = settle
+    this.reply = on.reply
+    this.fail = on.fail
     this.backlog = findBacklog(request.socket)
   }
 
@@ -70,18 +51,11 @@ class PlainCall extends PlainContext implements UnaryCall<unknown> {
   whenDrained(next: () => void): void {
     this.backlog?.whenDrained(next)
   }
-
-  reply(response: unknown): void {
-    this.#settle.reply(response)
-  }
-
-  fail(error: unknown): void {
-    this.#settle.fail(error)
-  }
 }
 
 export interface RequestContextOptions extends ServicePorts {
-  readonly methods: MethodTable
+  /** The methods of all services, keyed by path. */
+  readonly methods: ReadonlyMap<string, HostedMethod>
   readonly logins: LoginCache
 }
 
@@ -94,6 +68,12 @@ export class RequestContext {
     this.request = request
     this.response = response
     this.options = options
+  }
+
+  findMethod<K extends HostedMethod['kind']>({ path }: MethodDefinition, kind: K): Extract<HostedMethod, { kind: K }> {
+    const method = this.options.methods.get(path)
+    if (method?.kind !== kind) throw new HttpError(501, `this member does not serve ${path}`)
+    return method as Extract<HostedMethod, { kind: K }>
   }
 
   /** @throws HttpError if the service rejects the request */
@@ -178,8 +158,8 @@ export class RequestContext {
     init: RequestInitOf<M>,
     token: string | undefined,
   ): Promise<ResponseInitOf<M>> {
-    const { methods, observer, timers, log } = this.options
-    const method = methods.find(definition, 'unary')
+    const { observer, timers, log } = this.options
+    const method = this.findMethod(definition, 'unary')
     const { path, request, response } = definition
     const startMs = timers.nowMs()
     const message = request.create(init)
@@ -187,7 +167,7 @@ export class RequestContext {
     observer.onMessage(path, 'received', request.size(message))
     return new Promise((resolve, reject) => {
       const end = (code: Code): void => observer.onHandled(path, code, (timers.nowMs() - startMs) / 1000, call.span)
-      const call: PlainCall = new PlainCall(this.request, this.response, token, {
+      const call: PlainCall = new PlainCall(this, token, {
         reply(result) {
           const bytes = response.size(result)
           observer.onMessage(path, 'sent', bytes)

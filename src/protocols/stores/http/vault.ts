@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { Router } from '../../../base/router.ts'
 import { sendJson } from '../../http/reply.ts'
-import { decodeUtf8Body, readBody } from './body.ts'
+import { readTextBody } from './body.ts'
 import { formatEtag, rejectConditions } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
 import { HttpError, quoteValue } from './http-error.ts'
@@ -32,10 +32,9 @@ function nameOf({ path }: DialectRequest): string {
 }
 
 async function write(input: DialectRequest): Promise<void> {
-  const { context, prefix, maxRequestBytes, maxTxnOps } = input
-  const text = decodeUtf8Body(await readBody(context.request, maxRequestBytes), 'the body')
-  const pairs = parseJsonMembers(text).map(
-    ({ name, value }): Pair => ({ key: prefix + Buffer.from(name).toString('latin1'), value: Buffer.from(value) }),
+  const { context, prefix, maxTxnOps } = input
+  const pairs = [...parseJsonMembers(await readTextBody(input))].map(
+    ([name, value]): Pair => ({ key: prefix + Buffer.from(name).toString('latin1'), value: Buffer.from(value) }),
   )
   if (pairs.length > maxTxnOps) {
     throw new HttpError(
@@ -87,15 +86,14 @@ async function watchAll(input: DialectRequest): Promise<void> {
   await watchKeys(input, '')
 }
 
-async function join({ context, maxRequestBytes }: DialectRequest): Promise<void> {
-  const text = decodeUtf8Body(await readBody(context.request, maxRequestBytes), 'the body')
-  const fields = new Map(parseJsonMembers(text).map(({ name, value }) => [name, value]))
+async function join(input: DialectRequest): Promise<void> {
+  const fields = parseJsonMembers(await readTextBody(input))
   const [id, addr] = [fields.get('id'), fields.get('addr')]
   if (!id || !addr)
     throw new HttpError(
       400,
       'a join request must have the form {"id": NAME, "addr": "HOST:PORT"}, where addr is the Raft address',
     )
-  await addMember(context, id, parsePeerUrl(addr, 'addr'))
-  sendEmpty(context.response, 200)
+  await addMember(input.context, id, parsePeerUrl(addr, 'addr'))
+  sendEmpty(input.context.response, 200)
 }
