@@ -6,7 +6,7 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../base/replica-status.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
-import { AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
+import { type AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { MemberInfo } from '../../server/member/member-port.ts'
@@ -22,6 +22,7 @@ import { MetricsText } from '../../tools/doctor/metrics-text.ts'
 import { describeClients } from '../../tools/doctor/replica.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
 import type { ClusterMember, ClusterRegion, ClusterReplica, ClusterUpdate, MemberEvent, Sample } from './messages.ts'
+import { describeAlarm } from './observation.ts'
 import { addReplicationLag, samplesKept } from './sample-ring.ts'
 
 interface PolledMember extends MemberView {
@@ -105,10 +106,7 @@ export class ClusterFeed {
       }),
       regions: regions?.map(toClusterRegion) ?? [],
       replica: replica && toClusterReplica(replica),
-      alarms: alarms.map(({ memberId, alarm }) => ({
-        memberId: hexId(memberId),
-        alarm: alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT',
-      })),
+      alarms: alarms.map(describeAlarm),
       findings: collectFindings(view, seen, replica, clock.wallMs()),
     }
   }

@@ -1,6 +1,6 @@
 /**
  * The console's API: the routes and JSON messages shared by the server and the page. This file has no imports, so a
- * browser can load it.
+ * browser can load it. A route's comment has the form "METHOD request: response".
  *
  * Routes are relative to the page at `/ui/`. Every POST carries `Session.pageToken` in `pageTokenHeader`. Errors are an
  * `ApiError` with an HTTP status. On code 16 (status 401), the page must reload the session and log in if necessary. A
@@ -12,7 +12,7 @@ export const pageTokenHeader = 'x-keelson-console'
 export const routes = {
   /** GET: `Session`. */
   session: 'api/session',
-  /** POST `Login`: `Session`, with a new page token. */
+  /** POST `{ name, password }`: `Session`, with a new page token. */
   login: 'api/login',
   /** POST: `Session`, with a new page token. */
   logout: 'api/logout',
@@ -20,7 +20,7 @@ export const routes = {
   cluster: 'api/cluster',
   /** POST: `Timeline`. */
   timeline: 'api/timeline',
-  /** POST `MemberChoice`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
+  /** POST `{ memberId }`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
   /** POST: `ReplicaHashes`. Compares the data with that of the cluster that this cluster follows or feeds. */
@@ -29,6 +29,7 @@ export const routes = {
   snapshot: 'api/snapshot',
   /** POST: the JSON gateway, called as the session's user. Examples: `api/v3/kv/range`, `api/v3/watch`. */
   gateway: 'api/v3/',
+  // The requests of the following routes are defined in proto/keelson/explorer.proto.
   /** POST `TreeRequest`: `TreeResponse`. */
   tree: 'api/v3/explorer/tree',
   /** POST `SearchRequest`: a stream of `SearchResponse`. */
@@ -72,16 +73,7 @@ export interface Session {
   readonly maxTxnOps: number
 }
 
-export interface Login {
-  readonly name: string
-  readonly password: string
-}
-
 // --- cluster ---
-
-export interface MemberChoice {
-  readonly memberId: string
-}
 
 export const sampleMs = 5_000
 
@@ -252,16 +244,6 @@ interface ResponseWithHeader {
   readonly header: { readonly revision: Int64 }
 }
 
-export interface TreeRequest {
-  readonly prefix?: Base64
-  /** The `next` value of the previous page. */
-  readonly from?: Base64
-  readonly limit?: number
-  readonly revision?: Int64
-  /** Include deleted keys that have not been compacted. */
-  readonly deleted?: boolean
-}
-
 export interface TreeEntry {
   /** The full key or, for a folder, its full prefix ending in `/`. */
   readonly key: Base64
@@ -278,17 +260,6 @@ export interface TreeEntry {
 export interface TreeResponse extends ResponseWithHeader {
   readonly entries?: readonly TreeEntry[]
   readonly next?: Base64
-}
-
-export interface SearchRequest {
-  readonly pattern: string
-  readonly regex?: boolean
-  readonly ignore_case?: boolean
-  readonly target?: 'BOTH' | 'KEYS' | 'VALUES'
-  readonly prefix?: Base64
-  readonly limit?: number
-  /** Also search the names of deleted keys that have not been compacted. */
-  readonly deleted?: boolean
 }
 
 export interface SearchMatch {
@@ -311,16 +282,6 @@ export interface SearchResponse extends ResponseWithHeader {
   readonly more?: boolean
 }
 
-export interface WeighRequest {
-  readonly prefix?: Base64
-  /** The number of levels below the prefix. Defaults to 1. */
-  readonly depth?: number
-  readonly limit?: number
-  readonly order?: 'BYTES' | 'KEYS' | 'WRITES' | 'HISTORY'
-  /** Count only writes that are at most this many seconds old. By default, all uncompacted writes count. */
-  readonly seconds?: number
-}
-
 export interface Weight {
   /** If equal to the request's prefix, this row covers the keys directly under it. */
   readonly prefix?: Base64
@@ -338,13 +299,6 @@ export interface WeighResponse extends ResponseWithHeader {
   /** Writes are counted after this revision. After a compaction or restart it may be later than requested. */
   readonly since_revision?: Int64
   readonly since_ms?: Int64
-}
-
-export interface HistoryRequest {
-  readonly key: Base64
-  /** Return only revisions below this one. Pass the last `mod_revision` of the previous page. */
-  readonly before?: Int64
-  readonly limit?: number
 }
 
 export interface KeyRevision {
@@ -365,15 +319,6 @@ export interface HistoryResponse extends ResponseWithHeader {
   readonly compact_revision?: Int64
 }
 
-export interface ChangesRequest {
-  readonly prefix?: Base64
-  /** List only changes that are at most this many seconds old. By default, all uncompacted changes are listed. */
-  readonly seconds?: number
-  /** Return only revisions below this one. Pass the last `revision` of the previous page. */
-  readonly before?: Int64
-  readonly limit?: number
-}
-
 export interface ChangedRevision {
   readonly revision: Int64
   /** The approximate time in Unix milliseconds. Absent if the revision predates this member's start. */
@@ -389,10 +334,6 @@ export interface ChangesResponse extends ResponseWithHeader {
   readonly more?: boolean
   /** Set if a compaction has removed part of the requested period. */
   readonly compact_revision?: Int64
-}
-
-export interface LocksRequest {
-  readonly prefix?: Base64
 }
 
 export interface LockClaim {
@@ -440,8 +381,6 @@ export interface Move {
   /** True if both are prefixes. */
   readonly prefix?: boolean
 }
-
-export type EditRequest = Edit & { readonly digest?: string }
 
 export interface KeyChange {
   readonly key: Base64

@@ -7,6 +7,7 @@ import type { PeerStats } from '../../consensus/peer/peer-stats.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Host } from '../../server/member/host.ts'
 import type { Member } from '../../server/member/member.ts'
+import type { Alarm } from '../../server/member/member-port.ts'
 import type { Replication } from './messages.ts'
 
 type PeerCounters = Pick<
@@ -39,12 +40,13 @@ export function observeMember(member: Member, peers: Host['peers']): Observation
         .members()
         .map(({ id, name, isLearner, peerUrls }) => [hexId(id), { name, isLearner, peerUrls: peerUrls.join(', ') }]),
     ),
-    alarms: maintenance.alarms().map(({ memberId, alarm }) => ({
-      memberId: hexId(memberId),
-      alarm: alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT',
-    })),
+    alarms: maintenance.alarms().map(describeAlarm),
     peers: new Map([...(peers?.transport.peers() ?? [])].map((stats) => [hexId(stats.id), { ...stats }])),
   }
+}
+
+export function describeAlarm({ memberId, alarm }: Alarm): Observation['alarms'][number] {
+  return { memberId: hexId(memberId), alarm: alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT' }
 }
 
 /** Returns a leader's view of each follower, keyed by hexadecimal ID. It is empty on other members. */
