@@ -5,13 +5,13 @@ import { isTransient } from './errors.ts'
 import { retryDelayMs } from './retry.ts'
 
 /** The child scopes of each parent signal. They share one abort listener, because Node.js warns about more than ten. */
-const followers = new WeakMap<AbortSignal, Set<Scope>>()
+const childScopes = new WeakMap<AbortSignal, Set<Scope>>()
 
-function getFollowers(parent: AbortSignal): Set<Scope> {
-  const known = followers.get(parent)
+function getChildScopes(parent: AbortSignal): Set<Scope> {
+  const known = childScopes.get(parent)
   if (known !== undefined) return known
   const scopes = new Set<Scope>()
-  followers.set(parent, scopes)
+  childScopes.set(parent, scopes)
   parent.addEventListener('abort', () => {
     for (const scope of scopes) scope.abort(parent.reason)
   })
@@ -28,7 +28,7 @@ export class Scope extends AbortController implements Disposable {
     for (const parent of parents) {
       if (parent?.aborted) this.abort(parent.reason)
       if (parent === undefined || this.signal.aborted) continue
-      const scopes = getFollowers(parent).add(this)
+      const scopes = getChildScopes(parent).add(this)
       this.signal.addEventListener('abort', () => scopes.delete(this))
     }
   }

@@ -26,7 +26,7 @@ export class Cluster {
   async list(options: { readonly serializable?: boolean | undefined } & CallOptions = {}): Promise<Members> {
     checkOptions('cluster.list', options, { serializable: must.boolean, ...callRules })
     const request = { linearizable: options.serializable !== true }
-    return membersOf(await this.#transport.call(ClusterService.methods.memberList, request, options))
+    return toMembers(await this.#transport.call(ClusterService.methods.memberList, request, options))
   }
 
   async add(
@@ -37,12 +37,12 @@ export class Cluster {
     checkArgument('peerUrls', peerUrls, must.strings)
     const request = { peerUrls, isLearner: options.learner }
     const response = await this.#transport.call(ClusterService.methods.memberAdd, request, options)
-    return { ...membersOf(response), member: response.member }
+    return { ...toMembers(response), member: response.member }
   }
 
   async remove(id: bigint, options: CallOptions = {}): Promise<Members> {
     checkOptions('cluster.remove', options, callRules)
-    return membersOf(
+    return toMembers(
       await this.#transport.call(ClusterService.methods.memberRemove, { id: wireId('member', id) }, options),
     )
   }
@@ -50,7 +50,7 @@ export class Cluster {
   async update(id: bigint, peerUrls: readonly string[], options: CallOptions = {}): Promise<Members> {
     checkOptions('cluster.update', options, callRules)
     checkArgument('peerUrls', peerUrls, must.strings)
-    return membersOf(
+    return toMembers(
       await this.#transport.call(ClusterService.methods.memberUpdate, { id: wireId('member', id), peerUrls }, options),
     )
   }
@@ -61,7 +61,7 @@ export class Cluster {
    */
   async promote(id: bigint, options: CallOptions = {}): Promise<Members> {
     checkOptions('cluster.promote', options, callRules)
-    return membersOf(
+    return toMembers(
       await this.#transport.call(ClusterService.methods.memberPromote, { id: wireId('member', id) }, options),
     )
   }
@@ -79,6 +79,6 @@ export class Cluster {
   }
 }
 
-function membersOf({ header, members }: { header: Header | undefined; members: readonly Member[] }): Members {
+function toMembers({ header, members }: { header: Header | undefined; members: readonly Member[] }): Members {
   return { header: headerOrDefault(header), members }
 }

@@ -7,19 +7,19 @@ import * as grpc from '@grpc/grpc-js'
 /** A failed connection reports its error immediately. One that is still connecting has no error to report. */
 const probeTimeoutMs = 100
 
-const knownErrors: readonly { readonly sign: RegExp; readonly reason: string }[] = [
-  { sign: /ECONNREFUSED/, reason: 'connection refused' },
-  { sign: /ENOENT/, reason: 'there is no such socket' },
-  { sign: /Name resolution failed|ENOTFOUND|EAI_AGAIN/, reason: 'its host name cannot be resolved' },
-  { sign: /certificate has expired/, reason: 'its certificate has expired or is not yet valid' },
-  { sign: /certificate required|handshake failure/, reason: 'the server requires a client certificate' },
-  { sign: /alert (?:unknown ca|bad certificate)/, reason: 'the server does not trust the client certificate' },
+const knownErrors: readonly { readonly pattern: RegExp; readonly reason: string }[] = [
+  { pattern: /ECONNREFUSED/, reason: 'connection refused' },
+  { pattern: /ENOENT/, reason: 'there is no such socket' },
+  { pattern: /Name resolution failed|ENOTFOUND|EAI_AGAIN/, reason: 'its host name cannot be resolved' },
+  { pattern: /certificate has expired/, reason: 'its certificate has expired or is not yet valid' },
+  { pattern: /certificate required|handshake failure/, reason: 'the server requires a client certificate' },
+  { pattern: /alert (?:unknown ca|bad certificate)/, reason: 'the server does not trust the client certificate' },
   {
-    sign: /signed by unknown authority(?! \(possibly)/,
+    pattern: /signed by unknown authority(?! \(possibly)/,
     reason: 'its certificate is signed by an untrusted CA',
   },
   {
-    sign: /before secure TLS connection|wrong version number/,
+    pattern: /before secure TLS connection|wrong version number/,
     reason: 'the server closed the connection during the TLS handshake: try http://',
   },
 ]
@@ -43,7 +43,7 @@ export async function diagnoseConnection(client: grpc.Client, secure: boolean): 
 }
 
 function explainConnectError(details: string, secure: boolean): string | undefined {
-  const known = knownErrors.find(({ sign }) => sign.test(details))?.reason
+  const known = knownErrors.find(({ pattern }) => pattern.test(details))?.reason
   if (known !== undefined) return known
   const rejected = /x509: (.*?)\.? (?:\(\d{4}-|Resolution note|$)/s.exec(`${details} `)?.[1]
   if (rejected !== undefined) return `its certificate is rejected: ${rejected}`

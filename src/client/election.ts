@@ -66,12 +66,12 @@ export class Election {
    */
   async *observe(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncGenerator<Leader> {
     const { signal } = checkOptions('observe', options, { signal: must.signal })
-    const over = () => signal?.aborted === true
-    while (!over()) {
+    const isAborted = () => signal?.aborted === true
+    while (!isAborted()) {
       try {
-        yield* this.#observeOne(signal)
+        yield* this.#observeOneLeader(signal)
       } catch (error) {
-        if (over()) return
+        if (isAborted()) return
         // If the watch's revision was compacted, read the leader again.
         if (!(error instanceof WatchCanceled) || error.compactRevision === 0) throw error
       }
@@ -79,19 +79,19 @@ export class Election {
   }
 
   /** Follows one leader until its key is deleted. */
-  async *#observeOne(signal: AbortSignal | undefined): AsyncGenerator<Leader> {
+  async *#observeOneLeader(signal: AbortSignal | undefined): AsyncGenerator<Leader> {
     const prefix = queuePrefix(this.#name)
     const { header, kvs } = await this.#client.kv.get(prefix, { ...oldestKeyOnly, signal })
-    const after = header.revision + 1
+    const nextRevision = header.revision + 1
     const leader =
-      kvs[0] === undefined ? await this.#waitForFirstCandidate(prefix, after, signal) : { header, kv: kvs[0] }
+      kvs[0] === undefined ? await this.#waitForFirstCandidate(prefix, nextRevision, signal) : { header, kv: kvs[0] }
     if (leader === undefined) return
     yield leader
-    const startRevision = kvs[0] === undefined ? leader.kv.modRevision + 1 : after
-    for await (const { header: seen, events } of this.#client.watch(leader.kv.key, { startRevision, signal })) {
+    const startRevision = kvs[0] === undefined ? leader.kv.modRevision + 1 : nextRevision
+    for await (const { header: watchHeader, events } of this.#client.watch(leader.kv.key, { startRevision, signal })) {
       for (const { kind, kv } of events) {
         if (kind === 'delete') return
-        yield { header: seen, kv }
+        yield { header: watchHeader, kv }
       }
     }
   }
@@ -132,7 +132,7 @@ export class Leadership implements AsyncDisposable {
 
   /** A comparison to include in every transaction that only the leader may perform. */
   isHeld() {
-    return this.#entry.isMine()
+    return this.#entry.stillExists()
   }
 
   /**

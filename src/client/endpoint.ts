@@ -47,7 +47,7 @@ export interface Endpoint {
   /** The name that gRPC dials. */
   readonly target: string
   /** The same address for `node:net`. */
-  readonly place: HostPort | { readonly path: string }
+  readonly socketAddress: HostPort | { readonly path: string }
   readonly secure: boolean
 }
 
@@ -68,23 +68,23 @@ export function parseEndpoint(endpoint: string, tls: TlsOptions | undefined): En
   }
   const { scheme, host, port, path } = address
   const secure = scheme === undefined ? tls !== undefined : isSecureScheme(scheme)
-  if (path !== '') return { target: `unix:${path}`, place: { path }, secure }
-  const place = { host: host || thisMachine, port }
-  return { target: formatHostPort(place), place, secure }
+  if (path !== '') return { target: `unix:${path}`, socketAddress: { path }, secure }
+  const socketAddress = { host: host || thisMachine, port }
+  return { target: formatHostPort(socketAddress), socketAddress, secure }
 }
 
 /** @throws TypeError naming the field of `tls` that is invalid */
-export function credentialsFor({ secure, place }: Endpoint, tls: TlsOptions = {}): grpc.ChannelCredentials {
+export function credentialsFor({ secure, socketAddress }: Endpoint, tls: TlsOptions = {}): grpc.ChannelCredentials {
   if (!secure) return grpc.credentials.createInsecure()
-  const host = 'host' in place ? place.host : thisMachine
-  const part = (name: 'ca' | 'key' | 'cert', kind: PemKind): Buffer | undefined => {
+  const host = 'host' in socketAddress ? socketAddress.host : thisMachine
+  const readPem = (name: 'ca' | 'key' | 'cert', kind: PemKind): Buffer | undefined => {
     const file = tls[name]
     if (file === undefined) return undefined
     const problem = pemProblem(file, kind)
     if (problem !== undefined) throw new TypeError(`tls.${name} ${problem}`)
     return normalizePem(file)
   }
-  const [ca, key, cert] = [part('ca', 'certificate'), part('key', 'private key'), part('cert', 'certificate')]
+  const [ca, key, cert] = [readPem('ca', 'certificate'), readPem('key', 'private key'), readPem('cert', 'certificate')]
   if ((key === undefined) !== (cert === undefined))
     throw new TypeError('tls.cert and tls.key must both be given, or neither')
   const { insecureSkipVerify } = tls

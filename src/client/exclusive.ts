@@ -109,7 +109,7 @@ async function runOnce<T>(
 
   using running = new Scope(signal, held.signal)
   running.signal.throwIfAborted()
-  const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.isMine() }
+  const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.stillExists() }
   const [result] = await Promise.allSettled([(async () => work(ownership))()])
   return { result, loss: held.signal.reason }
 }

@@ -79,27 +79,27 @@ export class KeepAlive implements AsyncDisposable {
     const { closed } = this.#transport
     using scope = new Scope(this.#closed.signal, this.#lost.signal, closed)
     const { signal } = scope
-    let renewed = false
+    let tokenRefreshed = false
     for (let attempt = 1; !signal.aborted; attempt++) {
       try {
         const responses = renewals(this.#transport, this.#id, signal, this.#options.requireLeader)
         for await (const { renewal, roundTripMs } of responses) {
           if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
           attempt = 0
-          renewed = false
-          const lastsMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
+          tokenRefreshed = false
+          const ttlMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
           // Count the TTL from when the request was sent, because the server may have restarted it that early. Counting
           // from the response would let a lock's holder continue after the next holder has started. The exception is
           // the first renewal if no `ttlSeconds` was given: no watchdog runs yet, and it counts from the response.
           const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
-          this.#resetWatchdog(lastsMs, elapsedMs)
+          this.#resetWatchdog(ttlMs, elapsedMs)
           this.#options.onRenewed?.(renewal)
-          await pause(Math.max(0, lastsMs / 3 - elapsedMs), undefined, { signal })
+          await pause(Math.max(0, ttlMs / 3 - elapsedMs), undefined, { signal })
         }
       } catch (error) {
         if (signal.aborted) break
         if (!isTransient(error)) {
-          if (!renewed && this.#transport.forgetToken(error)) renewed = true
+          if (!tokenRefreshed && this.#transport.forgetToken(error)) tokenRefreshed = true
           else this.#lost.abort(error)
           continue
         }
@@ -136,7 +136,7 @@ async function renewOnStream(transport: Transport, id: bigint, options: CallOpti
   const { stream } = await transport.duplexStream(LeaseService.methods.leaseKeepAlive, { timeoutMs: 5000, ...options })
   try {
     stream.write({ id })
-    for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) return renewalOf(response)
+    for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) return toRenewal(response)
     throw new RequestError('Canceled')
   } catch (error) {
     throw callError(error)
@@ -160,7 +160,7 @@ async function* renewals(
     stream.write({ id })
     if (signal.aborted) cancel()
     for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) {
-      yield { renewal: renewalOf(response), roundTripMs: realClock.monotonicMs() - sentMs }
+      yield { renewal: toRenewal(response), roundTripMs: realClock.monotonicMs() - sentMs }
       sentMs = realClock.monotonicMs()
       stream.write({ id })
     }
@@ -173,6 +173,6 @@ async function* renewals(
   }
 }
 
-function renewalOf({ header, id, ttl }: LeaseKeepAliveResponse): Renewal {
+function toRenewal({ header, id, ttl }: LeaseKeepAliveResponse): Renewal {
   return { header: headerOrDefault(header), id, ttlSeconds: ttl }
 }

@@ -117,7 +117,7 @@ export function wireRange(key: Bytes, options: RangeOptions): { key: string; ran
   return { key: from, rangeEnd: options.prefix === true ? prefixEnd(from) : openEnd }
 }
 
-export function keyValueOf(kv: WireKeyValue): KeyValue {
+export function toKeyValue(kv: WireKeyValue): KeyValue {
   return {
     key: keyBytes(kv.key),
     value: kv.value,

@@ -15,9 +15,9 @@ import { type Header, headerOrDefault } from './header.ts'
 import {
   type Bytes,
   type KeyValue,
-  keyValueOf,
   type RangeOptions,
   rangeRules,
+  toKeyValue,
   wireKey,
   wireLease,
   wireNumbers,
@@ -147,13 +147,13 @@ export function deleteRequest(key: Bytes, options: DeleteOptions): DeleteRangeRe
 }
 
 export function putResult({ header, prevKv }: PutResponse): PutResult {
-  return { header: headerOrDefault(header), prevKv: prevKv === undefined ? undefined : keyValueOf(prevKv) }
+  return { header: headerOrDefault(header), prevKv: prevKv === undefined ? undefined : toKeyValue(prevKv) }
 }
 
 export function getResult({ header, kvs, more, count }: RangeResponse): GetResult {
-  return { header: headerOrDefault(header), kvs: kvs.map(keyValueOf), more, count }
+  return { header: headerOrDefault(header), kvs: kvs.map(toKeyValue), more, count }
 }
 
 export function deleteResult({ header, deleted, prevKvs }: DeleteRangeResponse): DeleteResult {
-  return { header: headerOrDefault(header), deleted, prevKvs: prevKvs.map(keyValueOf) }
+  return { header: headerOrDefault(header), deleted, prevKvs: prevKvs.map(toKeyValue) }
 }

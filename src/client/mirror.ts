@@ -50,19 +50,20 @@ const txnBytesMax = 512 * 1024
 export async function mirror(source: Namespace, destination: Namespace, options: MirrorOptions = {}): Promise<void> {
   const { prefix = '', destinationPrefix = prefix, signal } = checkOptions('mirror', options, mirrorRules)
   const writer = new TxnBatcher(destination, options)
-  const moved = (key: Buffer): Buffer => {
+  const toDestinationKey = (key: Buffer): Buffer => {
     return Buffer.concat([Buffer.from(destinationPrefix), key.subarray(Buffer.byteLength(prefix))])
   }
   const firstRevision = options.revision ?? 0
-  const copied = firstRevision > 1 ? firstRevision - 1 : await copyAll(source, prefix, moved, writer, options)
+  const copiedRevision =
+    firstRevision > 1 ? firstRevision - 1 : await copyAll(source, prefix, toDestinationKey, writer, options)
   options.onCopied?.()
-  const watch = source.watch(prefix, { prefix: true, startRevision: copied + 1, fragment: true, signal })
+  const watch = source.watch(prefix, { prefix: true, startRevision: copiedRevision + 1, fragment: true, signal })
   for await (const { events } of watch) {
     let revision = 0
     for (const { kind, kv } of events) {
       if (kv.modRevision !== revision) await writer.flush()
       revision = kv.modRevision
-      const key = moved(kv.key)
+      const key = toDestinationKey(kv.key)
       await writer.add(kind === 'put' ? op.put(key, kv.value) : op.delete(key), kv.value.length)
     }
     await writer.flush()
@@ -76,7 +77,7 @@ export async function mirror(source: Namespace, destination: Namespace, options:
 async function copyAll(
   source: Namespace,
   prefix: string,
-  moved: (key: Buffer) => Buffer,
+  toDestinationKey: (key: Buffer) => Buffer,
   writer: TxnBatcher,
   { onTotal, signal }: MirrorOptions,
 ): Promise<number> {
@@ -86,7 +87,7 @@ async function copyAll(
       revision = page.header.revision
       onTotal?.(page.count)
     }
-    for (const kv of page.kvs) await writer.add(op.put(moved(kv.key), kv.value), kv.value.length)
+    for (const kv of page.kvs) await writer.add(op.put(toDestinationKey(kv.key), kv.value), kv.value.length)
   }
   await writer.flush()
   return revision

@@ -65,7 +65,7 @@ export class Lock implements AsyncDisposable {
    * meantime, which the client cannot detect reliably by itself.
    */
   isHeld() {
-    return this.#entry.isMine()
+    return this.#entry.stillExists()
   }
 
   async unlock(): Promise<void> {

@@ -42,20 +42,20 @@ export class Snapshot implements AsyncIterable<Buffer> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer> {
     const responses = this.#transport.readStream(MaintenanceService.methods.snapshot, {}, this.#options)
     const hash = createHash('sha256')
-    let held: Buffer = Buffer.alloc(0)
+    let tail: Buffer = Buffer.alloc(0)
     for await (const { blob, version, remainingBytes } of responses) {
       this.#bytes ??= blob.length + remainingBytes
       if (version !== '') this.#version = version
-      const bytes = held.length === 0 ? blob : Buffer.concat([held, blob])
-      const passed = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
-      held = bytes.subarray(passed.length)
-      hash.update(passed)
-      if (passed.length > 0) yield passed
+      const bytes = tail.length === 0 ? blob : Buffer.concat([tail, blob])
+      const content = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
+      tail = bytes.subarray(content.length)
+      hash.update(content)
+      if (content.length > 0) yield content
     }
     const digest = hash.digest()
-    if (!digest.equals(held)) {
-      const words = `expected sha256 ${held.toString('hex')}, got ${digest.toString('hex')}`
-      throw new SnapshotDamaged(`the snapshot was damaged in transit: ${words}`)
+    if (!digest.equals(tail)) {
+      const details = `expected sha256 ${tail.toString('hex')}, got ${digest.toString('hex')}`
+      throw new SnapshotDamaged(`the snapshot was damaged in transit: ${details}`)
     }
     this.#digest = digest
   }

@@ -125,7 +125,7 @@ export class Transport {
   constructor(options: ClientOptions) {
     checkClientOptions(options)
     this.#options = options
-    this.#order = endpointList(options.endpoints)
+    this.#order = parseEndpointList(options.endpoints)
     for (const endpoint of this.#order) parseEndpoint(endpoint, options.tls)
   }
 
@@ -140,7 +140,7 @@ export class Transport {
 
   /** Replaces the endpoints. Connections to removed endpoints close once their calls have finished. */
   setEndpoints(endpoints: readonly string[] | string): void {
-    this.#order = endpointList(endpoints)
+    this.#order = parseEndpointList(endpoints)
     if (this.#current !== undefined && !this.#order.includes(this.#current.endpoint)) this.#current = undefined
     for (const [endpoint, link] of this.#links) {
       if (this.#order.includes(endpoint)) continue
@@ -157,9 +157,9 @@ export class Transport {
   ): Promise<ResponseOf<M>> {
     const link = await this.connect(options)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs ?? 5000
-    const end = timeoutMs === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
+    const deadlineMs = timeoutMs === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeoutMs
     // A call without a timeout, such as waiting for a lock, bypasses the limiter so that it cannot block other calls.
-    if (timeoutMs === 0 || options.atOnce === true) return this.#callUntil(method, request, options, link, end)
+    if (timeoutMs === 0 || options.atOnce === true) return this.#callUntil(method, request, options, link, deadlineMs)
     const release = await this.#limiter.acquire(options.signal)
     try {
       return await this.#callUntil(method, request, options, link, performance.now() + timeoutMs)
@@ -173,35 +173,35 @@ export class Transport {
     request: RequestInitOf<M>,
     options: CallOptions,
     first: Link,
-    end: number,
+    deadlineMs: number,
   ): Promise<ResponseOf<M>> {
     let link = first
-    let renewed = false
+    let tokenRefreshed = false
     for (let attempt = 1; ; attempt++) {
       this.closed.throwIfAborted()
-      const token = options.token ?? (await this.#tokenFor(method, link, end))
+      const token = options.token ?? (await this.#tokenFor(method, link, deadlineMs))
       this.closed.throwIfAborted()
       // The signal may have aborted while the call waited, and its listener is not attached yet.
       options.signal?.throwIfAborted()
       try {
         return await sendUnary(link.grpc.getChannel(), method, request, {
-          metadata: metadataOf(options, token),
-          deadline: toDeadline(end),
+          metadata: createMetadata(options, token),
+          deadline: toWallClockMs(deadlineMs),
           signal: options.signal,
         })
       } catch (error) {
         options.signal?.throwIfAborted()
-        if (!renewed && this.forgetToken(error)) {
-          renewed = true
+        if (!tokenRefreshed && this.forgetToken(error)) {
+          tokenRefreshed = true
           continue
         }
         if (!(isUnavailable(error) && (isRepeatable(method) || wasNeverProcessed(error)))) throw error
         this.leave(link)
         if (attempt >= (options.triesMax ?? Number.POSITIVE_INFINITY)) throw error
         const waitMs = retryDelayMs(attempt)
-        if (performance.now() + waitMs >= end) throw new RequestError('DeadlineExceeded', { cause: error })
+        if (performance.now() + waitMs >= deadlineMs) throw new RequestError('DeadlineExceeded', { cause: error })
         await abortable(pause(waitMs), options.signal)
-        link = await this.connect(options, end)
+        link = await this.connect(options, deadlineMs)
       }
     }
   }
@@ -213,7 +213,7 @@ export class Transport {
     options: CallOptions = {},
   ): Promise<{ link: Link; stream: grpc.ClientReadableStream<ResponseOf<M>> }> {
     const { link, metadata, deadline } = await this.#openStream(method, options)
-    const { encode, decode } = codecsOf(method)
+    const { encode, decode } = getCodecs(method)
     return { link, stream: link.grpc.makeServerStreamRequest(method.path, encode, decode, request, metadata, deadline) }
   }
 
@@ -243,54 +243,54 @@ export class Transport {
     options: CallOptions = {},
   ): Promise<{ link: Link; stream: grpc.ClientDuplexStream<RequestInitOf<M>, ResponseOf<M>> }> {
     const { link, metadata, deadline } = await this.#openStream(method, options)
-    const { encode, decode } = codecsOf(method)
+    const { encode, decode } = getCodecs(method)
     return { link, stream: link.grpc.makeBidiStreamRequest(method.path, encode, decode, metadata, deadline) }
   }
 
   async #openStream(method: MethodDefinition, options: CallOptions) {
     const link = await this.connect(options)
-    const end = options.timeoutMs ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY
-    const token = options.token ?? (await this.#tokenFor(method, link, end))
+    const deadlineMs = options.timeoutMs ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY
+    const token = options.token ?? (await this.#tokenFor(method, link, deadlineMs))
     this.closed.throwIfAborted()
-    return { link, metadata: metadataOf(options, token), deadline: { deadline: toDeadline(end) } }
+    return { link, metadata: createMetadata(options, token), deadline: { deadline: toWallClockMs(deadlineMs) } }
   }
 
   /**
    * Returns a ready connection to the requested endpoint, or otherwise to the current one.
-   * @param end a deadline on the `performance.now` clock, which applies if it is earlier than the dial timeout
+   * @param deadlineMs a deadline on the `performance.now` clock, which applies if it is earlier than the dial timeout
    * @throws RequestError DeadlineExceeded, whose cause names the endpoints
    */
-  async connect(options: CallOptions = {}, end = Number.POSITIVE_INFINITY): Promise<Link> {
+  async connect(options: CallOptions = {}, deadlineMs = Number.POSITIVE_INFINITY): Promise<Link> {
     options.signal?.throwIfAborted()
     this.closed.throwIfAborted()
-    if (options.endpoint !== undefined) return this.#dial([this.#linkTo(options.endpoint)], options, end)
+    if (options.endpoint !== undefined) return this.#dial([this.#linkTo(options.endpoint)], options, deadlineMs)
     if (this.#current !== undefined && isReady(this.#current)) return this.#current
-    if (end !== Number.POSITIVE_INFINITY) return this.#dialAny(options, end)
+    if (deadlineMs !== Number.POSITIVE_INFINITY) return this.#dialAny(options, deadlineMs)
     // Start the dial timeout only after the caller has synchronously started all its calls.
     this.#connecting ??= immediate()
-      .then(() => this.#dialAny({}, end))
+      .then(() => this.#dialAny({}, deadlineMs))
       .finally(() => {
         this.#connecting = undefined
       })
     return abortable(this.#connecting, options.signal)
   }
 
-  async #dialAny(options: CallOptions, end: number): Promise<Link> {
+  async #dialAny(options: CallOptions, deadlineMs: number): Promise<Link> {
     const links = this.#order.map((endpoint) => this.#linkTo(endpoint))
-    this.#current = await this.#dial(links, options, end)
+    this.#current = await this.#dial(links, options, deadlineMs)
     return this.#current
   }
 
-  async #dial(links: readonly Link[], { signal }: CallOptions, end: number): Promise<Link> {
+  async #dial(links: readonly Link[], { signal }: CallOptions, deadlineMs: number): Promise<Link> {
     const connected = links.find(isReady)
     if (connected !== undefined) return connected
     const dialMs = this.#options.dialTimeoutMs ?? 2000
-    const waitMs = Math.max(0, Math.min(dialMs, end - performance.now()))
+    const waitMs = Math.max(0, Math.min(dialMs, deadlineMs - performance.now()))
     // The dial timeout starts after the DNS lookup, which has a limit of its own.
     const connect = async (link: Link): Promise<Link> => {
       const { target } = parseEndpoint(link.endpoint, this.#options.tls)
-      await waitForLookup(target, Math.max(0, Math.min(lookupMsMax, end - performance.now())))
-      return waitUntilReady(link, Date.now() + Math.max(0, Math.min(dialMs, end - performance.now())))
+      await waitForLookup(target, Math.max(0, Math.min(lookupMsMax, deadlineMs - performance.now())))
+      return waitUntilReady(link, Date.now() + Math.max(0, Math.min(dialMs, deadlineMs - performance.now())))
     }
     try {
       return await abortable(Promise.any(links.map(connect)), signal)
@@ -315,8 +315,8 @@ export class Transport {
     const reasons = found.flat()
     const [first] = reasons
     if (first === undefined) return ''
-    const alike = reasons.length === links.length && reasons.every(({ reason }) => reason === first.reason)
-    return `: ${alike ? first.reason : reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`).join('; ')}`
+    const allSame = reasons.length === links.length && reasons.every(({ reason }) => reason === first.reason)
+    return `: ${allSame ? first.reason : reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`).join('; ')}`
   }
 
   /** Marks the link's endpoint as unavailable by moving it to the end of the list. */
@@ -365,10 +365,10 @@ export class Transport {
     return link
   }
 
-  async #tokenFor(method: MethodDefinition, link: Link, end: number): Promise<string | undefined> {
+  async #tokenFor(method: MethodDefinition, link: Link, deadlineMs: number): Promise<string | undefined> {
     const { token, credentials } = this.#options
     if (token !== undefined || credentials === undefined || method === AuthService.methods.authenticate) return token
-    this.#token ??= authenticate(link, credentials, end)
+    this.#token ??= authenticate(link, credentials, deadlineMs)
     try {
       return await this.#token
     } catch (error) {
@@ -404,7 +404,7 @@ function checkClientOptions(options: ClientOptions): void {
 }
 
 /** @throws TypeError unless `given` is a string or a non-empty list of strings */
-function endpointList(given: unknown): string[] {
+function parseEndpointList(given: unknown): string[] {
   const endpoints: unknown = typeof given === 'string' ? given.split(',').map((each) => each.trim()) : given
   if (!Array.isArray(endpoints))
     throw new TypeError(`endpoints must be a list of strings, got ${describeArgument(given)}`)
@@ -423,14 +423,14 @@ const staleTokenReasons: ReadonlySet<Reason> = new Set(['InvalidAuthToken', 'Aut
 async function authenticate(
   link: Link,
   { user, password }: { user: string; password: string },
-  end: number,
+  deadlineMs: number,
 ): Promise<string | undefined> {
   const method = AuthService.methods.authenticate
   try {
     const request = { name: user, password }
     const { token } = await sendUnary(link.grpc.getChannel(), method, request, {
-      metadata: metadataOf({}, undefined),
-      deadline: toDeadline(end),
+      metadata: createMetadata({}, undefined),
+      deadline: toWallClockMs(deadlineMs),
     })
     return token
   } catch (error) {
@@ -439,14 +439,14 @@ async function authenticate(
   }
 }
 
-function codecsOf<M extends MethodDefinition>(method: M) {
+function getCodecs<M extends MethodDefinition>(method: M) {
   return {
     encode: (message: RequestInitOf<M>): Buffer => method.request.encode(message),
     decode: (bytes: Buffer): ResponseOf<M> => method.response.decode(bytes) as ResponseOf<M>,
   }
 }
 
-function metadataOf({ requireLeader }: CallOptions, token: string | undefined): grpc.Metadata {
+function createMetadata({ requireLeader }: CallOptions, token: string | undefined): grpc.Metadata {
   const metadata = new grpc.Metadata()
   metadata.set('client-api-version', apiVersion)
   if (requireLeader === true) metadata.set('hasleader', 'true')
@@ -455,8 +455,8 @@ function metadataOf({ requireLeader }: CallOptions, token: string | undefined): 
 }
 
 /** Converts a time on the `performance.now` clock to milliseconds since the epoch. */
-function toDeadline(end: number): number {
-  return Date.now() + (end - performance.now())
+function toWallClockMs(deadlineMs: number): number {
+  return Date.now() + (deadlineMs - performance.now())
 }
 
 export function isReady(link: Link): boolean {

@@ -38,15 +38,15 @@ export class QueueEntry {
   private constructor(
     session: Session<Namespace>,
     prefix: string,
-    taken: Pick<QueueEntry, 'key' | 'revision' | 'first' | 'earlierValue' | 'header'>,
+    fields: Pick<QueueEntry, 'key' | 'revision' | 'first' | 'earlierValue' | 'header'>,
   ) {
     this.#session = session
     this.#prefix = prefix
-    this.key = taken.key
-    this.revision = taken.revision
-    this.first = taken.first
-    this.earlierValue = taken.earlierValue
-    this.header = taken.header
+    this.key = fields.key
+    this.revision = fields.revision
+    this.first = fields.first
+    this.earlierValue = fields.earlierValue
+    this.header = fields.header
   }
 
   /** Adds the session to the end of the queue, unless it is already queued. */
@@ -67,9 +67,9 @@ export class QueueEntry {
       },
       { signal },
     )
-    const [own, heads] = results.map((result) => (result.kind === 'get' ? result.kvs[0] : undefined))
+    const [own, oldest] = results.map((result) => (result.kind === 'get' ? result.kvs[0] : undefined))
     const revision = succeeded ? header.revision : (own?.createRevision ?? 0)
-    const first = heads === undefined || heads.createRevision === revision
+    const first = oldest === undefined || oldest.createRevision === revision
     return new QueueEntry(session, prefix, { key, revision, first, earlierValue: own?.value, header })
   }
 
@@ -81,7 +81,7 @@ export class QueueEntry {
   async waitForTurn(signal: AbortSignal | undefined): Promise<Header> {
     const { client, lost } = this.#session
     using scope = new Scope(signal, lost)
-    const end = scope.signal
+    const stopped = scope.signal
     try {
       for (;;) {
         const { header, kvs } = await client.kv.get(this.#prefix, {
@@ -90,13 +90,13 @@ export class QueueEntry {
           order: 'descending',
           limit: 1,
           maxCreateRevision: this.revision - 1,
-          signal: end,
+          signal: stopped,
         })
         const [ahead] = kvs
         if (ahead === undefined) break
-        await waitForDeletion(client, ahead.key, header.revision + 1, end)
+        await waitForDeletion(client, ahead.key, header.revision + 1, stopped)
       }
-      const { header, kvs } = await client.kv.get(this.key, { signal: end })
+      const { header, kvs } = await client.kv.get(this.key, { signal: stopped })
       if (kvs[0]?.createRevision !== this.revision) throw new SessionExpired()
       return header
     } catch (error) {
@@ -107,7 +107,7 @@ export class QueueEntry {
   /** Removes this entry from the queue, at any position. */
   async leave(): Promise<Header> {
     const { header } = await this.#session.client.kv.txn({
-      compare: [this.isMine()],
+      compare: [this.stillExists()],
       success: [op.delete(this.key)],
     })
     return header
@@ -124,7 +124,7 @@ export class QueueEntry {
   }
 
   /** A transaction comparison that is true as long as this entry's key exists with its original create revision. */
-  isMine() {
+  stillExists() {
     return compare.createRevision(this.key, '=', this.revision)
   }
 }

@@ -8,7 +8,7 @@ import { Scope } from './background.ts'
 import { callError, codeOf, WatchCanceled } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
-import { type Bytes, type KeyValue, keyValueOf, type RangeOptions, rangeRules, wireRange } from './keys.ts'
+import { type Bytes, type KeyValue, type RangeOptions, rangeRules, toKeyValue, wireRange } from './keys.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Link, Transport } from './transport.ts'
 
@@ -80,22 +80,22 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   readonly #range: { readonly key: string; readonly rangeEnd: string }
   readonly #prefix: KeyPrefix
   readonly #options: WatchOptions
-  readonly #ended = new AbortController()
+  readonly #closed = new AbortController()
   #stream: WatchStream | undefined
-  #next: number
-  #read = false
+  #nextRevision: number
+  #iterated = false
 
   constructor(transport: Transport, key: Bytes, options: WatchOptions, prefix = KeyPrefix.none) {
     this.#transport = transport
     this.#options = checkOptions('watch', options, watchRules)
     this.#range = prefix.request(wireRange(key, options))
     this.#prefix = prefix
-    this.#next = options.startRevision ?? 0
+    this.#nextRevision = options.startRevision ?? 0
   }
 
   /** The first revision not yet delivered. Without a start revision it is 0 until the server's first response. */
   get nextRevision(): number {
-    return this.#next
+    return this.#nextRevision
   }
 
   /** Requests a progress notification. The server responds with an empty batch, unless it has events to send first. */
@@ -105,7 +105,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 
   /** Closes the watch, which ends the loop that reads it. */
   close(): void {
-    this.#ended.abort()
+    this.#closed.abort()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -114,35 +114,35 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch> {
     for await (const { header, created, events } of this.wire()) {
-      if (!created) yield { header, events: events.flatMap(eventOf) }
+      if (!created) yield { header, events: events.flatMap(toWatchEvents) }
     }
   }
 
   /** Yields the raw batches. Use it instead of iterating the watch, not in addition. */
   async *wire(): AsyncGenerator<WireBatch> {
-    if (this.#read) throw new TypeError('a watch can be iterated only once')
-    this.#read = true
+    if (this.#iterated) throw new TypeError('a watch can be iterated only once')
+    this.#iterated = true
     const { signal } = this.#options
-    using scope = new Scope(signal, this.#ended.signal)
-    const end = scope.signal
-    let renewed = false
-    for (let attempt = 1; !end.aborted; attempt++) {
+    using scope = new Scope(signal, this.#closed.signal)
+    const stopped = scope.signal
+    let tokenRefreshed = false
+    for (let attempt = 1; !stopped.aborted; attempt++) {
       let link: Link | undefined
       try {
-        link = await this.#open(end)
-        for await (const batch of this.#batches(end)) {
+        link = await this.#open(stopped)
+        for await (const batch of this.#batches(stopped)) {
           if (!batch.created) {
             attempt = 0
-            renewed = false
+            tokenRefreshed = false
           }
           yield batch
         }
       } catch (error) {
-        if (end.aborted) return
+        if (stopped.aborted) return
         this.#transport.closed.throwIfAborted()
         if (!this.#isRetryable(error)) {
-          if (renewed || !this.#transport.forgetToken(error)) throw error
-          renewed = true
+          if (tokenRefreshed || !this.#transport.forgetToken(error)) throw error
+          tokenRefreshed = true
           continue
         }
       } finally {
@@ -150,7 +150,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         this.#stream = undefined
       }
       if (link !== undefined) this.#transport.leave(link)
-      await sleep(realClock, retryDelayMs(Math.max(1, attempt)), end)
+      await sleep(realClock, retryDelayMs(Math.max(1, attempt)), stopped)
     }
   }
 
@@ -164,7 +164,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         case: 'createRequest',
         value: {
           ...this.#range,
-          startRevision: this.#next,
+          startRevision: this.#nextRevision,
           prevKv,
           progressNotify,
           fragment,
@@ -175,30 +175,30 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     return link
   }
 
-  async *#batches(end: AbortSignal): AsyncGenerator<WireBatch> {
+  async *#batches(stopped: AbortSignal): AsyncGenerator<WireBatch> {
     const stream = this.#stream
     if (stream === undefined) return
     const cancel = () => stream.cancel()
-    using scope = new Scope(end, this.#transport.closed)
+    using scope = new Scope(stopped, this.#transport.closed)
     if (scope.signal.aborted) cancel()
     else scope.signal.addEventListener('abort', cancel, { once: true })
     try {
-      let pieces: readonly Event[] = []
+      let fragments: readonly Event[] = []
       for await (const response of stream as AsyncIterable<WatchResponse>) {
         this.#checkCanceled(response)
         const header = headerOrDefault(response.header)
         if (response.created) {
           // Pin the start revision now. Otherwise a reconnect would lose the events that occur in between.
-          if (this.#next === 0) this.#next = header.revision + 1
+          if (this.#nextRevision === 0) this.#nextRevision = header.revision + 1
           yield { header, created: true, events: [] }
           continue
         }
-        pieces = pieces.length === 0 ? response.events : pieces.concat(response.events)
+        fragments = fragments.length === 0 ? response.events : fragments.concat(response.events)
         if (response.fragment) continue
-        const events = pieces
-        pieces = []
+        const events = fragments
+        fragments = []
         const last = events.at(-1)?.kv?.modRevision ?? header.revision
-        this.#next = Math.max(this.#next, last + 1)
+        this.#nextRevision = Math.max(this.#nextRevision, last + 1)
         yield { header, created: false, events: this.#prefix.events(events) }
       }
     } catch (error) {
@@ -233,13 +233,13 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 }
 
 /** Returns an empty list for an event without a key-value pair, which no server sends. */
-function eventOf({ type, kv, prevKv }: Event): WatchEvent[] {
+function toWatchEvents({ type, kv, prevKv }: Event): WatchEvent[] {
   if (kv === undefined) return []
   return [
     {
       kind: type === EventType.DELETE ? 'delete' : 'put',
-      kv: keyValueOf(kv),
-      prevKv: prevKv === undefined ? undefined : keyValueOf(prevKv),
+      kv: toKeyValue(kv),
+      prevKv: prevKv === undefined ? undefined : toKeyValue(prevKv),
     },
   ]
 }

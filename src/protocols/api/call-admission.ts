@@ -66,9 +66,9 @@ export class CallAdmission implements CallInterceptor {
     if (!this.#isCapable()) return new RequestError('NotCapable')
     if (this.#backend.isLearner && !learnerStreamPaths.has(definition.path))
       return new RequestError('NotSupportedForLearner')
-    const refused = this.#checkMetadata('stream', stream)
-    if (refused === undefined) this.#track(definition, stream)
-    return refused
+    const rejection = this.#checkMetadata('stream', stream)
+    if (rejection === undefined) this.#track(definition, stream)
+    return rejection
   }
 
   /** Closes long-lived streams and rejects all further calls. */

@@ -55,7 +55,7 @@ export class DescriptorIndex {
     }
     const extension = (reader: Reader): void => {
       let [fieldName, extendee, number] = ['', '', 0]
-      fields(reader, {
+      readNestedMessage(reader, {
         1: () => {
           fieldName = reader.utf8()
         },
@@ -74,7 +74,7 @@ export class DescriptorIndex {
     /** Reads a definition. Its name (field 1) comes first, and becomes the scope of the names nested in it. */
     const scoped = (reader: Reader, parts: Readonly<Record<number, () => void>>): void => {
       const outer = scope
-      fields(reader, {
+      readNestedMessage(reader, {
         1: () => {
           scope = define(reader.utf8())
         },
@@ -93,10 +93,10 @@ export class DescriptorIndex {
       })
     // Enum values are scoped as siblings of the enum, not as its children.
     const enumeration = (reader: Reader): void => {
-      fields(reader, { 1: () => define(reader.utf8()), 2: () => named(reader) })
+      readNestedMessage(reader, { 1: () => define(reader.utf8()), 2: () => named(reader) })
     }
     const reader = new Reader(bytes, 0, bytes.length)
-    read(reader, {
+    readFields(reader, {
       2: () => {
         scope = reader.utf8()
       },
@@ -110,13 +110,13 @@ export class DescriptorIndex {
 }
 
 /** Reads a nested message. */
-function fields(reader: Reader, known: Readonly<Record<number, () => void>>): void {
+function readNestedMessage(reader: Reader, known: Readonly<Record<number, () => void>>): void {
   const outer = reader.enter()
-  read(reader, known)
+  readFields(reader, known)
   reader.leave(outer)
 }
 
-function read(reader: Reader, known: Readonly<Record<number, () => void>>): void {
+function readFields(reader: Reader, known: Readonly<Record<number, () => void>>): void {
   while (reader.position < reader.end) {
     const tag = reader.tag()
     const readField = known[tag >>> 3]

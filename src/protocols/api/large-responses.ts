@@ -91,19 +91,19 @@ export class LargeResponses {
     })
   }
 
-  /** Sends `response`, which contains the keys of `read`. Returns the size of those keys and values. */
+  /** Sends `response`, which contains the keys of `result`. Returns the size of those keys and values. */
   sendRange(
     call: UnaryCall<RangeResponseInit>,
     request: RangeRequest,
-    read: RangeResult,
+    result: RangeResult,
     response: RangeResponseInit,
   ): number {
-    const bytes = read.deferred?.encodedBytes ?? sumKvBytes(read.kvs)
-    const isSmall = bytes < chunkingThresholdBytes && read.deferred === undefined
+    const bytes = result.deferred?.encodedBytes ?? sumKvBytes(result.kvs)
+    const isSmall = bytes < chunkingThresholdBytes && result.deferred === undefined
     if (isSmall || call.replyInChunks === undefined) call.reply(response)
-    else if (isResumableRange(request)) call.replyInChunks(this.#createEvictable(request, read, response))
+    else if (isResumableRange(request)) call.replyInChunks(this.#createEvictable(request, result, response))
     else {
-      const parts = splitIntoChunks(response, read.kvs, kvBytes, (kvs) => ({ kvs }))
+      const parts = splitIntoChunks(response, result.kvs, kvBytes, (kvs) => ({ kvs }))
       call.replyInChunks(this.#createPinned(call, RangeResponse, response, parts))
     }
     return bytes
@@ -139,11 +139,11 @@ export class LargeResponses {
 
   #createEvictable(
     request: RangeRequest,
-    read: RangeResult,
+    result: RangeResult,
     response: RangeResponseInit,
   ): ChunkedResponse<RangeResponseInit> {
-    const revision = request.revision > 0 ? request.revision : read.revision
-    const chunked = new ChunkedRangeResponse(read, response, {
+    const revision = request.revision > 0 ? request.revision : result.revision
+    const chunked = new ChunkedRangeResponse(result, response, {
       readFrom: (key, limit) => this.#backend.keys.rangeStream({ ...request, key, limit, revision }, undefined),
       onRelease: () => {
         this.#evictable.delete(chunked)

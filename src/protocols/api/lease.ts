@@ -92,7 +92,7 @@ class KeepAliveStream {
   readonly #backend: MemberPort
   readonly #stream: BidiStream<LeaseKeepAliveRequest, LeaseKeepAliveResponseInit>
   readonly #renewals: Renewal[] = []
-  #full = false
+  #hasBackpressure = false
   #paused = false
   #halfClosed = false
 
@@ -103,7 +103,7 @@ class KeepAliveStream {
 
   start(): void {
     this.#stream.onDrain(() => {
-      this.#full = false
+      this.#hasBackpressure = false
       this.#flushResponses()
     })
     this.#stream.listen({
@@ -135,8 +135,8 @@ class KeepAliveStream {
 
   #flushResponses(): void {
     if (this.#stream.ended) return
-    while (!this.#full && this.#renewals[0]?.ttl !== undefined) {
-      this.#full = !this.#stream.write(this.#renewals[0])
+    while (!this.#hasBackpressure && this.#renewals[0]?.ttl !== undefined) {
+      this.#hasBackpressure = !this.#stream.write(this.#renewals[0])
       this.#renewals.shift()
     }
     if (this.#paused && this.#renewals.length < maxPendingRenewals / 2) {

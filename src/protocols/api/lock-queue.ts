@@ -66,7 +66,7 @@ export interface EnqueueResult {
 }
 
 /** The fields of a range response that this module uses. */
-interface Read {
+interface KeyReadResult {
   readonly revision: number
   readonly header: ResponseHeaderInit | undefined
   readonly kv: KeyValueInit | undefined
@@ -183,18 +183,18 @@ export class LockQueue {
   }
 
   /** Reads the key at the head of the queue. */
-  oldest(name: string, caller: CallContext): Promise<Read> {
+  oldest(name: string, caller: CallContext): Promise<KeyReadResult> {
     return this.#read(oldestKeyRequest(name), caller)
   }
 
-  #readPredecessor(name: string, revision: number, caller: CallContext): Promise<Read> {
+  #readPredecessor(name: string, revision: number, caller: CallContext): Promise<KeyReadResult> {
     const prefix = queuePrefix(name)
     const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.DESCEND, limit: 1 }
     const bounds = { key: prefix, rangeEnd: prefixEnd(prefix), maxCreateRevision: revision - 1 }
     return this.#read({ ...bounds, ...order }, caller)
   }
 
-  async #read(request: RangeRequestInit, caller: CallContext): Promise<Read> {
+  async #read(request: RangeRequestInit, caller: CallContext): Promise<KeyReadResult> {
     const { header, kvs } = await callHandler(this.#kv.range, RangeRequest.create(request), caller)
     return { revision: getRevision(header), header, kv: kvs?.[0] }
   }

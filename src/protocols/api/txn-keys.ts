@@ -16,7 +16,7 @@ import type { DeleteRangeRequest, RequestOp } from '../../generated/etcdserverpb
 
 /** True if a put in this list or a nested transaction conflicts with another put or a delete of the same key. */
 export function putsCollide(ops: readonly RequestOp[]): boolean {
-  return collect(ops) === undefined
+  return collectWrites(ops) === undefined
 }
 
 interface Writes {
@@ -25,7 +25,7 @@ interface Writes {
 }
 
 /** Collects the writes of a list. Returns undefined if it writes a key twice. */
-function collect(ops: readonly RequestOp[]): Writes | undefined {
+function collectWrites(ops: readonly RequestOp[]): Writes | undefined {
   const deletes = new KeyRanges()
   for (const { request } of ops) {
     if (request?.case === 'requestDeleteRange') deletes.add(request.value)
@@ -34,8 +34,8 @@ function collect(ops: readonly RequestOp[]): Writes | undefined {
   const puts = new Set<string>()
   for (const { request } of ops) {
     if (request?.case !== 'requestTxn') continue
-    const success = collect(request.value.success)
-    const failure = collect(request.value.failure)
+    const success = collectWrites(request.value.success)
+    const failure = collectWrites(request.value.failure)
     if (success === undefined || failure === undefined) return undefined
     for (const key of success.puts) {
       if (puts.has(key) || deletes.has(key)) return undefined
@@ -59,7 +59,7 @@ function collect(ops: readonly RequestOp[]): Writes | undefined {
   return { puts, deletes }
 }
 
-interface HalfOpen {
+interface HalfOpenRange {
   readonly from: string
   readonly to: string
 }
@@ -69,7 +69,7 @@ interface HalfOpen {
  * with 100,000 nested operations costs O(n log n).
  */
 class KeyRanges {
-  #ranges: HalfOpen[] = []
+  #ranges: HalfOpenRange[] = []
   #merged = true
 
   add({ key, rangeEnd }: DeleteRangeRequest): void {
@@ -99,7 +99,7 @@ class KeyRanges {
   }
 
   #merge(): void {
-    const merged: HalfOpen[] = []
+    const merged: HalfOpenRange[] = []
     for (const range of this.#ranges.sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))) {
       const last = merged.at(-1)
       if (last === undefined || range.from > last.to) merged.push(range)

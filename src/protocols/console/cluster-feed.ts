@@ -32,11 +32,11 @@ interface PolledMember extends MemberView {
   readonly samples: readonly Sample[]
   readonly events: readonly MemberEvent[]
   /** The member is up but runs a release without the console. */
-  readonly isOlder?: boolean
+  readonly isOlderRelease?: boolean
 }
 
 const pollCacheMs = 1_000
-const olderText = 'runs a release that does not report to the console'
+const olderReleaseText = 'runs a release that does not report to the console'
 
 export class ClusterFeed {
   readonly #ports: MemberPorts
@@ -73,8 +73,8 @@ export class ClusterFeed {
 
   async #pollCluster(): Promise<ClusterUpdate> {
     const { host, clock } = this.#ports
-    const seen = await Promise.all(host.cluster.members().map((member) => this.#pollMember(member)))
-    this.#polledMembers = seen.sort((a, b) =>
+    const polled = await Promise.all(host.cluster.members().map((member) => this.#pollMember(member)))
+    this.#polledMembers = polled.sort((a, b) =>
       getMemberDisplayName(a.member) < getMemberDisplayName(b.member) ? -1 : 1,
     )
     const alarms = host.maintenance.alarms().map(({ memberId, alarm }) => ({ memberId, alarm: alarm as AlarmType }))
@@ -82,14 +82,14 @@ export class ClusterFeed {
     const view = {
       atMs: clock.monotonicMs(),
       clusterId: host.clusterId,
-      members: seen,
+      members: polled,
       alarms,
       ...(regions && { regions }),
     }
     const summary = host.summary()
-    const allSamples = seen.flatMap(({ samples }) => samples).sort((a, b) => a.atMs - b.atMs)
+    const allSamples = polled.flatMap(({ samples }) => samples).sort((a, b) => a.atMs - b.atMs)
     // A deposed leader may still report followers, so the highest term comes first.
-    const byTerm = seen.toSorted((a, b) => (b.status?.raftTerm ?? 0) - (a.status?.raftTerm ?? 0))
+    const byTerm = polled.toSorted((a, b) => (b.status?.raftTerm ?? 0) - (a.status?.raftTerm ?? 0))
     const replica = findReplicaStatus(byTerm)
     return {
       atMs: clock.wallMs(),
@@ -97,7 +97,7 @@ export class ClusterFeed {
       revision: summary.revision,
       compactRevision: Math.max(0, summary.compactRevision),
       keys: summary.keyCount,
-      members: seen.map((each) => {
+      members: polled.map((each) => {
         const id = hexId(each.member.id)
         const member = toClusterMember(each, view)
         const replication =
@@ -107,7 +107,7 @@ export class ClusterFeed {
       regions: regions?.map(toClusterRegion) ?? [],
       replica: replica && toClusterReplica(replica),
       alarms: alarms.map(describeAlarm),
-      findings: collectFindings(view, seen, replica, clock.wallMs()),
+      findings: collectFindings(view, polled, replica, clock.wallMs()),
     }
   }
 
@@ -133,9 +133,9 @@ export class ClusterFeed {
       }
     } catch (error) {
       if (error instanceof BrokenInvariant || !(error instanceof Error)) throw error
-      const isOlder = error instanceof PeerCallError && error.status === 404
-      const trouble = isOlder ? olderText : error.message.replace(`${known.endpoint}: `, '')
-      return { ...known, status: undefined, metrics: undefined, http: undefined, trouble, isOlder }
+      const isOlderRelease = error instanceof PeerCallError && error.status === 404
+      const trouble = isOlderRelease ? olderReleaseText : error.message.replace(`${known.endpoint}: `, '')
+      return { ...known, status: undefined, metrics: undefined, http: undefined, trouble, isOlderRelease }
     }
   }
 }
@@ -159,8 +159,8 @@ function toClusterMember(
   if (status === undefined || details === undefined) return shown
   const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota, fastPath } = status
   const committed = Math.max(...view.members.map((each) => each.status?.raftIndex ?? 0))
-  const place = { revision: status.header?.revision ?? 0, lag: Math.max(0, committed - status.raftAppliedIndex) }
-  return { ...shown, status: { version, term, dbSize, dbSizeInUse, dbSizeQuota, fastPath, ...place, ...details } }
+  const progress = { revision: status.header?.revision ?? 0, lag: Math.max(0, committed - status.raftAppliedIndex) }
+  return { ...shown, status: { version, term, dbSize, dbSizeInUse, dbSizeQuota, fastPath, ...progress, ...details } }
 }
 
 function toClusterRegion({ name, role, speaker, commit, members }: Region): ClusterRegion {
@@ -195,11 +195,11 @@ function toClusterReplica(status: ReplicaStatus): ClusterReplica | undefined {
 
 function collectFindings(
   view: ClusterView,
-  seen: readonly PolledMember[],
+  polled: readonly PolledMember[],
   replica: ReplicaStatus | undefined,
   nowMs: number,
 ): Finding[] {
-  const certificates = seen.flatMap(({ member, details }) =>
+  const certificates = polled.flatMap(({ member, details }) =>
     (details?.certificates ?? []).map(({ file, notAfterMs }) => ({
       presentedBy: getMemberDisplayName(member),
       subject: file,
@@ -210,12 +210,14 @@ function collectFindings(
   const findings = checks.flatMap((check) =>
     check({ view, certificates, hashes: undefined, replica: { status: replica }, nowMs }),
   )
-  const older = seen.filter(({ isOlder }) => isOlder).map(({ member }) => getMemberDisplayName(member))
+  const older = polled.filter(({ isOlderRelease }) => isOlderRelease).map(({ member }) => getMemberDisplayName(member))
   if (older.length === 0) return findings
   // A member on an older release reports no status, so the checks treat it as down. Drop the findings that this causes.
   const advice = 'finish the upgrade; until then, use keelsonctl doctor to check quorum and versions'
   return [
-    ...older.map((member): Finding => ({ check: 'versions', severity: 'note', member, finding: olderText, advice })),
+    ...older.map(
+      (member): Finding => ({ check: 'versions', severity: 'note', member, finding: olderReleaseText, advice }),
+    ),
     ...findings.filter(({ check, member = '' }) =>
       check === 'members' ? !older.includes(member) : check !== 'quorum' && check !== 'versions',
     ),

@@ -63,8 +63,8 @@ export class WebConsole {
   async #route(mount: Mount, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { exposure, host, stopping } = this.#options
     if (stopping.aborted) throw new RequestError('Stopped')
-    const refusal = checkConsoleAccess(exposure, getRequestInfo(request, mount, host.auth.enabled))
-    if (refusal !== undefined) throw failure(Code.PermissionDenied, `keelson: ${refusal}`)
+    const denial = checkConsoleAccess(exposure, getRequestInfo(request, mount, host.auth.enabled))
+    if (denial !== undefined) throw failure(Code.PermissionDenied, `keelson: ${denial}`)
     const route = path.slice('/ui/'.length)
     if (path === '/ui' && request.method === 'GET') response.writeHead(302, { location: 'ui/' }).end()
     else if (!route.startsWith('api/')) await this.#files.serve(route || 'index.html', request, response)

@@ -33,8 +33,8 @@ export function getRequestInfo(
 }
 
 /** Returns the reason for rejecting the request, or undefined if it is allowed. */
-export function checkConsoleAccess(exposure: Exposure, visit: ConsoleRequestInfo): string | undefined {
-  return (visit.mount === 'metrics' ? checkMetricsPort(exposure, visit) : undefined) ?? checkHost(exposure, visit)
+export function checkConsoleAccess(exposure: Exposure, request: ConsoleRequestInfo): string | undefined {
+  return (request.mount === 'metrics' ? checkMetricsPort(exposure, request) : undefined) ?? checkHost(exposure, request)
 }
 
 /**
@@ -45,14 +45,14 @@ function checkMetricsPort(
   { clients }: Exposure,
   { encrypted, local, authEnabled }: ConsoleRequestInfo,
 ): string | undefined {
-  const instead = 'open the console on the client port'
+  const remedy = 'open the console on the client port'
   if (clients === 'certificate') {
-    return encrypted ? undefined : `clients need a certificate, but this metrics port does not require one: ${instead}`
+    return encrypted ? undefined : `clients need a certificate, but this metrics port does not require one: ${remedy}`
   }
   if (local) return undefined
-  if (!authEnabled) return `authentication is off, so the metrics port serves the console on loopback only: ${instead}`
+  if (!authEnabled) return `authentication is off, so the metrics port serves the console on loopback only: ${remedy}`
   if (clients === 'tls' && !encrypted)
-    return `clients use TLS, but this metrics port would carry passwords unencrypted: ${instead}`
+    return `clients use TLS, but this metrics port would carry passwords unencrypted: ${remedy}`
   return undefined
 }
 

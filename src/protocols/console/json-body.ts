@@ -14,14 +14,14 @@ export async function readStringFields<Name extends string>(
   ...names: readonly Name[]
 ): Promise<Record<Name, string>> {
   const wanted = `a JSON object of at most ${bodyBytesMax} bytes with these string fields: ${names.join(', ')}`
-  const wrong = failure(Code.InvalidArgument, `keelson: the body must be ${wanted}`)
+  const invalidBody = failure(Code.InvalidArgument, `keelson: the body must be ${wanted}`)
   let body: Record<string, unknown> | null
   try {
     const bytes = await readRawBody(request, bodyBytesMax, (_status, message) => new Error(message))
     body = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch {
-    throw wrong
+    throw invalidBody
   }
-  if (!names.every((name) => typeof body?.[name] === 'string')) throw wrong
+  if (!names.every((name) => typeof body?.[name] === 'string')) throw invalidBody
   return body as Record<Name, string>
 }

@@ -14,14 +14,14 @@ export interface UserSession {
   readonly user: string
   readonly token: string
   readonly identity: Identity | undefined
-  readonly endsMs: number
+  readonly expiresAtMs: number
   /** Streams and calls in progress. They are closed when the session closes. */
   readonly open: Set<ServerResponse>
 }
 
 const lifetimeMs = 12 * 3_600_000
 /** Exceeding this closes the same user's oldest session, so one user cannot log out others. */
-const perUserMax = 32
+const sessionsPerUserMax = 32
 
 export class Sessions {
   readonly #secret = randomBytes(32)
@@ -45,17 +45,17 @@ export class Sessions {
     const start = `${this.#cookieName}=`
     const cookie = request.headers.cookie?.split(';').find((each) => each.trim().startsWith(start))
     const session = this.#byId.get(cookie?.trim().slice(start.length) ?? '')
-    if (session === undefined || (this.#nowMs() < session.endsMs && !this.#isRevoked(session))) return session
+    if (session === undefined || (this.#nowMs() < session.expiresAtMs && !this.#isRevoked(session))) return session
     this.end(session)
     return undefined
   }
 
   begin(user: string, token: string, identity: Identity | undefined): UserSession {
-    for (const session of this.#byId.values()) if (session.endsMs <= this.#nowMs()) this.end(session)
+    for (const session of this.#byId.values()) if (session.expiresAtMs <= this.#nowMs()) this.end(session)
     const own = [...this.#byId.values()].filter((session) => session.user === user)
-    if (own.length >= perUserMax) this.end(own[0])
+    if (own.length >= sessionsPerUserMax) this.end(own[0])
     const id = randomBytes(32).toString('base64url')
-    const session: UserSession = { id, user, token, identity, endsMs: this.#nowMs() + lifetimeMs, open: new Set() }
+    const session: UserSession = { id, user, token, identity, expiresAtMs: this.#nowMs() + lifetimeMs, open: new Set() }
     this.#byId.set(id, session)
     return session
   }

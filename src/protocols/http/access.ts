@@ -23,7 +23,7 @@ export interface AccessRules {
 export function applyAccessRules(rules: AccessRules, request: IncomingMessage, response: ServerResponse): boolean {
   if (rejectUnknownHost(rules, request, response)) return true
   if (rules.usesCertificateAuth() && request.url?.startsWith('/v3/') === true && hasCommonName(request)) {
-    sendText(response, 400, `${nameIgnored}\n`)
+    sendText(response, 400, `${commonNameIgnoredText}\n`)
     return true
   }
   const isListedOrigin = rules.cors.has('*') || rules.cors.has(request.headers.origin ?? '')
@@ -99,7 +99,8 @@ function rejectUnknownHost(
 /** The paths that need the origin check. Health, version and metrics endpoints are open to all origins. */
 const sensitivePaths = /^\/(?:v3|v3beta|debug)\//
 
-const nameIgnored = 'CommonName of client sending a request against gateway will be ignored and not used as expected'
+const commonNameIgnoredText =
+  'CommonName of client sending a request against gateway will be ignored and not used as expected'
 
 /**
  * True if the client certificate has a common name. The gateway ignores that name, so such a request is rejected

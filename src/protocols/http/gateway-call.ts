@@ -46,16 +46,16 @@ class GatewayCall {
   /** A certificate name does not identify the user here, because many users may share a gateway. */
   readonly commonName = undefined
   span: CallContext['span'] = undefined
-  protected readonly wire: GatewayTransport
+  protected readonly transport: GatewayTransport
   protected readonly options: GatewayCallOptions
   #deadline: { cancel(): void } | undefined
   #finished = false
   #canceled = false
 
-  constructor(wire: GatewayTransport, options: GatewayCallOptions) {
-    this.wire = wire
+  constructor(transport: GatewayTransport, options: GatewayCallOptions) {
+    this.transport = transport
     this.options = options
-    const timeout = parseTimeout(wire.header('grpc-timeout') ?? '')
+    const timeout = parseTimeout(transport.header('grpc-timeout') ?? '')
     if ('ms' in timeout) {
       this.deadlineMs = options.timers.nowMs() + timeout.ms
       this.#deadline = options.timers.after(timeout.ms, () => {
@@ -63,7 +63,7 @@ class GatewayCall {
         this.onDeadline()
       })
     } else this.deadlineMs = undefined
-    wire.onGone(() => {
+    transport.onGone(() => {
       if (this.#finished) return
       this.#canceled = true
       this.finish(Code.Canceled)
@@ -72,7 +72,7 @@ class GatewayCall {
   }
 
   get connection(): object {
-    return this.wire.connection
+    return this.transport.connection
   }
 
   get canceled(): boolean {
@@ -90,17 +90,20 @@ class GatewayCall {
   }
 
   metadata(name: string): string | undefined {
-    return this.wire.header(`grpc-metadata-${name}`) ?? (name === 'authorization' ? this.wire.header(name) : undefined)
+    return (
+      this.transport.header(`grpc-metadata-${name}`) ??
+      (name === 'authorization' ? this.transport.header(name) : undefined)
+    )
   }
 
   metadataBytes(name: string): Buffer | undefined {
-    const value = this.wire.header(`grpc-metadata-${name}`)
+    const value = this.transport.header(`grpc-metadata-${name}`)
     return value === undefined ? undefined : Buffer.from(value, 'base64')
   }
 
   setResponseMetadata(place: 'initial' | 'trailing', name: string, value: string | Buffer): void {
     if (place === 'trailing') return
-    this.wire.setHeader(`grpc-metadata-${name}`, typeof value === 'string' ? value : value.toString('base64'))
+    this.transport.setHeader(`grpc-metadata-${name}`, typeof value === 'string' ? value : value.toString('base64'))
   }
 
   protected finish(code: Code): void {
@@ -124,18 +127,18 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
   }
 
   get isBehind(): boolean {
-    return this.wire.backlog?.isBehind ?? false
+    return this.transport.backlog?.isBehind ?? false
   }
 
   whenDrained(next: () => void): void {
-    this.wire.backlog?.whenDrained(next)
+    this.transport.backlog?.whenDrained(next)
   }
 
   reply(response: unknown): void {
     if (this.isFinished) return
     const body = this.options.toText(response, 'alone')
     this.finish(Code.OK)
-    this.wire.respond(200, body)
+    this.transport.respond(200, body)
   }
 
   replyInChunks(chunked: ChunkedResponse<unknown>): void {
@@ -144,15 +147,15 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
       return
     }
     this.finish(Code.OK)
-    this.wire.onGone(() => chunked.close())
-    this.wire.respond(200, this.options.toChunkedText(chunked))
+    this.transport.onGone(() => chunked.close())
+    this.transport.respond(200, this.options.toChunkedText(chunked))
   }
 
   fail(error: unknown): void {
     if (this.isFinished) return
     const failure = toFailure(error, this.options.log, this.span)
     this.finish(failure.code)
-    sendFailure(this.wire, failure)
+    sendFailure(this.transport, failure)
   }
 
   protected override onDeadline(): void {
@@ -166,7 +169,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
 }
 
 export class GatewayStream extends GatewayCall implements BidiStream<unknown, unknown> {
-  readonly unread = new UnreadMessages(this.wire)
+  readonly unread = new UnreadMessages(this.transport)
   readonly #endListeners: (() => void)[] = []
   #listener: RequestListener<unknown> | undefined
 
@@ -181,11 +184,11 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
       this.end(denial)
       return true
     }
-    return this.wire.write(this.options.toText(response, 'result'))
+    return this.transport.write(this.options.toText(response, 'result'))
   }
 
   onDrain(listener: () => void): void {
-    this.wire.onDrain(() => {
+    this.transport.onDrain(() => {
       if (!this.isFinished) listener()
     })
   }
@@ -194,10 +197,10 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
     if (this.isFinished) return
     const failure = error === undefined ? undefined : toFailure(error, this.options.log, this.span)
     this.finish(failure?.code ?? Code.OK)
-    if (failure === undefined) this.wire.end(200, undefined)
+    if (failure === undefined) this.transport.end(200, undefined)
     else {
       const { code, message } = failure
-      this.wire.end(httpStatus(code), JSON.stringify({ error: { code, message } }))
+      this.transport.end(httpStatus(code), JSON.stringify({ error: { code, message } }))
     }
     this.#notifyEnd()
   }
@@ -244,8 +247,8 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
 export const deadlineExceeded: Failure = { code: Code.DeadlineExceeded, message: 'context deadline exceeded' }
 
 /** Sends `{"code":…,"message":…}` with the HTTP status for the code. */
-export function sendFailure(wire: GatewayTransport, { code, message }: Failure): void {
-  wire.respond(httpStatus(code), JSON.stringify({ code, message }))
+export function sendFailure(transport: GatewayTransport, { code, message }: Failure): void {
+  transport.respond(httpStatus(code), JSON.stringify({ code, message }))
 }
 
 export function httpStatus(code: Code): number {

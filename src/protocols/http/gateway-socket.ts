@@ -36,10 +36,15 @@ export class WebSocketUpgrader {
     this.#messageBytesMax = messageBytesMax
   }
 
-  accept(request: IncomingMessage, socket: Duplex, head: Buffer, onWire: (wire: GatewayTransport) => void): void {
+  accept(
+    request: IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+    onTransport: (transport: GatewayTransport) => void,
+  ): void {
     this.#server ??= createServer(this.#messageBytesMax)
     this.#server.handleUpgrade(request, socket, head, (webSocket) =>
-      onWire(new WebSocketTransport(request, webSocket, this.#log)),
+      onTransport(new WebSocketTransport(request, webSocket, this.#log)),
     )
   }
 }

@@ -58,13 +58,13 @@ export function createGateway(options: GatewayOptions): Gateway {
   const begin = (
     path: string,
     httpMethod: string | undefined,
-    wire: GatewayTransport,
+    transport: GatewayTransport,
     recheck?: PermissionRecheck,
   ): void => {
     const method = methods.get(path)
-    if (method === undefined) sendFailure(wire, { code: Code.NotFound, message: 'Not Found' })
-    else if (httpMethod !== 'POST') sendFailure(wire, { code: Code.Unimplemented, message: 'Method Not Allowed' })
-    else serve(method, options, wire, recheck)
+    if (method === undefined) sendFailure(transport, { code: Code.NotFound, message: 'Not Found' })
+    else if (httpMethod !== 'POST') sendFailure(transport, { code: Code.Unimplemented, message: 'Method Not Allowed' })
+    else serve(method, options, transport, recheck)
   }
   return {
     handlesPath: (path) => normalizeApiPath(path).startsWith('/v3/'),
@@ -76,7 +76,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     },
     upgrade(path, request, socket, head) {
       // The handshake is a GET, but the call is treated as a POST.
-      sockets.accept(request, socket, head, (wire) => begin(normalizeApiPath(path), 'POST', wire))
+      sockets.accept(request, socket, head, (transport) => begin(normalizeApiPath(path), 'POST', transport))
     },
   }
 }
@@ -88,14 +88,14 @@ function normalizeApiPath(path: string): string {
 function serve(
   method: HostedMethod,
   options: GatewayOptions,
-  wire: GatewayTransport,
+  transport: GatewayTransport,
   recheck: PermissionRecheck | undefined,
 ): void {
   const { definition } = method
   const { observer, timers, log } = options
-  const timeout = wire.header('grpc-timeout')
+  const timeout = transport.header('grpc-timeout')
   if (timeout !== undefined && 'error' in parseTimeout(timeout)) {
-    sendFailure(wire, { code: Code.InvalidArgument, message: `invalid grpc-timeout: ${timeout}` })
+    sendFailure(transport, { code: Code.InvalidArgument, message: `invalid grpc-timeout: ${timeout}` })
     return
   }
   const startMs = timers.nowMs()
@@ -107,11 +107,11 @@ function serve(
     toText: (message, shape) => {
       const bytes = definition.response.size(message)
       observer.onMessage(definition.path, 'sent', bytes)
-      if (shape === 'alone') wire.backlog?.reserve(bytes)
-      const isLong = bytes > largeResponseBytes
-      const json = definition.response.toJson(message, isLong ? lazyLists : eagerLists)
+      if (shape === 'alone') transport.backlog?.reserve(bytes)
+      const isLarge = bytes > largeResponseBytes
+      const json = definition.response.toJson(message, isLarge ? lazyLists : eagerLists)
       const shaped = shape === 'result' ? { result: json } : json
-      return isLong ? jsonPieces(shaped) : JSON.stringify(shaped)
+      return isLarge ? jsonPieces(shaped) : JSON.stringify(shaped)
     },
     toChunkedText: (chunked) => {
       observer.onMessage(definition.path, 'sent', chunked.bytes)
@@ -122,27 +122,27 @@ function serve(
   const parse = (text: string): unknown => parseRequest(method, options, text)
   switch (method.kind) {
     case 'unary': {
-      const call = new GatewayUnaryCall(wire, callOptions)
+      const call = new GatewayUnaryCall(transport, callOptions)
       const fail = (error: unknown): void => call.fail(error)
-      readOne(wire, options, fail, (text) => {
+      readFirstMessage(transport, options, fail, (text) => {
         if (call.expired) call.fail(deadlineExceeded)
         else method.handle(parse(text), call)
       })
       return
     }
     case 'serverStream': {
-      const stream = new GatewayStream(wire, callOptions)
+      const stream = new GatewayStream(transport, callOptions)
       const fail = (error: unknown): void => stream.end(error)
-      readOne(wire, options, fail, (text) => method.handle(parse(text), stream))
+      readFirstMessage(transport, options, fail, (text) => method.handle(parse(text), stream))
       return
     }
     case 'bidi': {
-      const stream = new GatewayStream(wire, callOptions)
+      const stream = new GatewayStream(transport, callOptions)
       attempt(
         (error) => stream.end(error),
         () => method.handle(stream),
       )
-      readStream(wire, options, stream, parse)
+      readStream(transport, options, stream, parse)
       return
     }
     default:
@@ -166,8 +166,8 @@ function parseRequest(
 }
 
 /** Reads the first message and, as in etcd, ignores the rest. An empty body is an empty message. */
-function readOne(
-  wire: GatewayTransport,
+function readFirstMessage(
+  transport: GatewayTransport,
   options: GatewayOptions,
   fail: (error: unknown) => void,
   handle: (text: string) => void,
@@ -185,12 +185,12 @@ function readOne(
     if (text === undefined) splitter.end()
     handle(text ?? '')
   }
-  wire.read(
+  transport.read(
     (chunk) => {
       if (done || text !== undefined) return
       attempt(failAndStop, () => {
         text = splitter.first(chunk)
-        if (text !== undefined && wire.hasMessageFraming) finish()
+        if (text !== undefined && transport.hasMessageFraming) finish()
       })
     },
     () => {
@@ -200,7 +200,7 @@ function readOne(
 }
 
 function readStream(
-  wire: GatewayTransport,
+  transport: GatewayTransport,
   options: GatewayOptions,
   stream: GatewayStream,
   parse: (text: string) => unknown,
@@ -219,7 +219,7 @@ function readStream(
       stream.deliverHalfClose()
     })
   }
-  wire.read(
+  transport.read(
     (chunk) => {
       if (!stream.ended) attempt(fail, () => stream.unread.add(deliver(splitter.push(chunk))))
     },

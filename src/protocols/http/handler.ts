@@ -188,9 +188,9 @@ function createRoutes(options: HttpHandlerOptions): Router<Route> {
 }
 
 function probeRoute(health: HealthPort, path: string): Route | undefined {
-  const [, probe, only] = /^\/(livez|readyz)(?:\/([^/]+))?$/.exec(path) ?? []
+  const [, probe, checkName] = /^\/(livez|readyz)(?:\/([^/]+))?$/.exec(path) ?? []
   if (probe !== 'livez' && probe !== 'readyz') return undefined
-  return (request, response) => serveProbe(health, probe, only, request, response)
+  return (request, response) => serveProbe(health, probe, checkName, request, response)
 }
 
 /** The HTTP error boundary: an error in a route becomes a 500, and a broken invariant is rethrown to the process. */

@@ -81,7 +81,7 @@ function isCorrupt(port: HealthPort): boolean {
 export async function serveProbe(
   port: HealthPort,
   probe: 'livez' | 'readyz',
-  only: string | undefined,
+  checkName: string | undefined,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -89,9 +89,9 @@ export async function serveProbe(
   const excluded = new Set(query.getAll('exclude'))
   if (!port.isReadOnly()) excluded.add(writableCheck)
   const checks = [...checksByProbe[probe]].filter(([name]) =>
-    only === undefined ? !excluded.has(name) : name === only,
+    checkName === undefined ? !excluded.has(name) : name === checkName,
   )
-  if (only !== undefined && checks.length === 0) return sendNotFound(response)
+  if (checkName !== undefined && checks.length === 0) return sendNotFound(response)
   const results = await Promise.all(checks.map(async ([name, check]) => ({ name, failed: await check(port) })))
   for (const { name, failed } of results) port.onCheck?.(probe, name, failed === undefined)
   const lines = results.map(({ name, failed }) =>

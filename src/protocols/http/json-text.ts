@@ -26,10 +26,10 @@ export function jsonPieces(value: JsonValue): Generator<JsonPiece, void> {
  * @param toJson must return lists as `LazyList`
  */
 export function chunkedJson<T>(
-  answer: ChunkedResponse<T>,
+  response: ChunkedResponse<T>,
   toJson: (part: T) => JsonObject,
 ): Generator<JsonPiece, void> {
-  return coalescePieces(serializeChunks(answer, toJson))
+  return coalescePieces(serializeChunks(response, toJson))
 }
 
 /** Coalesces small strings into pieces of about `pieceCharacters`. */
@@ -48,13 +48,13 @@ export function* coalescePieces(parts: Iterable<JsonPiece>): Generator<JsonPiece
   if (piece !== '') yield piece
 }
 
-function* serializeChunks<T>(answer: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<JsonPiece> {
-  const first = yield* readNextChunk(answer)
-  let before = '{'
+function* serializeChunks<T>(response: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<JsonPiece> {
+  const first = yield* readNextChunk(response)
+  let separator = '{'
   for (const [name, field] of Object.entries(first === undefined ? {} : toJson(first))) {
-    yield `${before}${JSON.stringify(name)}:`
-    before = ','
-    if (field instanceof LazyList) yield* serializeChunkedList(field, answer, (part) => toJson(part)[name])
+    yield `${separator}${JSON.stringify(name)}:`
+    separator = ','
+    if (field instanceof LazyList) yield* serializeChunkedList(field, response, (part) => toJson(part)[name])
     else yield* serializeValue(field)
   }
   yield '}'
@@ -62,26 +62,26 @@ function* serializeChunks<T>(answer: ChunkedResponse<T>, toJson: (part: T) => Js
 
 function* serializeChunkedList<T>(
   first: LazyList,
-  answer: ChunkedResponse<T>,
+  response: ChunkedResponse<T>,
   listOf: (part: T) => JsonValue | undefined,
 ): Generator<JsonPiece> {
-  let before = '['
+  let separator = '['
   let list: JsonValue | undefined = first
   for (;;) {
     for (const item of list instanceof LazyList ? list.walk() : []) {
-      yield before
+      yield separator
       yield* serializeValue(item)
-      before = ','
+      separator = ','
     }
-    const part = yield* readNextChunk(answer)
+    const part = yield* readNextChunk(response)
     if (part === undefined) break
     list = listOf(part)
   }
   yield ']'
 }
 
-function* readNextChunk<T>(answer: ChunkedResponse<T>): Generator<JsonPiece, T | undefined> {
-  const next = answer.next()
+function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonPiece, T | undefined> {
+  const next = response.next()
   if (!(next instanceof Promise)) return next
   let part: T | undefined
   yield next.then((read) => {
@@ -92,19 +92,19 @@ function* readNextChunk<T>(answer: ChunkedResponse<T>): Generator<JsonPiece, T |
 
 function* serializeValue(value: JsonValue): Generator<string> {
   if (value instanceof LazyList) {
-    let before = '['
+    let separator = '['
     for (const item of value.walk()) {
-      yield before
+      yield separator
       yield* serializeValue(item)
-      before = ','
+      separator = ','
     }
-    yield before === '[' ? '[]' : ']'
+    yield separator === '[' ? '[]' : ']'
   } else if (isObject(value) && holdsLazyList(value)) {
-    let before = '{'
+    let separator = '{'
     for (const [name, field] of Object.entries(value)) {
-      yield `${before}${JSON.stringify(name)}:`
+      yield `${separator}${JSON.stringify(name)}:`
       yield* serializeValue(field)
-      before = ','
+      separator = ','
     }
     yield '}'
   } else yield JSON.stringify(value)

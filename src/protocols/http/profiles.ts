@@ -35,7 +35,7 @@ const unauthorizedText =
   'Profiles expose keys, values and tokens, so with authentication on they are only for the role root: send a root token in the Authorization header.\n'
 
 interface Profile {
-  readonly what: string
+  readonly description: string
   readonly secondsDefault: number
   take(request: ProfileRequest): Promise<void>
 }
@@ -44,18 +44,18 @@ interface ProfileRequest {
   readonly session: Session
   readonly response: ServerResponse
   /** Resolves when the duration has elapsed or the client disconnects. */
-  readonly timeUp: Promise<void>
+  readonly finished: Promise<void>
 }
 
 const profiles: Readonly<Record<string, Profile>> = {
-  profile: { what: 'CPU profile (.cpuprofile)', secondsDefault: 30, take: takeCpu },
-  allocs: { what: 'sampled allocation profile (.heapprofile)', secondsDefault: 30, take: takeAllocations },
+  profile: { description: 'CPU profile (.cpuprofile)', secondsDefault: 30, take: takeCpu },
+  allocs: { description: 'sampled allocation profile (.heapprofile)', secondsDefault: 30, take: takeAllocations },
   heap: {
-    what: 'heap snapshot (.heapsnapshot); blocks the member while it is taken',
+    description: 'heap snapshot (.heapsnapshot); blocks the member while it is taken',
     secondsDefault: 0,
     take: takeHeap,
   },
-  trace: { what: 'Node and V8 trace events (chrome://tracing)', secondsDefault: 1, take: takeTrace },
+  trace: { description: 'Node and V8 trace events (chrome://tracing)', secondsDefault: 1, take: takeTrace },
 }
 
 /** True if the token from the `authorization` header grants access to everything in the process. */
@@ -64,7 +64,7 @@ export type MayProfile = (token: string | undefined) => Promise<boolean>
 export class Profiles {
   readonly #timers: Timers
   readonly #mayProfile: MayProfile
-  #busy: string | undefined
+  #runningProfile: string | undefined
 
   constructor(timers: Timers, mayProfile: MayProfile) {
     this.#timers = timers
@@ -78,26 +78,26 @@ export class Profiles {
       return sendText(response, authorization === undefined ? 401 : 403, unauthorizedText)
     }
     const name = path.slice(profilesPath.length)
-    if (name === '') return sendText(response, 200, index())
+    if (name === '') return sendText(response, 200, formatIndex())
     if (name === 'cmdline') return sendText(response, 200, process.argv.join('\0'))
     const profile = Object.hasOwn(profiles, name) ? profiles[name] : undefined
     if (profile === undefined) return sendNotFound(response)
-    const seconds = secondsOf(request, profile.secondsDefault)
+    const seconds = parseSeconds(request, profile.secondsDefault)
     if (seconds === undefined) {
       return sendText(response, 400, `seconds must be greater than 0 and at most ${secondsMax}\n`)
     }
-    if (this.#busy !== undefined) {
-      return sendText(response, 503, `${this.#busy} is being taken: one profile at a time, try again later\n`)
+    if (this.#runningProfile !== undefined) {
+      return sendText(response, 503, `${this.#runningProfile} is being taken: one profile at a time, try again later\n`)
     }
-    this.#busy = name
+    this.#runningProfile = name
     const session = new Session()
     try {
       session.connect()
-      await profile.take({ session, response, timeUp: this.#after(seconds, response) })
+      await profile.take({ session, response, finished: this.#after(seconds, response) })
     } finally {
       // Disconnecting stops any profiler that was started.
       session.disconnect()
-      this.#busy = undefined
+      this.#runningProfile = undefined
     }
   }
 
@@ -112,32 +112,32 @@ export class Profiles {
   }
 }
 
-function index(): string {
-  const lines = Object.entries(profiles).map(([name, { what, secondsDefault }]) => {
-    return `${profilesPath}${name}${secondsDefault > 0 ? `?seconds=${secondsDefault}` : ''}\n    ${what}\n`
+function formatIndex(): string {
+  const lines = Object.entries(profiles).map(([name, { description, secondsDefault }]) => {
+    return `${profilesPath}${name}${secondsDefault > 0 ? `?seconds=${secondsDefault}` : ''}\n    ${description}\n`
   })
   return `${lines.join('')}${profilesPath}cmdline\n    the command line\n`
 }
 
-function secondsOf({ url = '' }: IncomingMessage, fallback: number): number | undefined {
+function parseSeconds({ url = '' }: IncomingMessage, fallback: number): number | undefined {
   const text = new URLSearchParams(url.slice(url.indexOf('?') + 1)).get('seconds')
   if (text === null) return fallback
   const seconds = Number(text)
   return seconds > 0 && seconds <= secondsMax ? seconds : undefined
 }
 
-async function takeCpu({ session, response, timeUp }: ProfileRequest): Promise<void> {
+async function takeCpu({ session, response, finished }: ProfileRequest): Promise<void> {
   await post(session, 'Profiler.enable')
   await post(session, 'Profiler.setSamplingInterval', { interval: cpuIntervalMicros })
   await post(session, 'Profiler.start')
-  await timeUp
+  await finished
   const { profile } = (await post(session, 'Profiler.stop')) as { profile: unknown }
   sendFile(response, 'keelson.cpuprofile', JSON.stringify(profile))
 }
 
-async function takeAllocations({ session, response, timeUp }: ProfileRequest): Promise<void> {
+async function takeAllocations({ session, response, finished }: ProfileRequest): Promise<void> {
   await post(session, 'HeapProfiler.startSampling', { samplingInterval: allocIntervalBytes })
-  await timeUp
+  await finished
   const { profile } = (await post(session, 'HeapProfiler.stopSampling')) as { profile: unknown }
   sendFile(response, 'keelson.heapprofile', JSON.stringify(profile))
 }
@@ -153,7 +153,7 @@ async function takeHeap({ response }: ProfileRequest): Promise<void> {
   }
 }
 
-async function takeTrace({ session, response, timeUp }: ProfileRequest): Promise<void> {
+async function takeTrace({ session, response, finished }: ProfileRequest): Promise<void> {
   const events: unknown[] = []
   session.on('NodeTracing.dataCollected', ({ params }: { params: { value: unknown[] } }) => {
     for (const event of params.value) events.push(event)
@@ -162,7 +162,7 @@ async function takeTrace({ session, response, timeUp }: ProfileRequest): Promise
     session.once('NodeTracing.tracingComplete', () => resolve())
   })
   await post(session, 'NodeTracing.start', { traceConfig: { includedCategories: traceCategories } })
-  await timeUp
+  await finished
   await post(session, 'NodeTracing.stop')
   await complete
   sendFile(response, 'keelson.trace.json', JSON.stringify({ traceEvents: events }))

@@ -5,10 +5,10 @@
 import type { GatewayTransport } from './gateway-transport.ts'
 
 /** Yield to the event loop after this many messages. */
-const stepsAtOnce = 256
+const messagesPerIteration = 256
 
 export class UnreadMessages {
-  readonly #wire: Pick<GatewayTransport, 'pause' | 'resume'>
+  readonly #transport: Pick<GatewayTransport, 'pause' | 'resume'>
   readonly #chunks: Iterator<unknown>[] = []
   #paused = false
   /** True while reading is in progress or scheduled. */
@@ -19,8 +19,8 @@ export class UnreadMessages {
    */
   #steps = 0
 
-  constructor(wire: Pick<GatewayTransport, 'pause' | 'resume'>) {
-    this.#wire = wire
+  constructor(transport: Pick<GatewayTransport, 'pause' | 'resume'>) {
+    this.#transport = transport
   }
 
   /** @param steps an iterator that handles one message per step */
@@ -31,7 +31,7 @@ export class UnreadMessages {
 
   pause(): void {
     this.#paused = true
-    this.#wire.pause()
+    this.#transport.pause()
   }
 
   resume(): void {
@@ -42,15 +42,15 @@ export class UnreadMessages {
   #read(): void {
     this.#reading = true
     while (this.#chunks.length > 0 && !this.#paused) {
-      if (this.#steps++ === stepsAtOnce) {
+      if (this.#steps++ === messagesPerIteration) {
         this.#steps = 0
-        this.#wire.pause()
+        this.#transport.pause()
         setImmediate(() => this.#read())
         return
       }
       if (this.#chunks[0]?.next().done) this.#chunks.shift()
     }
     this.#reading = false
-    if (!this.#paused) this.#wire.resume()
+    if (!this.#paused) this.#transport.resume()
   }
 }

@@ -15,19 +15,19 @@ const groupKeys = 16
 type ShowKey = (key: string) => string
 
 export async function planEdit(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   { edit, namespaceBytes }: EditRequest,
   plan: EditPlan,
 ): Promise<void> {
-  const shown: ShowKey = (key) => JSON.stringify(keyBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
+  const showKey: ShowKey = (key) => JSON.stringify(keyBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
   switch (edit?.case) {
     case 'revert':
-      return planRevert(survey, edit.value, plan)
+      return planRevert(reader, edit.value, plan)
     case 'copy':
     case 'rename':
-      return planMove(survey, { ...edit.value, kind: edit.case }, plan, shown)
+      return planMove(reader, { ...edit.value, kind: edit.case }, plan, showKey)
     case 'import':
-      return planImport(survey, edit.value, plan, shown)
+      return planImport(reader, edit.value, plan, showKey)
     default:
       throw invalid('the request has no edit: set one of revert, copy, rename or import')
   }
@@ -37,31 +37,31 @@ export async function planEdit(
  * Returns the span of a key or prefix.
  * @throws RequestError unless the caller may read the whole span, because a partial edit would look complete
  */
-export function readableSpan(survey: KeyspaceReader, key: string, isPrefix = false): KeySpan {
+export function readableSpan(reader: KeyspaceReader, key: string, isPrefix = false): KeySpan {
   if (key === '' && !isPrefix) throw new RequestError('EmptyKey')
   const span = isPrefix ? prefixSpan(key) : { from: key, to: `${key}\0` }
-  const [part] = survey.readablePartsOf(span)
+  const [part] = reader.readablePartsOf(span)
   if (part?.from !== span.from || part.to !== span.to) throw new RequestError('PermissionDenied')
   return span
 }
 
-async function planRevert(survey: KeyspaceReader, revert: Revert, plan: EditPlan): Promise<void> {
-  const { index } = survey
+async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan): Promise<void> {
+  const { index } = reader
   const { revision } = revert
-  const span = readableSpan(survey, revert.key, revert.prefix)
+  const span = readableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
-  survey.includeRevision(revision)
-  const read = (key: string) => Promise.all([key, survey.get(key), survey.get(key, revision)])
-  for await (const slots of survey.slices(span)) {
+  reader.includeRevision(revision)
+  const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
+  for await (const slots of reader.slices(span)) {
     const written: string[] = []
     for (const slot of slots) {
-      const record = index.visibleRecordAt(slot, survey.revision)
+      const record = index.visibleRecordAt(slot, reader.revision)
       if (record !== index.visibleRecordAt(slot, revision)) written.push(index.slots.keyOf(slot))
       else if (record !== none) plan.unchanged++
     }
-    for await (const [key, now, old] of inGroups(survey, written, read)) {
+    for await (const [key, now, old] of readInGroups(reader, written, read)) {
       plan.restore(key, now, old, {
-        leaseExists: (id) => survey.state.leases.exists(id),
+        leaseExists: (id) => reader.state.leases.exists(id),
         dropEndedLeases: revert.dropEndedLeases,
       })
     }
@@ -69,24 +69,24 @@ async function planRevert(survey: KeyspaceReader, revert: Revert, plan: EditPlan
 }
 
 async function planMove(
-  survey: KeyspaceReader,
+  reader: KeyspaceReader,
   { from, to, prefix, kind }: Move & { readonly kind: 'copy' | 'rename' },
   plan: EditPlan,
-  shown: ShowKey,
+  showKey: ShowKey,
 ): Promise<void> {
-  const { index } = survey
-  const span = readableSpan(survey, from, prefix)
-  readableSpan(survey, to, prefix)
+  const { index } = reader
+  const span = readableSpan(reader, from, prefix)
+  readableSpan(reader, to, prefix)
   if (prefix ? from.startsWith(to) || to.startsWith(from) : from === to) {
-    throw invalid(`${shown(from)} and ${shown(to)} overlap: ${kind} in two steps, through a name outside both`)
+    throw invalid(`${showKey(from)} and ${showKey(to)} overlap: ${kind} in two steps, through a name outside both`)
   }
   const targetOf = (key: string): string => to + key.slice(from.length)
-  const read = (key: string) => Promise.all([key, survey.get(key), survey.get(targetOf(key))])
-  for await (const slots of survey.slices(span)) {
+  const read = (key: string) => Promise.all([key, reader.get(key), reader.get(targetOf(key))])
+  for await (const slots of reader.slices(span)) {
     const keys = slots
-      .filter((slot) => index.visibleRecordAt(slot, survey.revision) !== none)
+      .filter((slot) => index.visibleRecordAt(slot, reader.revision) !== none)
       .map((slot) => index.slots.keyOf(slot))
-    for await (const [key, source, target] of inGroups(survey, keys, read)) {
+    for await (const [key, source, target] of readInGroups(reader, keys, read)) {
       if (kind === 'copy') plan.set(targetOf(key), target, source)
       else {
         // Write the target even if it already has this value, so that the transaction compares its revision. Otherwise
@@ -98,24 +98,29 @@ async function planMove(
   }
 }
 
-async function planImport(survey: KeyspaceReader, { entries }: Import, plan: EditPlan, shown: ShowKey): Promise<void> {
+async function planImport(
+  reader: KeyspaceReader,
+  { entries }: Import,
+  plan: EditPlan,
+  showKey: ShowKey,
+): Promise<void> {
   const seen = new Set<string>()
-  const read = (entry: Import['entries'][number]) => Promise.all([entry, survey.get(entry.key)])
-  for await (const [{ key, value }, now] of inGroups(survey, entries, read)) {
-    readableSpan(survey, key)
-    if (seen.has(key)) throw invalid(`the import contains the key ${shown(key)} twice: keep one`)
+  const read = (entry: Import['entries'][number]) => Promise.all([entry, reader.get(entry.key)])
+  for await (const [{ key, value }, now] of readInGroups(reader, entries, read)) {
+    readableSpan(reader, key)
+    if (seen.has(key)) throw invalid(`the import contains the key ${showKey(key)} twice: keep one`)
     seen.add(key)
     plan.set(key, now, { value, lease: now?.lease ?? 0n })
   }
 }
 
-async function* inGroups<T, R>(
-  survey: KeyspaceReader,
+async function* readInGroups<T, R>(
+  reader: KeyspaceReader,
   items: readonly T[],
   read: (item: T) => Promise<R>,
 ): AsyncGenerator<R> {
   for (let start = 0; start < items.length; start += groupKeys) {
-    await survey.pause()
+    await reader.pause()
     yield* await Promise.all(items.slice(start, start + groupKeys).map(read))
   }
 }

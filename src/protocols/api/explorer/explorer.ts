@@ -45,57 +45,60 @@ export class Explorer {
   }
 
   async tree(request: Wire.TreeRequest): Promise<Wire.TreeResponseInit> {
-    const survey = this.#openReader()
-    const level = await listLevel(survey, { ...request, limit: clampLimit(request, { usual: 500, most: 5000 }) })
-    return { header: header(this.#backend, survey.revision), ...level }
+    const reader = this.#openReader()
+    const level = await listLevel(reader, {
+      ...request,
+      limit: clampLimit(request, { defaultLimit: 500, maxLimit: 5000 }),
+    })
+    return { header: header(this.#backend, reader.revision), ...level }
   }
 
   async search(request: Wire.SearchRequest, stream: ResponseStream<Wire.SearchResponseInit>): Promise<void> {
-    const survey = this.#openReader()
-    const limit = clampLimit(request, { usual: 1000, most: 10_000 })
-    await search({ ...request, limit }, { survey, stream, header: header(this.#backend), timers: this.#ports.timers })
+    const reader = this.#openReader()
+    const limit = clampLimit(request, { defaultLimit: 1000, maxLimit: 10_000 })
+    await search({ ...request, limit }, { reader, stream, header: header(this.#backend), timers: this.#ports.timers })
   }
 
   async weigh(request: Wire.WeighRequest): Promise<Wire.WeighResponseInit> {
-    const survey = this.#openReader()
+    const reader = this.#openReader()
     const order = measures[request.order]
     if (order === undefined) throw new RequestError('InvalidSortOption')
-    const since = this.#since(request.seconds, Math.max(0, survey.state.compactRevision))
-    const limit = clampLimit(request, { usual: 100, most: 1000 })
-    const weighed = await measurePrefixUsage(survey, { ...request, depth: request.depth || 1, limit, order, ...since })
-    return { header: header(this.#backend, survey.revision), ...weighed, ...since }
+    const since = this.#findWindowStart(request.seconds, Math.max(0, reader.state.compactRevision))
+    const limit = clampLimit(request, { defaultLimit: 100, maxLimit: 1000 })
+    const usage = await measurePrefixUsage(reader, { ...request, depth: request.depth || 1, limit, order, ...since })
+    return { header: header(this.#backend, reader.revision), ...usage, ...since }
   }
 
   async history(request: Wire.HistoryRequest): Promise<Wire.HistoryResponseInit> {
     await this.#linearize()
-    const survey = this.#openReader()
-    readableSpan(survey, request.key)
-    const { revisions, more } = await readKeyHistory(survey, {
+    const reader = this.#openReader()
+    readableSpan(reader, request.key)
+    const { revisions, more } = await readKeyHistory(reader, {
       ...request,
-      limit: clampLimit(request, { usual: 100, most: 500 }),
+      limit: clampLimit(request, { defaultLimit: 100, maxLimit: 500 }),
     })
     return {
-      header: header(this.#backend, survey.revision),
+      header: header(this.#backend, reader.revision),
       revisions: revisions.map((kv) => ({
         ...kv,
         deleted: kv.version === 0,
         timeMs: this.#timeOf(kv.modRevision),
       })),
       more,
-      compactRevision: Math.max(0, survey.state.compactRevision),
+      compactRevision: Math.max(0, reader.state.compactRevision),
     }
   }
 
   async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
-    const survey = this.#openReader()
+    const reader = this.#openReader()
     const start = (request.seconds > 0 ? this.#ports.times?.revisionAgo(request.seconds) : undefined) ?? 0
-    const after = Math.max(start, survey.state.compactRevision)
+    const after = Math.max(start, reader.state.compactRevision)
     // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
-    survey.includeRevision(after)
-    const limit = clampLimit(request, { usual: 50, most: 200 })
-    const { revisions, more } = await listChanges(survey, { ...request, after, limit })
+    reader.includeRevision(after)
+    const limit = clampLimit(request, { defaultLimit: 50, maxLimit: 200 })
+    const { revisions, more } = await listChanges(reader, { ...request, after, limit })
     return {
-      header: header(this.#backend, survey.revision),
+      header: header(this.#backend, reader.revision),
       revisions: revisions.map((change) => ({ ...change, timeMs: this.#timeOf(change.revision) })),
       more,
       compactRevision: after > start ? after : 0,
@@ -142,20 +145,20 @@ export class Explorer {
     return this.#ports.times?.timeOf(revision) ?? 0
   }
 
-  #since(seconds: number, compactRevision: number): { sinceRevision: number; sinceMs: number } {
+  #findWindowStart(seconds: number, compactRevision: number): { sinceRevision: number; sinceMs: number } {
     const { times } = this.#ports
-    const mark = seconds > 0 ? times?.sampleAgo(seconds) : undefined
-    if (mark !== undefined && mark.revision >= compactRevision)
-      return { sinceRevision: mark.revision, sinceMs: mark.atMs }
+    const sample = seconds > 0 ? times?.sampleAgo(seconds) : undefined
+    if (sample !== undefined && sample.revision >= compactRevision)
+      return { sinceRevision: sample.revision, sinceMs: sample.atMs }
     return { sinceRevision: compactRevision, sinceMs: times?.timeOf(compactRevision) ?? 0 }
   }
 
   async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; revision: number }> {
     await this.#linearize()
-    const survey = this.#openReader()
+    const reader = this.#openReader()
     const plan = new EditPlan(this.#backend.limits.maxRequestBytes)
-    await planEdit(survey, request, plan)
-    return { plan, revision: survey.revision }
+    await planEdit(reader, request, plan)
+    return { plan, revision: reader.revision }
   }
 
   #editResponse({ changes, unchanged, digest }: EditPlan, revision: number): Wire.EditResponseInit {
@@ -172,8 +175,8 @@ export class Explorer {
    * Ignores `--max-txn-ops`, whose default of 128 is too small to revert a prefix. `EditPlan` enforces its own limits.
    */
   #propose(txn: TxnRequest): Promise<TxnResult> {
-    const full = checkTxnQuota(this.#backend, txn)
-    if (full !== undefined) throw full
+    const quotaError = checkTxnQuota(this.#backend, txn)
+    if (quotaError !== undefined) throw quotaError
     return new Promise((resolve, reject) => {
       this.#backend.propose({ case: 'txn', value: txn }, this.#call, (error, result) =>
         result === undefined ? reject(error) : resolve(result),
@@ -182,6 +185,9 @@ export class Explorer {
   }
 }
 
-function clampLimit({ limit }: { readonly limit: number }, { usual, most }: { usual: number; most: number }): number {
-  return limit === 0 ? usual : Math.min(limit, most)
+function clampLimit(
+  { limit }: { readonly limit: number },
+  { defaultLimit, maxLimit }: { defaultLimit: number; maxLimit: number },
+): number {
+  return limit === 0 ? defaultLimit : Math.min(limit, maxLimit)
 }

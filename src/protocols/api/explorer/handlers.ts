@@ -7,7 +7,7 @@ import { type ExplorerCallCounts, ExplorerCallLimiter } from './call-limiter.ts'
 import type { Explorer, ExplorerPorts } from './explorer.ts'
 
 export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCounts): Handlers<typeof ExplorerService> {
-  const slots = new ExplorerCallLimiter(running)
+  const limiter = new ExplorerCallLimiter(running)
   const run = async <T>(
     kind: keyof ExplorerCallCounts,
     call: Call,
@@ -16,7 +16,7 @@ export function explorerHandlers(ports: ExplorerPorts, running: ExplorerCallCoun
     const denial = await ports.backend.auth.authorize(call, 'authenticated')
     if (denial !== undefined) throw denial
     const identity = ports.backend.auth.identify(call)
-    const release = slots.acquire(kind, identity?.isAdmin === false ? identity.username : undefined)
+    const release = limiter.acquire(kind, identity?.isAdmin === false ? identity.username : undefined)
     try {
       const loaded = await import('./explorer.ts')
       return await work(new loaded.Explorer(ports, call))

@@ -77,8 +77,8 @@ export function startProcessRunner(pattern: Pattern, { onHits, onError }: Listen
   const send = (message: object): boolean => child.connected && child.send(message)
   child.on('error', onError)
   child.on('exit', (code, signal) => onError(new Error(`the search process exited: ${signal ?? code}`)))
-  child.on('message', (answer) =>
-    Array.isArray(answer) ? onHits(answer) : onError(Object.assign(new Error(), answer)),
+  child.on('message', (message) =>
+    Array.isArray(message) ? onHits(message) : onError(Object.assign(new Error(), message)),
   )
   send(pattern)
   return {

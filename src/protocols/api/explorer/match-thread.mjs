@@ -9,7 +9,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 const { source, flags, literal, keys, values, namespaceBytes } = workerData
 // Priority is per thread only on Linux. Elsewhere this would slow the whole member.
 if (process.platform === 'linux') setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
-refuseForeignSyntax()
+rejectForeignSyntax()
 const pattern = new RegExp(source, flags)
 const contextLength = 40
 const matchLengthMax = 200
@@ -40,7 +40,8 @@ function matchGroup(group, { ends, first, next, start }, hits) {
   for (let i = first; i < next; i += 2) {
     const inKey = keys && pattern.test(text((i === 0 ? 0 : ends[i - 1]) + namespaceBytes, ends[i]))
     const found = values ? pattern.exec(text(ends[i], ends[i + 1])) : null
-    if (inKey || found !== null) hits.push({ at: i / 2, inKey, inValue: found !== null, ...(found && around(found)) })
+    if (inKey || found !== null)
+      hits.push({ at: i / 2, inKey, inValue: found !== null, ...(found && excerptAround(found)) })
   }
 }
 
@@ -48,14 +49,14 @@ function matchGroup(group, { ends, first, next, start }, hits) {
  * Rejects grep and Go syntax that JavaScript treats as literal characters, which would make the search silently find
  * nothing.
  */
-function refuseForeignSyntax() {
+function rejectForeignSyntax() {
   for (const [, foreign] of source.matchAll(/(\[:[a-z]{4,6}:\]|\\[AzZQ]|\\[pP]\{\w+\})|\\./gs)) {
     if (foreign)
       throw new SyntaxError(`${foreign} is not supported: use a class such as [0-9a-z], and ^ or $ as anchors`)
   }
 }
 
-function around({ input, index, 0: match }) {
+function excerptAround({ input, index, 0: match }) {
   const end = index + Math.min(match.length, matchLengthMax)
   // Do not split a surrogate pair.
   const cut = (at) => (input.codePointAt(at - 1) > 0xffff ? at + 1 : Math.max(0, at))

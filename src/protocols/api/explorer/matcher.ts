@@ -23,11 +23,11 @@ export class Matcher {
   readonly #runner: Runner
   readonly #timers: Timers
   #waiting: { resolve(hits: readonly Hit[]): void; reject(error: unknown): void } | undefined
-  #ended: unknown
+  #failure: unknown
 
   constructor({ pattern, regex, ignoreCase, target, namespaceBytes }: SearchRequest, timers: Timers) {
     const unicode = needsUnicode(pattern, regex)
-    const wanted = {
+    const matchOptions = {
       source: regex ? pattern : pattern.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
       flags: (ignoreCase ? 'i' : '') + (unicode ? 'u' : ''),
       literal: !regex,
@@ -36,23 +36,30 @@ export class Matcher {
       namespaceBytes,
     }
     this.#timers = timers
-    this.#runner = (!regex || (!unicode && compilesQuickly(pattern)) ? startThreadRunner : startProcessRunner)(wanted, {
-      onHits: (hits) => this.#waiting?.resolve(hits),
-      onError: (error) => {
-        // A RangeError means that the pattern overflowed the stack.
-        const isPattern = error.name === 'SyntaxError' || error.name === 'RangeError'
-        this.#end(
-          isPattern ? failure(Code.InvalidArgument, `keelson: the pattern cannot be used: ${error.message}`) : error,
-        )
+    this.#runner = (!regex || (!unicode && compilesQuickly(pattern)) ? startThreadRunner : startProcessRunner)(
+      matchOptions,
+      {
+        onHits: (hits) => this.#waiting?.resolve(hits),
+        onError: (error) => {
+          // A RangeError means that the pattern overflowed the stack.
+          const isPatternError = error.name === 'SyntaxError' || error.name === 'RangeError'
+          this.#fail(
+            isPatternError
+              ? failure(Code.InvalidArgument, `keelson: the pattern cannot be used: ${error.message}`)
+              : error,
+          )
+        },
       },
-    })
+    )
   }
 
   /** Calls must not overlap. */
   async match({ content, count }: KeyValueBatch): Promise<readonly Hit[]> {
-    if (this.#ended !== undefined) throw this.#ended
-    const late = `keelson: the pattern took over ${batchSecondsMax} s for ${count} keys: avoid nested repetition such as (a+)+, and a leading .*`
-    const timer = this.#timers.after(batchSecondsMax * 1000, () => this.#end(failure(Code.InvalidArgument, late)))
+    if (this.#failure !== undefined) throw this.#failure
+    const timeoutMessage = `keelson: the pattern took over ${batchSecondsMax} s for ${count} keys: avoid nested repetition such as (a+)+, and a leading .*`
+    const timer = this.#timers.after(batchSecondsMax * 1000, () =>
+      this.#fail(failure(Code.InvalidArgument, timeoutMessage)),
+    )
     try {
       return await new Promise((resolve, reject) => {
         this.#waiting = { resolve, reject }
@@ -65,15 +72,15 @@ export class Matcher {
 
   /** Fails the match in progress. */
   cancel(): void {
-    this.#end(failure(Code.Canceled, 'context canceled'))
+    this.#fail(failure(Code.Canceled, 'context canceled'))
   }
 
   async close(): Promise<void> {
     await this.#runner.stop()
   }
 
-  #end(reason: unknown): void {
-    this.#ended ??= reason
-    this.#waiting?.reject(this.#ended)
+  #fail(reason: unknown): void {
+    this.#failure ??= reason
+    this.#waiting?.reject(this.#failure)
   }
 }

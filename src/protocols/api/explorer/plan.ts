@@ -101,10 +101,10 @@ export class EditPlan {
   #add(change: KeyChangeInit, bytes: number): void {
     this.#bytes += bytes
     if (this.changes.push(change) <= changesMax && this.#bytes <= this.#bytesMax) return
-    const most = this.#bytes > this.#bytesMax ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${changesMax} keys`
+    const limit = this.#bytes > this.#bytesMax ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${changesMax} keys`
     throw failure(
       Code.InvalidArgument,
-      `keelson: the edit is too large for one transaction, which is limited to ${most}: split it by using longer prefixes or fewer keys`,
+      `keelson: the edit is too large for one transaction, which is limited to ${limit}: split it by using longer prefixes or fewer keys`,
     )
   }
 }

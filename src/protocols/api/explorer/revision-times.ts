@@ -9,7 +9,7 @@ export interface RevisionSample {
 }
 
 const maxSamples = 8192
-const outlinePrecision = 0.01
+const downsamplePrecision = 0.01
 
 export class RevisionTimes {
   readonly #wallMs: () => number
@@ -49,7 +49,7 @@ export class RevisionTimes {
     let keptMs = Number.NEGATIVE_INFINITY
     return this.#samples.filter(({ atMs }, i) => {
       const nextMs = this.#samples[i + 1]?.atMs ?? Number.POSITIVE_INFINITY
-      if (nextMs - keptMs <= (nowMs - atMs) * outlinePrecision) return false
+      if (nextMs - keptMs <= (nowMs - atMs) * downsamplePrecision) return false
       keptMs = atMs
       return true
     })
@@ -58,7 +58,7 @@ export class RevisionTimes {
   /** Returns the revision as of `seconds` ago, or the first sample if that is later. */
   sampleAgo(seconds: number): RevisionSample | undefined {
     const atMs = this.#wallMs() - seconds * 1000
-    const mark = this.#samples.findLast((each) => each.atMs <= atMs)
-    return mark === undefined ? this.#samples[0] : { revision: mark.revision, atMs }
+    const sample = this.#samples.findLast((each) => each.atMs <= atMs)
+    return sample === undefined ? this.#samples[0] : { revision: sample.revision, atMs }
   }
 }

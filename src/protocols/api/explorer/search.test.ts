@@ -25,12 +25,12 @@ for (const { name, othersWrite, wantMs } of rows) {
   test(`a search ${name}`, async () => {
     const { store } = await TestStore.open()
     for (let i = 0; i < 9000; i++) store.applyPut(putOf(`key-${i}`, ''))
-    const survey = new KeyspaceReader(store.state, [prefixSpan('')], () => undefined)
+    const reader = new KeyspaceReader(store.state, [prefixSpan('')], () => undefined)
     if (othersWrite) store.applyPut(putOf('other', ''))
     const timers = new HastyTimers()
     const stream = new FakeStream<never, SearchResponseInit>()
     const request = SearchRequest.create({ pattern: 'absent', limit: 1 })
-    await search(request, { survey, stream, timers, header: ResponseHeader.create({}) })
+    await search(request, { reader, stream, timers, header: ResponseHeader.create({}) })
     assert.equal(Math.round(timers.nowMs()), wantMs)
   })
 }

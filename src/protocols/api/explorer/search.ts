@@ -26,13 +26,13 @@ const progressMs = 200
 const keysPerMsMax = 450
 
 export interface SearchContext {
-  readonly survey: KeyspaceReader
+  readonly reader: KeyspaceReader
   readonly stream: ResponseStream<SearchResponseInit>
   readonly header: ResponseHeader
   readonly timers: Timers
 }
 
-export async function search(request: SearchRequest, searching: SearchContext): Promise<void> {
+export async function search(request: SearchRequest, context: SearchContext): Promise<void> {
   const { length } = request.pattern
   if (length === 0 || length > patternLengthMax) {
     throw failure(
@@ -40,25 +40,25 @@ export async function search(request: SearchRequest, searching: SearchContext): 
       `keelson: the pattern has ${length} characters: it must have 1 to ${patternLengthMax}`,
     )
   }
-  const matcher = new Matcher(request, searching.timers)
-  searching.stream.onEnd(() => matcher.cancel())
+  const matcher = new Matcher(request, context.timers)
+  context.stream.onEnd(() => matcher.cancel())
   try {
     // Match an empty batch so that an invalid pattern is reported even if there are no keys.
     await matcher.match(new KeyValueBatch())
-    await sendMatches(request, matcher, searching)
+    await sendMatches(request, matcher, context)
   } finally {
     await matcher.close()
   }
 }
 
-async function sendMatches(request: SearchRequest, matcher: Matcher, searching: SearchContext): Promise<void> {
-  const { survey, stream, header, timers } = searching
+async function sendMatches(request: SearchRequest, matcher: Matcher, context: SearchContext): Promise<void> {
+  const { reader, stream, header, timers } = context
   const { prefix, target, deleted } = request
-  const progress = { header, total: survey.count(prefixSpan(prefix)), scanned: 0 }
+  const progress = { header, total: reader.count(prefixSpan(prefix)), scanned: 0 }
   const remaining = { matches: request.limit, bytes: 2 * listBytesMax }
   let sentMs = timers.nowMs()
-  const batches = scan(survey, { prefix, deleted, values: target !== SearchTarget.KEYS })
-  for await (const { batch, hits } of matched(throttled(batches, searching), matcher)) {
+  const batches = scan(reader, { prefix, deleted, values: target !== SearchTarget.KEYS })
+  for await (const { batch, hits } of matchBatches(throttle(batches, context), matcher)) {
     const matches: SearchMatchInit[] = []
     progress.scanned += batch.live
     for (const { at, ...hit } of hits) {
@@ -79,22 +79,22 @@ async function sendMatches(request: SearchRequest, matcher: Matcher, searching: 
   stream.write({ ...progress, total: progress.scanned })
 }
 
-async function* throttled(
+async function* throttle(
   source: AsyncIterable<KeyValueBatch>,
-  { survey, timers }: SearchContext,
+  { reader, timers }: SearchContext,
 ): AsyncGenerator<KeyValueBatch> {
   let startMs = timers.nowMs()
   for await (const batch of source) {
     yield batch
     const earlyMs = startMs + batch.count / keysPerMsMax - timers.nowMs()
-    const othersWrite = survey.state.revision > survey.revision
-    if (othersWrite && earlyMs >= 1) await new Promise<void>((resolve) => timers.after(earlyMs, resolve))
+    const hasNewWrites = reader.state.revision > reader.revision
+    if (hasNewWrites && earlyMs >= 1) await new Promise<void>((resolve) => timers.after(earlyMs, resolve))
     startMs = timers.nowMs()
   }
 }
 
 /** Fills the next batch while the thread matches the current one. */
-async function* matched(
+async function* matchBatches(
   source: AsyncGenerator<KeyValueBatch>,
   matcher: Matcher,
 ): AsyncGenerator<{ batch: KeyValueBatch; hits: readonly Hit[] }> {

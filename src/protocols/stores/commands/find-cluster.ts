@@ -11,7 +11,7 @@ import { causeMessage, errorMessage } from '../../../base/error-message.ts'
 import { createLogger } from '../../../platform/telemetry/log.ts'
 import { StoreUsageError } from './store-command.ts'
 
-const tries = 30
+const attemptsMax = 30
 const retryMs = 1_000
 const responseTimeoutMs = 5_000
 
@@ -40,30 +40,30 @@ interface ListedMember {
  * first start never bootstraps a separate cluster.
  * @throws StoreUsageError
  */
-export async function findCluster(newcomer: JoiningMember): Promise<Readonly<Record<string, string>>> {
-  const { dataDir, clientUrl } = newcomer
-  const isIn = existsSync(join(dataDir, 'member', 'state'))
+export async function findCluster(joining: JoiningMember): Promise<Readonly<Record<string, string>>> {
+  const { dataDir, clientUrl } = joining
+  const hasJoined = existsSync(join(dataDir, 'member', 'state'))
   // A member that has already joined needs the saved address too. It may have stopped while still a learner, and must
   // then request promotion at that address.
   const url = clientUrl ?? (await readJoinAddress(dataDir))
   if (url === undefined) return {}
-  if (!isIn) await saveJoinAddress(dataDir, url)
-  for (let left = isIn ? 1 : tries; ; left--) {
+  if (!hasJoined) await saveJoinAddress(dataDir, url)
+  for (let attemptsLeft = hasJoined ? 1 : attemptsMax; ; attemptsLeft--) {
     try {
       const members = await fetchMembers(url)
       // Skip the check if a member that has already joined is using its saved address, because that address may now
       // belong to another cluster.
-      if (!isIn || clientUrl !== undefined) checkCanJoin(newcomer, { members, url, isIn })
+      if (!hasJoined || clientUrl !== undefined) checkCanJoin(joining, { members, url, hasJoined })
       return { join: members.flatMap(({ name, peerURLs = [] }) => (name ? peerURLs : [])).join() }
     } catch (cause) {
       if (cause instanceof StoreUsageError) throw cause
-      if (isIn) return {}
+      if (hasJoined) return {}
       const why = causeMessage(cause)
-      if (left === 1) {
-        const whence = clientUrl === undefined ? ` (named in ${join(dataDir, joinAddressFile)})` : ''
-        throw new StoreUsageError(`cannot join the cluster at ${url}${whence}: ${why}`, { cause })
+      if (attemptsLeft === 1) {
+        const origin = clientUrl === undefined ? ` (named in ${join(dataDir, joinAddressFile)})` : ''
+        throw new StoreUsageError(`cannot join the cluster at ${url}${origin}: ${why}`, { cause })
       }
-      if (left === tries) logWaiting(url, why)
+      if (attemptsLeft === attemptsMax) logWaiting(url, why)
     }
     await pause(retryMs)
   }
@@ -71,7 +71,7 @@ export async function findCluster(newcomer: JoiningMember): Promise<Readonly<Rec
 
 function logWaiting(address: string, error: unknown): void {
   const logger = createLogger({ level: 'info', format: 'json', outputs: [], caller: 'cli/keelson.ts' })
-  logger.warn('waiting to join the cluster', { address, error, 'tries-left': tries - 1 })
+  logger.warn('waiting to join the cluster', { address, error, 'tries-left': attemptsMax - 1 })
   logger.close()
 }
 
@@ -81,26 +81,26 @@ function logWaiting(address: string, error: unknown): void {
  */
 function checkCanJoin(
   { name, peerUrl, dataDir }: JoiningMember,
-  { members, url, isIn }: { members: readonly ListedMember[]; url: string; isIn: boolean },
+  { members, url, hasJoined }: { members: readonly ListedMember[]; url: string; hasJoined: boolean },
 ): void {
-  const namesake = members.find((member) => member.name === name)
-  const owner = members.find(({ peerURLs }) => peerURLs?.includes(peerUrl))
-  if (!isIn && owner?.name && owner.name !== name) {
+  const sameName = members.find((member) => member.name === name)
+  const sameAddress = members.find(({ peerURLs }) => peerURLs?.includes(peerUrl))
+  if (!hasJoined && sameAddress?.name && sameAddress.name !== name) {
     throw new StoreUsageError(
-      `${peerUrl} is the address of member ${JSON.stringify(owner.name)} in the cluster at ${url}: ` +
+      `${peerUrl} is the address of member ${JSON.stringify(sameAddress.name)} in the cluster at ${url}: ` +
         'choose another address, or remove that member first (keelsonctl member remove)',
     )
   }
-  if (owner !== undefined || (isIn && namesake !== undefined)) return
-  if (isIn) {
+  if (sameAddress !== undefined || (hasJoined && sameName !== undefined)) return
+  if (hasJoined) {
     throw new StoreUsageError(
       `${dataDir} holds a member that does not belong to the cluster at ${url}: ` +
         'start it without a join address, or move the directory away to join as a new member',
     )
   }
-  if (namesake !== undefined) {
+  if (sameName !== undefined) {
     throw new StoreUsageError(
-      `the cluster at ${url} has a member ${JSON.stringify(name)} already, at ${namesake.peerURLs?.join()}: ` +
+      `the cluster at ${url} has a member ${JSON.stringify(name)} already, at ${sameName.peerURLs?.join()}: ` +
         'choose another name, or remove that member first (keelsonctl member remove)',
     )
   }

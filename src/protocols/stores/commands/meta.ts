@@ -5,20 +5,20 @@ import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
   id: {
-    word: 'NUMBER',
-    fallback: '1',
+    placeholder: 'NUMBER',
+    defaultValue: '1',
     doc: "This member's position in --cluster, starting at 1. Also used as its name.",
   },
   cluster: {
-    word: 'URLS',
-    fallback: 'http://127.0.0.1:9021',
+    placeholder: 'URLS',
+    defaultValue: 'http://127.0.0.1:9021',
     doc: 'Peer URLs of all members, in ID order.',
   },
-  port: { word: 'PORT', fallback: '9121', doc: 'Port for client traffic.' },
-  join: { word: '', fallback: 'false', doc: 'Join an existing cluster.' },
+  port: { placeholder: 'PORT', defaultValue: '9121', doc: 'Port for client traffic.' },
+  join: { placeholder: '', defaultValue: 'false', doc: 'Join an existing cluster.' },
   rocksdb: {
-    word: '',
-    fallback: 'false',
+    placeholder: '',
+    defaultValue: 'false',
     doc: 'Store the state in RocksDB instead of in memory. The Raft log is always on disk.',
   },
 } as const

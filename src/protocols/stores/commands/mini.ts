@@ -5,14 +5,14 @@ import { parseAddressFlag, toAdvertiseUrl, toHttpUrl, toListenUrl } from './addr
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
-  name: { word: 'NAME', fallback: 'default', doc: 'Name of this member, as listed in --peers.' },
-  listen: { word: 'ADDRESS', fallback: ':2379', doc: 'Address for client traffic.' },
+  name: { placeholder: 'NAME', defaultValue: 'default', doc: 'Name of this member, as listed in --peers.' },
+  listen: { placeholder: 'ADDRESS', defaultValue: ':2379', doc: 'Address for client traffic.' },
   peers: {
-    word: 'MEMBERS',
-    fallback: '',
+    placeholder: 'MEMBERS',
+    defaultValue: '',
     doc: 'All cluster members, as NAME:PORT,NAME:PORT. Defaults to this member alone.',
   },
-  data: { word: 'DIR', fallback: '', doc: 'Data directory. Defaults to data/NAME.' },
+  data: { placeholder: 'DIR', defaultValue: '', doc: 'Data directory. Defaults to data/NAME.' },
 } as const
 
 /** Mini-etcd uses one port for clients and peers. Keelson needs two, so the peer port is offset by this much. */
@@ -24,32 +24,32 @@ export const mini: StoreCommand<typeof flags> = {
   flags,
   async translate({ values }) {
     const clients = parseAddressFlag(values.listen, 'listen')
-    const named =
+    const peers =
       values.peers === '' ? [] : values.peers.split(',').map((peer) => parseAddressFlag(peer.trim(), 'peers'))
-    const self = named.find(({ host }) => host === values.name)
-    if (named.length > 0 && self === undefined) {
+    const self = peers.find(({ host }) => host === values.name)
+    if (peers.length > 0 && self === undefined) {
       throw new StoreUsageError(
-        `-name=${values.name} is not listed in -peers: ${named.map(({ host }) => host).join(', ')}`,
+        `-name=${values.name} is not listed in -peers: ${peers.map(({ host }) => host).join(', ')}`,
       )
     }
-    const isShared = self === undefined || self.port === clients.port
+    const usesOnePort = self === undefined || self.port === clients.port
     // The names in -peers may be host names or, on a single machine, only labels. If this member's name resolves as a
     // host, assume that all names do.
-    const areHosts = self !== undefined && (await isHost(self.host))
-    const peerOf = ({ host, port }: HostPort): HostPort => ({
-      host: areHosts ? host : 'localhost',
-      port: isShared ? port + peerPortOffset : port,
+    const namesAreHosts = self !== undefined && (await isHost(self.host))
+    const toPeerAddress = ({ host, port }: HostPort): HostPort => ({
+      host: namesAreHosts ? host : 'localhost',
+      port: usesOnePort ? port + peerPortOffset : port,
     })
-    const own = peerOf(self ?? { host: 'localhost', port: clients.port })
-    const members = named.length > 0 ? named : [{ host: values.name, port: clients.port }]
+    const own = toPeerAddress(self ?? { host: 'localhost', port: clients.port })
+    const members = peers.length > 0 ? peers : [{ host: values.name, port: clients.port }]
     return {
       name: values.name,
       'data-dir': resolve(values.data || `data/${values.name}`),
       'listen-client-urls': await toListenUrl(clients),
-      'advertise-client-urls': toAdvertiseUrl({ host: areHosts ? values.name : clients.host, port: clients.port }),
+      'advertise-client-urls': toAdvertiseUrl({ host: namesAreHosts ? values.name : clients.host, port: clients.port }),
       'listen-peer-urls': await toListenUrl(own),
       'initial-advertise-peer-urls': toHttpUrl(own),
-      'initial-cluster': members.map((member) => `${member.host}=${toHttpUrl(peerOf(member))}`).join(),
+      'initial-cluster': members.map((member) => `${member.host}=${toHttpUrl(toPeerAddress(member))}`).join(),
     }
   },
 }

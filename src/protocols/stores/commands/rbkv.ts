@@ -4,19 +4,19 @@ import { findCluster } from './find-cluster.ts'
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
-  'grpc-addr': { word: 'ADDRESS', fallback: 'localhost:9501', doc: 'Address for client traffic.' },
+  'grpc-addr': { placeholder: 'ADDRESS', defaultValue: 'localhost:9501', doc: 'Address for client traffic.' },
   'raft-addr': {
-    word: 'ADDRESS',
-    fallback: 'localhost:9601',
+    placeholder: 'ADDRESS',
+    defaultValue: 'localhost:9601',
     doc: "Address for peer traffic. Also used as this member's name.",
   },
   'join-addr': {
-    word: 'ADDRESS',
-    fallback: '',
+    placeholder: 'ADDRESS',
+    defaultValue: '',
     doc: 'The -grpc-addr of a member of the cluster to join. Needed on the first start.',
   },
-  'log-dir': { word: 'DIR', fallback: '', doc: 'Directory for the Raft log. Defaults to -kv-dir.' },
-  'kv-dir': { word: 'DIR', fallback: '', doc: 'Directory for the key-value data.' },
+  'log-dir': { placeholder: 'DIR', defaultValue: '', doc: 'Directory for the Raft log. Defaults to -kv-dir.' },
+  'kv-dir': { placeholder: 'DIR', defaultValue: '', doc: 'Directory for the key-value data.' },
 } as const
 
 export const rbkv: StoreCommand<typeof flags> = {
@@ -30,13 +30,13 @@ export const rbkv: StoreCommand<typeof flags> = {
       throw new StoreUsageError('no directory given: set -kv-dir, and -log-dir to store the Raft log elsewhere')
     const [grpc, raft] = [parseAddressFlag(values['grpc-addr'], 'grpc-addr'), parseAddressFlag(name, 'raft-addr')]
     const dataDir = resolve(kvDir)
-    const isApart = logDir !== '' && resolve(logDir) !== dataDir
-    const joined = values['join-addr']
-    const clientUrl = joined === '' ? undefined : toAdvertiseUrl(parseAddressFlag(joined, 'join-addr'))
+    const hasSeparateLogDir = logDir !== '' && resolve(logDir) !== dataDir
+    const joinAddress = values['join-addr']
+    const clientUrl = joinAddress === '' ? undefined : toAdvertiseUrl(parseAddressFlag(joinAddress, 'join-addr'))
     return {
       name,
       'data-dir': dataDir,
-      ...(isApart ? { 'wal-dir': join(resolve(logDir), 'wal') } : {}),
+      ...(hasSeparateLogDir ? { 'wal-dir': join(resolve(logDir), 'wal') } : {}),
       ...(await addressFlags(name, { clients: grpc, peers: raft })),
       ...(await findCluster({ name, peerUrl: toAdvertiseUrl(raft), dataDir, clientUrl })),
     }

@@ -3,9 +3,9 @@ import { scanGoFlags } from '../../../base/go-flag-scanner.ts'
 
 export interface StoreFlag {
   /** The placeholder for the flag's value, or '' for a boolean flag. */
-  readonly word: string
+  readonly placeholder: string
   /** The default value, which is also shown in the help. */
-  readonly fallback: string
+  readonly defaultValue: string
   readonly doc: string
 }
 
@@ -39,25 +39,25 @@ export class StoreUsageError extends Error {}
  * @throws StoreUsageError
  */
 export function parseStoreFlags(words: readonly string[], flags: StoreFlags): ParsedCommandLine {
-  const values = Object.fromEntries(Object.entries(flags).map(([name, { fallback }]) => [name, fallback]))
+  const values = Object.fromEntries(Object.entries(flags).map(([name, { defaultValue }]) => [name, defaultValue]))
   const rest = [...words]
   for (const { name, takeValue } of scanGoFlags(rest)) {
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined
     if (flag === undefined) throw new StoreUsageError(`flag provided but not defined: -${name}`)
-    const value = takeValue(flag.word === '')
+    const value = takeValue(flag.placeholder === '')
     if (value === undefined) throw new StoreUsageError(`flag needs an argument: -${name}`)
-    if (flag.word === '' && !/^(?:true|false|1|0)$/i.test(value)) {
+    if (flag.placeholder === '' && !/^(?:true|false|1|0)$/i.test(value)) {
       throw new StoreUsageError(`invalid value ${JSON.stringify(value)} for -${name}: want true or false`)
     }
-    values[name] = flag.word === '' ? String(/^(?:true|1)$/i.test(value)) : value
+    values[name] = flag.placeholder === '' ? String(/^(?:true|1)$/i.test(value)) : value
   }
   return { values, args: rest }
 }
 
 export function formatStoreHelp(name: string, { store, argument, flags }: StoreCommand): string {
-  const lines = Object.entries(flags).map(([flag, { word, fallback, doc }]) => {
-    const shown = fallback === '' || word === '' ? '' : ` (default ${JSON.stringify(fallback)})`
-    return `  -${flag}${word === '' ? '' : ` ${word}`}\n        ${doc}${shown}\n`
+  const lines = Object.entries(flags).map(([flag, { placeholder, defaultValue, doc }]) => {
+    const shown = defaultValue === '' || placeholder === '' ? '' : ` (default ${JSON.stringify(defaultValue)})`
+    return `  -${flag}${placeholder === '' ? '' : ` ${placeholder}`}\n        ${doc}${shown}\n`
   })
   const line = `keelson ${name} [flags]${argument === '' ? '' : ` ${argument}`} [-- keelson flags]`
   return `Starts a member with the command line of ${store}.\n\nUsage: ${line}\n\nFlags:\n${lines.join('')}`

@@ -21,20 +21,20 @@ export type Translated =
 export async function translate(name: StoreName, words: readonly string[]): Promise<Translated> {
   const command = commands[name] as unknown as StoreCommand
   const dashes = words.indexOf('--')
-  const [theirs, ours] = dashes < 0 ? [words, []] : [words.slice(0, dashes), words.slice(dashes + 1)]
-  if (theirs.some((word) => /^--?h(?:elp)?$/.test(word))) return { code: 0, text: formatStoreHelp(name, command) }
+  const [storeArgs, keelsonArgs] = dashes < 0 ? [words, []] : [words.slice(0, dashes), words.slice(dashes + 1)]
+  if (storeArgs.some((word) => /^--?h(?:elp)?$/.test(word))) return { code: 0, text: formatStoreHelp(name, command) }
   try {
-    const given = parseStoreFlags(theirs, command.flags)
+    const given = parseStoreFlags(storeArgs, command.flags)
     const [stray] = given.args
     if (command.argument === '' && stray !== undefined) {
       throw new StoreUsageError(`unexpected argument ${JSON.stringify(stray)}`)
     }
     const settings = await command.translate(given)
-    const own = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`)
-    const named = ours.map((word) => /^--?([^=]+)/.exec(word)?.[1])
-    const argv = [...own.filter((_, i) => !named.includes(Object.keys(settings)[i])), ...ours]
+    const translated = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`)
+    const overridden = keelsonArgs.map((word) => /^--?([^=]+)/.exec(word)?.[1])
+    const argv = [...translated.filter((_, i) => !overridden.includes(Object.keys(settings)[i])), ...keelsonArgs]
     const msg = `translated the command line of ${command.store} to keelson flags`
-    return { argv, line: { level: 'info', msg, fields: { flags: own.join(' ') } } }
+    return { argv, line: { level: 'info', msg, fields: { flags: translated.join(' ') } } }
   } catch (error) {
     if (!(error instanceof StoreUsageError)) throw error
     return { code: 2, text: `keelson ${name}: ${error.message}\nRun keelson ${name} -help for its flags.\n` }

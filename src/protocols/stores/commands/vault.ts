@@ -4,17 +4,17 @@ import { findCluster } from './find-cluster.ts'
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
-  id: { word: 'NAME', fallback: '', doc: 'Name of this member. Defaults to its Raft address.' },
-  haddr: { word: 'ADDRESS', fallback: 'localhost:11000', doc: 'Address for client traffic.' },
-  raddr: { word: 'ADDRESS', fallback: 'localhost:12000', doc: 'Address for peer traffic.' },
+  id: { placeholder: 'NAME', defaultValue: '', doc: 'Name of this member. Defaults to its Raft address.' },
+  haddr: { placeholder: 'ADDRESS', defaultValue: 'localhost:11000', doc: 'Address for client traffic.' },
+  raddr: { placeholder: 'ADDRESS', defaultValue: 'localhost:12000', doc: 'Address for peer traffic.' },
   join: {
-    word: 'ADDRESS',
-    fallback: '',
+    placeholder: 'ADDRESS',
+    defaultValue: '',
     doc: 'The -haddr of a member of the cluster to join. Needed on the first start.',
   },
   inmem: {
-    word: '',
-    fallback: 'false',
+    placeholder: '',
+    defaultValue: 'false',
     doc: 'Keep the state in memory, with only the Raft log and snapshots on disk.',
   },
 } as const

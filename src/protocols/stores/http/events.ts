@@ -44,18 +44,18 @@ export interface WatchTarget {
  */
 export async function sendEvents(context: RequestContext, watched: WatchTarget): Promise<void> {
   const { request, response } = context
-  const last = request.headers['last-event-id']
-  if (last !== undefined && !/^\d{1,15}$/.test(String(last))) {
-    throw new HttpError(400, `Last-Event-ID must be a numeric event ID, not ${quoteValue(String(last))}`)
+  const lastEventId = request.headers['last-event-id']
+  if (lastEventId !== undefined && !/^\d{1,15}$/.test(String(lastEventId))) {
+    throw new HttpError(400, `Last-Event-ID must be a numeric event ID, not ${quoteValue(String(lastEventId))}`)
   }
   const method = context.findMethod(definition, 'bidi')
   const { key, isPrefix } = watched
   const create = {
     key,
     rangeEnd: isPrefix ? prefixEnd(key) : '',
-    startRevision: last === undefined ? 0 : Number(last) + 1,
+    startRevision: lastEventId === undefined ? 0 : Number(lastEventId) + 1,
   }
-  if (last !== undefined) await rejectFutureRevision(context, key, Number(last))
+  if (lastEventId !== undefined) await rejectFutureRevision(context, key, Number(lastEventId))
   await context.withToken(
     (token) =>
       new Promise<void>((resolve, reject) => {
@@ -70,14 +70,14 @@ export async function sendEvents(context: RequestContext, watched: WatchTarget):
  * and would then miss all changes up to that revision. This member might merely be behind, so the request is rejected
  * only after a linearizable read confirms the revision.
  */
-async function rejectFutureRevision(context: RequestContext, key: string, last: number): Promise<void> {
+async function rejectFutureRevision(context: RequestContext, key: string, lastEventId: number): Promise<void> {
   let now = 0
   for (const serializable of [true, false]) {
     const { header } = await context.invoke(KvService.methods.range, { key: key || '\0', keysOnly: true, serializable })
     now = header?.revision ?? 0
-    if (last <= now) return
+    if (lastEventId <= now) return
   }
-  const reason = `revision ${last} is ahead of this store, which is at ${now}: read the keys again, and watch without Last-Event-ID`
+  const reason = `revision ${lastEventId} is ahead of this store, which is at ${now}: read the keys again, and watch without Last-Event-ID`
   throw new HttpError(410, reason)
 }
 
@@ -85,7 +85,7 @@ interface EventStreamOptions extends WatchTarget {
   readonly create: { readonly key: string; readonly rangeEnd: string; readonly startRevision: number }
   readonly onEnd: () => void
   /** Called if the stream fails before the response has started, so the caller must send the error. */
-  readonly onRejected: (problem: HttpError) => void
+  readonly onRejected: (httpError: HttpError) => void
 }
 
 class EventStream extends PlainContext implements BidiStream<WatchRequest, WatchResponseInit> {
@@ -136,7 +136,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     this.#begin()
     const { events = [] } = message
     const bytes = events.reduce((sum, { kv }) => sum + (kv?.value?.length ?? 0), 0)
-    return this.#texts.write(joinOrStream(this.#piecesOf(events), bytes))
+    return this.#texts.write(joinOrStream(this.#serializeEvents(events), bytes))
   }
 
   onDrain(listener: () => void): void {
@@ -148,14 +148,14 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     if (this.#ended) return
     const failure =
       error === undefined || error instanceof HttpError ? undefined : toFailure(error, options.log, this.span)
-    const problem = failure === undefined ? error : new RpcError(failure)
-    if (problem instanceof HttpError) {
-      if (response.headersSent) this.#texts.write(`event: error\ndata: ${httpErrorJson(problem.message)}\n\n`)
-      else this.#options.onRejected(problem)
+    const httpError = failure === undefined ? error : new RpcError(failure)
+    if (httpError instanceof HttpError) {
+      if (response.headersSent) this.#texts.write(`event: error\ndata: ${httpErrorJson(httpError.message)}\n\n`)
+      else this.#options.onRejected(httpError)
     }
-    this.#finish(failure?.code ?? (problem instanceof RpcError ? problem.code : Code.OK))
+    this.#finish(failure?.code ?? (httpError instanceof RpcError ? httpError.code : Code.OK))
     if (response.headersSent) this.#texts.finish(() => response.end())
-    else if (problem === undefined) response.end()
+    else if (httpError === undefined) response.end()
   }
 
   onEnd(listener: () => void): void {
@@ -215,7 +215,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     })
   }
 
-  *#piecesOf(events: readonly EventInit[]): Generator<string, void> {
+  *#serializeEvents(events: readonly EventInit[]): Generator<string, void> {
     for (const [i, { type, kv = {} }] of events.entries()) {
       const revision = kv.modRevision ?? 0
       const isLast = events[i + 1]?.kv?.modRevision !== revision

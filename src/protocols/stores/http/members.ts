@@ -14,8 +14,8 @@ import { type RequestContext, RpcError } from './request-context.ts'
 /**
  * Members must be connected for a few seconds before a membership change is allowed. The retries last longer than that.
  */
-const healthTries = 15
-const healthRetryMs = 500
+const unhealthyAttemptsMax = 15
+const unhealthyRetryMs = 500
 
 const { memberAdd, memberList, memberRemove } = ClusterService.methods
 
@@ -34,9 +34,9 @@ async function prepareChange(context: RequestContext): Promise<readonly MemberIn
  */
 export async function addMember(context: RequestContext, id: string, peerUrl: string): Promise<void> {
   const members = await prepareChange(context)
-  const same = members.find(({ name }) => name === id)
-  if (same !== undefined && same.peerUrls?.includes(peerUrl) !== true) {
-    throw new HttpError(409, `member ${quoteValue(id)} already exists, at ${same.peerUrls?.join()}`)
+  const sameName = members.find(({ name }) => name === id)
+  if (sameName !== undefined && sameName.peerUrls?.includes(peerUrl) !== true) {
+    throw new HttpError(409, `member ${quoteValue(id)} already exists, at ${sameName.peerUrls?.join()}`)
   }
   const owner = members.find(({ peerUrls }) => peerUrls?.includes(peerUrl))
   if (owner?.name && owner.name !== id) {
@@ -50,8 +50,8 @@ export async function addMember(context: RequestContext, id: string, peerUrl: st
 
 export async function removeMember(context: RequestContext, id: string): Promise<void> {
   const members = await prepareChange(context)
-  const isMeant = (member: MemberInit): boolean => hexId(member.id ?? 0n) === id.replace(/^0x/, '')
-  const found = members.find(({ name }) => name === id) ?? members.find(isMeant)
+  const hasHexId = (member: MemberInit): boolean => hexId(member.id ?? 0n) === id.replace(/^0x/, '')
+  const found = members.find(({ name }) => name === id) ?? members.find(hasHexId)
   if (found === undefined) {
     const known = members.map(
       ({ name, id, peerUrls }) => name || `${hexId(id ?? 0n)} at ${peerUrls?.join()}, not started`,
@@ -66,20 +66,20 @@ export async function removeMember(context: RequestContext, id: string): Promise
  * been connected for a few seconds, and scripts written for other stores do not expect that delay.
  */
 async function retryUntilHealthy(context: RequestContext, change: () => Promise<unknown>): Promise<void> {
-  for (let left = healthTries; ; left--) {
+  for (let attemptsLeft = unhealthyAttemptsMax; ; attemptsLeft--) {
     try {
       await change()
       return
     } catch (error) {
-      const isEarly = error instanceof RpcError && error.message === errorTable.Unhealthy.text
-      if (!isEarly || context.response.closed) throw error
-      if (left === 1)
+      const isUnhealthy = error instanceof RpcError && error.message === errorTable.Unhealthy.text
+      if (!isUnhealthy || context.response.closed) throw error
+      if (attemptsLeft === 1)
         throw new HttpError(
           503,
           `${error.message}: not all members are responding. Start or remove the unreachable member first`,
         )
     }
-    await new Promise<void>((resolve) => void context.options.timers.after(healthRetryMs, resolve))
+    await new Promise<void>((resolve) => void context.options.timers.after(unhealthyRetryMs, resolve))
   }
 }
 

@@ -91,8 +91,8 @@ export class RequestContext {
       return await attempt()
     } catch (error) {
       // A token cached from an earlier request may have expired. Log in again with this request's name and password.
-      const isOld = error instanceof RpcError && error.isTokenOutdated
-      if (!isOld || !this.options.logins.forget(this.request.headers.authorization)) throw error
+      const isOutdated = error instanceof RpcError && error.isTokenOutdated
+      if (!isOutdated || !this.options.logins.forget(this.request.headers.authorization)) throw error
       return await attempt()
     }
   }
@@ -197,14 +197,14 @@ export class RpcError extends HttpError {
 
   constructor({ code, message }: Failure) {
     // Clients of these APIs set no deadline, so this means that the cluster timed out.
-    const isLate = code === Code.DeadlineExceeded
-    const wantsLogin =
+    const timedOut = code === Code.DeadlineExceeded
+    const needsLogin =
       code === Code.Unauthenticated ||
       /user name is empty|authentication failed|revision of auth store is old/.test(message)
     super(
-      wantsLogin ? 401 : isLate ? 503 : httpStatus(code),
-      isLate ? 'the cluster did not respond in time: it may have no leader' : message,
-      wantsLogin ? { 'www-authenticate': 'Basic realm="keelson", charset="UTF-8"' } : {},
+      needsLogin ? 401 : timedOut ? 503 : httpStatus(code),
+      timedOut ? 'the cluster did not respond in time: it may have no leader' : message,
+      needsLogin ? { 'www-authenticate': 'Basic realm="keelson", charset="UTF-8"' } : {},
     )
     this.code = code
     this.isTokenOutdated = code === Code.Unauthenticated || /revision of auth store is old/.test(message)

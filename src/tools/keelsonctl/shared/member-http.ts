@@ -57,8 +57,8 @@ export function httpGet(
 }
 
 function resolveTarget(endpoint: string, tls: TlsOptions | undefined) {
-  const { secure, place } = parseEndpoint(endpoint, tls)
-  return { secure, target: 'path' in place ? { socketPath: place.path } : place }
+  const { secure, socketAddress } = parseEndpoint(endpoint, tls)
+  return { secure, target: 'path' in socketAddress ? { socketPath: socketAddress.path } : socketAddress }
 }
 
 export interface PresentedCertificate {

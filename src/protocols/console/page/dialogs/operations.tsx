@@ -14,7 +14,7 @@ import { FormDialog } from '../ui/dialog.tsx'
 import { Field, type FormValues } from '../ui/form.tsx'
 import { Notice } from '../ui/parts.tsx'
 
-function decimal(hexId: string): Int64 {
+function toDecimalId(hexId: string): Int64 {
   return BigInt(`0x${hexId}`).toString()
 }
 
@@ -30,7 +30,7 @@ export function MoveLeader(member: ClusterMember) {
 
 export function Promote(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => etcd('cluster/member/promote', { ID: decimal(member.id) }).then(() => `Promoted ${name}.`)
+  const work = () => etcd('cluster/member/promote', { ID: toDecimalId(member.id) }).then(() => `Promoted ${name}.`)
   return (
     <FormDialog title={`Promote ${name}`} action="Promote" work={work}>
       <p>The learner becomes a voter and counts towards the quorum. It must have caught up with the leader.</p>
@@ -50,7 +50,7 @@ export function Defragment(member: ClusterMember) {
 
 export function Remove(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => etcd('cluster/member/remove', { ID: decimal(member.id) }).then(() => `Removed ${name}.`)
+  const work = () => etcd('cluster/member/remove', { ID: toDecimalId(member.id) }).then(() => `Removed ${name}.`)
   return (
     <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} work={work}>
       <p>The member stops. It can only rejoin as a new member with an empty data directory.</p>
@@ -60,7 +60,7 @@ export function Remove(member: ClusterMember) {
 }
 
 export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
-  const request = { action: 'DEACTIVATE', memberID: decimal(memberId), alarm }
+  const request = { action: 'DEACTIVATE', memberID: toDecimalId(memberId), alarm }
   const work = () => etcd('maintenance/alarm', request).then(() => `Disarmed ${alarm}.`)
   return (
     <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} work={work}>

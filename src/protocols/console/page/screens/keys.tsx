@@ -205,7 +205,7 @@ function KeyPanel(place: TreeLocation) {
   )
 }
 
-function addressOfForm(fields: FormValues): string {
+function buildFormUrl(fields: FormValues): string {
   return buildPageUrl('keys', parseEscaped(fields('path')), { rev: fields('rev'), deleted: fields('deleted') })
 }
 
@@ -213,7 +213,7 @@ export function KeysScreen({ path, query }: PageLocation) {
   const place = { path, revision: parseRevisionParam(query, 'rev'), deleted: query.has('deleted') }
   const folder = path.slice(0, path.lastIndexOf('/') + 1)
   const isFolder = query.has('as') ? query.get('as') === 'prefix' : path === folder
-  const addressAt = (rev: number | undefined) => urlAtSameRevision(place, path, { rev, as: query.get('as') ?? '' })
+  const urlAtRevision = (rev: number | undefined) => urlAtSameRevision(place, path, { rev, as: query.get('as') ?? '' })
   return (
     <>
       <Heading title="Keys" about="Browse keys at the current revision or an earlier one.">
@@ -225,20 +225,24 @@ export function KeysScreen({ path, query }: PageLocation) {
           New key
         </DialogButton>
       </Heading>
-      <NavigationForm action="Go" to={addressOfForm}>
+      <NavigationForm action="Go" to={buildFormUrl}>
         <Field label="Key or prefix" name="path" initial={escapeBytes(path)} />
         <Field label="At revision" name="rev" type="number" initial={place.revision} placeholder="now" />
         <Checkbox name="deleted" initial={place.deleted}>
           Show deleted keys
         </Checkbox>
       </NavigationForm>
-      <Timeline key={path} revision={place.revision} onChange={(revision) => location.replace(addressAt(revision))} />
+      <Timeline
+        key={path}
+        revision={place.revision}
+        onChange={(revision) => location.replace(urlAtRevision(revision))}
+      />
       {place.revision && (
         <Notice tone="warn">
           <p>
             You are looking at revision {place.revision}.{' '}
             <a href={buildPageUrl('watch', path, { rev: place.revision + 1 })}>What has changed since</a> ·{' '}
-            <a href={addressAt(undefined)}>Back to now</a>
+            <a href={urlAtRevision(undefined)}>Back to now</a>
           </p>
         </Notice>
       )}

@@ -14,7 +14,7 @@ import { Table } from '../ui/table.tsx'
 
 const matchesMax = 1000
 
-function requestOf({ path, query }: PageLocation) {
+function buildRequest({ path, query }: PageLocation) {
   return {
     pattern: query.get('q'),
     prefix: btoa(path),
@@ -32,7 +32,7 @@ function useSearch(address: PageLocation) {
   const [phase, setPhase] = useState<'Searching' | 'Searched' | 'Canceled after' | Error>('Searching')
   useLayoutEffect(() => {
     const read = async () => {
-      for await (const part of stream<SearchResponse>(routes.search, requestOf(address), controller.signal)) {
+      for await (const part of stream<SearchResponse>(routes.search, buildRequest(address), controller.signal)) {
         setFound(({ matches = [] }) => ({ ...part, matches: matches.concat(part.matches ?? []) }))
       }
       setPhase('Searched')
@@ -99,7 +99,7 @@ function Results(address: PageLocation) {
   )
 }
 
-function addressOfForm(fields: FormValues): string {
+function buildFormUrl(fields: FormValues): string {
   const query = Object.fromEntries(['q', 'in', 'regex', 'case', 'deleted'].map((name) => [name, fields(name)]))
   return buildPageUrl('search', parseEscaped(fields('path')), query)
 }
@@ -111,7 +111,7 @@ export function SearchScreen(address: PageLocation) {
   return (
     <>
       <Heading title="Search" about="Search all keys and values on the server." />
-      <NavigationForm action="Search" to={addressOfForm}>
+      <NavigationForm action="Search" to={buildFormUrl}>
         <Field label="Pattern" name="q" initial={query.get('q')} required />
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Select

@@ -3,7 +3,7 @@
  */
 import { Clock } from 'lucide-preact'
 import { useRef, useState } from 'preact/hooks'
-import { type Timeline as Known, routes } from '../../messages.ts'
+import { routes, type Timeline as TimelineData } from '../../messages.ts'
 import { describeRevision, listTimeShortcuts } from '../formats/moments.ts'
 import { call } from '../server/requests.ts'
 import { useInput } from './form.tsx'
@@ -16,21 +16,22 @@ interface TimelineProps {
   readonly onChange: (revision: number | undefined) => void
 }
 
-function Slider({ known, revision, onChange }: TimelineProps & { known: Known }) {
-  const [held, setHeld] = useInput(revision)
-  const newest = Math.max(known.revision, revision ?? 0)
+function Slider({ timeline, revision, onChange }: TimelineProps & { timeline: TimelineData }) {
+  const [sliderRevision, setSliderRevision] = useInput(revision)
+  const newest = Math.max(timeline.revision, revision ?? 0)
   const chosen = ({ valueAsNumber }: HTMLInputElement) => (valueAsNumber === newest ? undefined : valueAsNumber)
-  const text = held === undefined ? 'Now. Slide to go back in time.' : describeRevision(known, held)
+  const text =
+    sliderRevision === undefined ? 'Now. Slide to go back in time.' : describeRevision(timeline, sliderRevision)
   return (
     <>
       <input
         type="range"
         aria-label="Go back in time"
         aria-valuetext={text}
-        min={known.oldestRevision}
+        min={timeline.oldestRevision}
         max={newest}
-        value={held ?? newest}
-        onInput={(event) => setHeld(chosen(event.currentTarget))}
+        value={sliderRevision ?? newest}
+        onInput={(event) => setSliderRevision(chosen(event.currentTarget))}
         onChange={(event) => onChange(chosen(event.currentTarget))}
       />
       <span>
@@ -40,19 +41,19 @@ function Slider({ known, revision, onChange }: TimelineProps & { known: Known })
   )
 }
 
-function StepsBack({ known, onChange }: TimelineProps & { known: Known }) {
+function TimeShortcuts({ timeline, onChange }: TimelineProps & { timeline: TimelineData }) {
   const [error, setError] = useState<Error>()
   // Fetch again, because the page may have been open for hours.
   const go = async (name: string) => {
     setError(undefined)
-    const step = listTimeShortcuts(await call<Known>(routes.timeline)).find((each) => each.name === name)
+    const step = listTimeShortcuts(await call<TimelineData>(routes.timeline)).find((each) => each.name === name)
     refresh()
     if (step === undefined) throw new Error(`The revision from ${name} has been compacted.`)
     onChange(step.revision)
   }
   return (
     <>
-      {listTimeShortcuts(known).map(({ name }) => (
+      {listTimeShortcuts(timeline).map(({ name }) => (
         <Button key={name} kind="quiet" onClick={() => go(name).catch(setError)}>
           {name}
         </Button>
@@ -66,15 +67,15 @@ export function Timeline(props: TimelineProps) {
   // Writes and compactions move both ends of the range, so reload it when the user hovers over or focuses the slider.
   const [visits, setVisits] = useState(0)
   const visit = () => setVisits(visits + 1)
-  const { value: answer, error } = useLoad((signal) => call<Known>(routes.timeline, {}, signal), visits)
-  const last = useRef(answer)
-  const value = answer ?? last.current
+  const { value: loaded, error } = useLoad((signal) => call<TimelineData>(routes.timeline, {}, signal), visits)
+  const last = useRef(loaded)
+  const value = loaded ?? last.current
   last.current = value
   return (
     <div class="row timeline" onPointerEnter={visit} onFocusIn={visit}>
       <Failure error={error} />
-      {value && <Slider known={value} {...props} />}
-      {value && <StepsBack known={value} {...props} />}
+      {value && <Slider timeline={value} {...props} />}
+      {value && <TimeShortcuts timeline={value} {...props} />}
     </div>
   )
 }
