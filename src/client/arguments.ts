@@ -21,7 +21,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The rules for arguments and options. */
+/** The common rules, named so that `must.string` reads as "must be a string". */
 export const must = {
   boolean: typeRule('boolean'),
   string: typeRule('string'),
@@ -39,7 +39,7 @@ export const must = {
     expected: 'a list of strings',
     accepts: (value) => Array.isArray(value) && value.every((each) => typeof each === 'string'),
   },
-  /** For an option whose conversion reports a more specific error. */
+  /** Accepts anything. The option is validated later, when it is converted, with a more specific error. */
   unchecked: { expected: 'convertible', accepts: () => true },
 } as const satisfies Record<string, Rule>
 
@@ -62,7 +62,7 @@ export function checkArgument<T>(name: string, value: T, rule: Rule): T {
 
 /**
  * Returns `options` unchanged. An option that is undefined counts as absent.
- * @param owner the call or the object that takes the options
+ * @param owner the name of the call or object that takes the options, for error messages
  * @throws TypeError if an option is unknown or has the wrong type
  */
 export function checkOptions<T>(owner: string, options: T, rules: Readonly<Record<string, Rule>>): T {

@@ -19,8 +19,8 @@ function getChildScopes(parent: AbortSignal): Set<Scope> {
 }
 
 /**
- * An abort controller that also aborts with any of its parents. Disposal aborts it and detaches it from them.
- * `AbortSignal.any` cannot detach, so on Node.js 20 a long-lived parent would grow with every call.
+ * An abort controller that also aborts when any of its parent signals does. Once aborted or disposed of, the scope
+ * detaches from its parents. `AbortSignal.any` cannot detach, so on Node.js 20 it leaks memory in a long-lived parent.
  */
 export class Scope extends AbortController implements Disposable {
   constructor(...parents: readonly (AbortSignal | undefined)[]) {
@@ -60,7 +60,7 @@ export interface BackgroundOptions {
    * outage are reported as process warnings.
    */
   readonly onError?: ((error: Error) => void) | undefined
-  /** Has the same effect as `close()`. */
+  /** Aborting this signal has the same effect as calling `close()`. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -78,7 +78,7 @@ export function createReporter(subject: string, { onError }: BackgroundOptions):
   }
 }
 
-/** Calls application code, and passes its exception or rejection to `report` instead of the caller. */
+/** Calls application code without ever throwing: an exception or rejection is passed to `report`. */
 export function invokeCallback(callback: () => unknown, report: (error: unknown) => void): void {
   new Promise((resolve) => resolve(callback())).catch(report)
 }

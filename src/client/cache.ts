@@ -15,7 +15,7 @@ export interface CacheChange {
 }
 
 export interface CacheOptions extends BackgroundOptions {
-  /** Called for each value that changes after the initial load, once the cache holds the whole revision. */
+  /** Called for each value that changes after the initial load, once all changes of its revision are applied. */
   readonly onChange?: ((change: CacheChange) => void) | undefined
 }
 
@@ -132,7 +132,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     })
   }
 
-  /** `requireLeader` moves the cache away from a partitioned member, which would otherwise just send no events. */
+  /** Applies watch events. Without `requireLeader`, a partitioned member would send no events and no error. */
   async #follow(onProgress: () => void): Promise<void> {
     const watch = this.#client.watch(this.#prefix, {
       prefix: true,

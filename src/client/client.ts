@@ -20,8 +20,8 @@ import { type CallOptions, type ClientOptions, callRules, Transport } from './tr
 import type { Watch, WatchOptions } from './watch.ts'
 
 export class Client extends Namespace implements AsyncDisposable {
-  // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are repeated here so that this class's own
-  // declaration keeps the whole API of release 0.1.
+  // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because release 0.1
+  // declared them on `Client` itself, and its type declaration must keep every member.
   declare readonly kv: Namespace['kv']
   declare readonly leases: Namespace['leases']
   readonly cluster: Cluster

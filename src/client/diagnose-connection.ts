@@ -4,7 +4,7 @@
  */
 import * as grpc from '@grpc/grpc-js'
 
-/** A failed connection reports its error immediately. One that is still connecting has no error to report. */
+/** Can be short: a failed connection reports its error immediately, and a pending connection has no error to report. */
 const probeTimeoutMs = 100
 
 const knownErrors: readonly { readonly pattern: RegExp; readonly reason: string }[] = [

@@ -1,7 +1,7 @@
 /**
- * Leader election among sessions. The candidate that has campaigned longest is the leader, and its key holds a value
- * that it proclaims, such as an address. The key layout matches etcd's Go client, so both can take part in the same
- * election.
+ * Leader election among sessions. The candidate that has campaigned longest is the leader. Its key holds a value that
+ * it publishes ("proclaims"), such as its address. The key layout matches etcd's Go client, so both clients can take
+ * part in the same election.
  */
 import { checkArgument, checkOptions, must } from './arguments.ts'
 import { NotLeading, WatchCanceled } from './errors.ts'

@@ -94,9 +94,7 @@ export function credentialsFor({ secure, socketAddress }: Endpoint, tls: TlsOpti
   )
 }
 
-/**
- * grpc-js has no public way to replace OpenSSL's verification, so these credentials make grpc-js use our TLS handshake.
- */
+/** Makes grpc-js use Keelson's TLS handshake, because grpc-js has no public way to replace OpenSSL's verification. */
 function channelCredentials(options: DialTlsOptions, host: string): grpc.ChannelCredentials {
   const secureContext = createSecureContext(options)
   const credentials = grpc.credentials.createFromSecureContext(secureContext)

@@ -3,7 +3,7 @@
  *
  * A server error arrives as a status code and a message. If the message is in the error table, the error becomes a
  * `RequestError` with a `reason`. Any other error, such as one from a proxy or the transport, becomes an `RpcError`.
- * The lookup uses the message because two members of one release may send different status codes for the same error.
+ * The lookup uses the message because the status code of an error may differ between members, even of one release.
  */
 import type * as grpc from '@grpc/grpc-js'
 import { toError } from '../base/error-message.ts'
@@ -81,7 +81,7 @@ export function codeOf(error: unknown): Code | undefined {
   return undefined
 }
 
-/** True if the error is transient, so that another endpoint may succeed. */
+/** True if the status is `Unavailable`, so that the call may succeed on another endpoint. */
 export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable
 }

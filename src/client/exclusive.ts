@@ -83,7 +83,7 @@ export async function runElected<T>(
   }
 }
 
-/** Rejects only if the ownership was not acquired. Revoking the session's lease releases it. */
+/** Runs `work` in a new session, whose closing releases the lock or leadership. Rejects only if acquiring fails. */
 async function runOnce<T>(
   client: Namespace,
   name: string,

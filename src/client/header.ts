@@ -10,10 +10,7 @@ export interface Header {
   readonly raftTerm: number
 }
 
-/**
- * Returns a header of zeros if there is none. Responses inside a transaction set only the revision, and some have no
- * header.
- */
+/** Replaces a missing header with zeros. Responses inside a transaction have no header, or only its revision. */
 export function headerOrDefault(header: ResponseHeader | undefined): Header {
   return header ?? { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 }
 }

@@ -88,9 +88,9 @@ export class KeepAlive implements AsyncDisposable {
           attempt = 0
           tokenRefreshed = false
           const ttlMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
-          // Count the TTL from when the request was sent, because the server may have restarted it that early. Counting
-          // from the response would let a lock's holder continue after the next holder has started. The exception is
-          // the first renewal if no `ttlSeconds` was given: no watchdog runs yet, and it counts from the response.
+          // The server may have reset the TTL as soon as the request was sent, so count the TTL from then. Counting
+          // from the response could let a lock's holder continue after the next holder has started. Only the first
+          // renewal without a `ttlSeconds` option, when no watchdog runs yet, counts from the response.
           const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
           this.#resetWatchdog(ttlMs, elapsedMs)
           this.#options.onRenewed?.(renewal)

@@ -28,9 +28,7 @@ export const rangeRules: OptionRules<RangeOptions> = {
   rangeEnd: must.bytes,
 }
 
-/**
- * A key and its value at some revision. The buffers are views of the response, so copy any that you keep for long.
- */
+/** A key and its value at some revision. The buffers are views of the response, so copy any that you keep for long. */
 export interface KeyValue {
   readonly key: Buffer
   readonly value: Buffer
@@ -98,7 +96,7 @@ function toBytes(what: 'key' | 'value', given: unknown): Uint8Array {
   )
 }
 
-/** Rejects half of a surrogate pair, which UTF-8 cannot represent and `Buffer.from` would replace. */
+/** Encodes as UTF-8. Rejects a lone surrogate, which UTF-8 cannot represent and `Buffer.from` would replace. */
 function encodeString(what: 'key' | 'value', text: string): Buffer {
   if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return Buffer.from(text)
   const index = text.search(/\p{Surrogate}/u)

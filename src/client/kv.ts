@@ -53,7 +53,7 @@ export class Kv {
   }
 
   /**
-   * Writes one key. It is not retried automatically, because after `Unavailable` the write may or may not have been
+   * Writes one key. The write is not retried automatically, because after `Unavailable` it may or may not have been
    * applied.
    */
   async put(key: Bytes, value: Bytes, options: PutOptions & CallOptions = {}): Promise<PutResult> {

@@ -52,7 +52,7 @@ export class Maintenance {
     return { header, alarms: cleared }
   }
 
-  /** Returns one member's unused space to the file system. The member may be slow in the meantime. */
+  /** Releases one member's unused space to the file system. The member may be slow in the meantime. */
   async defragment(options: CallOptions = {}): Promise<void> {
     checkOptions('maintenance.defragment', options, callRules)
     await this.#transport.call(MaintenanceService.methods.defragment, {}, options)
@@ -73,10 +73,7 @@ export class Maintenance {
     await this.#transport.call(MaintenanceService.methods.moveLeader, { targetId: wireId('member', targetId) }, options)
   }
 
-  /**
-   * Streams a snapshot of one member. Nothing is sent until it is iterated. There is no timeout unless the options set
-   * one.
-   */
+  /** Streams a snapshot of one member. The call starts when the result is iterated, and has no timeout by default. */
   snapshot(options: CallOptions = {}): Snapshot {
     checkOptions('maintenance.snapshot', options, callRules)
     return new Snapshot(this.#transport, options)

@@ -118,9 +118,7 @@ export class Namespace {
     return Cache.open(this, prefix, checkOptions('cache', options, cacheRules), this.#transport.closed)
   }
 
-  /**
-   * Returns a view that adds `prefix` to every key, lock name and election name. It shares the client's connections.
-   */
+  /** Returns a view that adds `prefix` to every key, lock name and election name, on the same connections. */
   namespace(prefix: Bytes): Namespace {
     checkArgument('a namespace prefix', prefix, must.bytes)
     return new Namespace(this.#transport, this.#prefix.extend(wireKey(prefix)))

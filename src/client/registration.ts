@@ -41,10 +41,7 @@ export class Registration implements AsyncDisposable {
     this.#scope = scope
   }
 
-  /**
-   * Resolves once the key is written. The first write is not retried, so that a wrong endpoint or permission is
-   * noticed.
-   */
+  /** Resolves once the key is written. The first write is not retried, so a wrong endpoint or permission fails here. */
   static async open(
     client: Namespace,
     key: Bytes,
@@ -112,6 +109,6 @@ export class Registration implements AsyncDisposable {
 
 interface Written {
   readonly revision: number
-  /** The signal of the session that holds the key. */
+  /** Aborts when the session that holds the key is lost. */
   readonly lost: AbortSignal
 }

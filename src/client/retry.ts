@@ -42,10 +42,7 @@ export function isRepeatable(method: MethodDefinition): boolean {
 const firstPauseMs = 25
 const longestPauseMs = 1000
 
-/**
- * The delay before attempt number `attempt` (starting at 1): exponential backoff with up to 50% jitter, to spread out
- * clients.
- */
+/** The delay after `attempt` failures: exponential backoff with up to 50% jitter, to spread out clients. */
 export function retryDelayMs(attempt: number): number {
   return backOffMs(attempt - 1, firstPauseMs, longestPauseMs, Math.random())
 }

@@ -51,10 +51,7 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
     return new Session(client, lease.id, lease.ttlSeconds)
   }
 
-  /**
-   * Aborts when the lease has expired or must be assumed to have expired. The session then holds no locks or
-   * leaderships.
-   */
+  /** Aborts when the lease has expired or may have expired. The session then holds no locks or leaderships. */
   get lost(): AbortSignal {
     return this.#alive.lost
   }

@@ -286,7 +286,7 @@ export class Transport {
     if (connected !== undefined) return connected
     const dialMs = this.#options.dialTimeoutMs ?? 2000
     const waitMs = Math.max(0, Math.min(dialMs, deadlineMs - performance.now()))
-    // The dial timeout starts after the DNS lookup, which has a limit of its own.
+    // The dial timeout starts after the DNS lookup, which is limited by `lookupMsMax`.
     const connect = async (link: Link): Promise<Link> => {
       const { target } = parseEndpoint(link.endpoint, this.#options.tls)
       await waitForLookup(target, Math.max(0, Math.min(lookupMsMax, deadlineMs - performance.now())))
@@ -377,10 +377,7 @@ export class Transport {
     }
   }
 
-  /**
-   * Discards the token and returns true if the error indicates that it is stale. The next call then fetches a new
-   * token.
-   */
+  /** If the error shows that the token is stale, discards the token and returns true. The next call logs in again. */
   forgetToken(error: unknown): boolean {
     if (this.#options.credentials === undefined) return false
     const reason = error instanceof RequestError || error instanceof WatchCanceled ? error.reason : undefined
@@ -414,7 +411,7 @@ function parseEndpointList(given: unknown): string[] {
   return list
 }
 
-/** The timeout of one query in resolv.conf(5). */
+/** The time limit of a DNS lookup. It equals the default timeout of one query in resolv.conf(5). */
 const lookupMsMax = 5_000
 
 const staleTokenReasons: ReadonlySet<Reason> = new Set(['InvalidAuthToken', 'AuthOldRevision', 'UserEmpty'])

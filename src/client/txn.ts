@@ -71,7 +71,7 @@ const comparisons = {
   '>': CompareResult.GREATER,
 } as const
 
-/** Accepts unsafe integers too, which serve as upper bounds. */
+/** Also accepts integers above 2^53, because callers use them as upper bounds in comparisons. */
 const int64Rule: Rule = {
   expected: 'an integer',
   accepts: (value) => Number.isInteger(value) && Math.abs(Number(value)) <= 2 ** 63,
@@ -85,9 +85,7 @@ function startComparison(key: Bytes, is: Comparison, range: RangeOptions): Compa
   }
 }
 
-/**
- * Builds comparisons against stored keys. With a range option, the comparison must be true for every key in the range.
- */
+/** Builds comparisons against stored keys. With a range option, the comparison must hold for every key in the range. */
 export const compare = {
   value: (key: Bytes, is: Comparison, value: Bytes, range: RangeOptions = {}): CompareInit => ({
     ...startComparison(key, is, range),

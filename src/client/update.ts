@@ -11,10 +11,7 @@ import { decodeString } from './values.ts'
 /** Computes the next value of a key. `current` is undefined if the key does not exist. */
 export type Updater = (current: string | undefined) => string | Promise<string>
 
-/**
- * Retries only after a conflict. After any other error the write may have been applied, so a retry could apply it
- * twice.
- */
+/** Retries only after a conflict. After any other error the write may have been applied, and must not be repeated. */
 export async function update(kv: Kv, key: Bytes, updater: Updater, options: CallOptions): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     const [current] = (await kv.get(key, options)).kvs

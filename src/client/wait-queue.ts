@@ -153,7 +153,7 @@ export async function waitUntilDeleted(
   }
 }
 
-/** Returns false if the revision `from` has been compacted, in which case the caller must read the key again. */
+/** Returns true once the key is deleted, or false if `from` is compacted and the caller must read the key again. */
 async function waitForDeletion(client: Namespace, key: Bytes, from: number, signal: AbortSignal): Promise<boolean> {
   try {
     for await (const { events } of client.watch(key, { startRevision: from, without: 'puts', signal })) {

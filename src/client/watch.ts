@@ -118,7 +118,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     }
   }
 
-  /** Yields the raw batches. Use it instead of iterating the watch, not in addition. */
+  /** Yields the raw batches. A watch can be read only once: either with this method or with `for await`. */
   async *wire(): AsyncGenerator<WireBatch> {
     if (this.#iterated) throw new TypeError('a watch can be iterated only once')
     this.#iterated = true
@@ -215,7 +215,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
       )
     }
     if (!canceled) return
-    // An admission error from the server is formatted as a Go gRPC status. The error message follows `desc = `.
+    // The reason for a rejected watch is formatted as a Go gRPC status. The error message follows `desc = `.
     const text = cancelReason.replace(/^rpc error: code = \w+ desc = /, '')
     throw new WatchCanceled(text === '' ? 'etcdserver: watch canceled' : text, 0, headerOrDefault(header))
   }

@@ -1,9 +1,9 @@
 /**
  * A TCP relay in front of one port of a member.
  *
- * It is bound before the member starts, so the member can advertise a free port without racing other processes for it.
- * It also injects faults: a blocked connection stays open and delivers its bytes once it is unblocked, as after a real
- * network outage.
+ * The relay binds its port before the member starts, so the member can advertise that port without racing other
+ * processes for it. The relay also injects faults: a blocked connection stays open and delivers its bytes once it is
+ * unblocked, as after a real network outage.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -38,7 +38,7 @@ export class Relay {
     return `http://${loopback}:${(this.#server.address() as AddressInfo).port}`
   }
 
-  /** Connections wait until the target is known. */
+  /** Sets the member's real port. Connections that were accepted earlier have waited for this call. */
   forwardTo(port: number): void {
     this.#targetPort = port
     this.refresh()

@@ -1,6 +1,6 @@
 import { type Clock, realClock, type Timer } from '../platform/io/clock.ts'
 
-/** The real clock, with two additions for tests: it can skip ahead, and it can cancel all of its timers. */
+/** The real clock, extended for tests so that it can skip ahead and cancel all of its timers. */
 export class TestClock implements Clock {
   #skippedMs = 0
   #closed = false

@@ -1,4 +1,4 @@
-/** One member of a `TestServer`: the server's composition root on an in-memory disk, behind two relays. */
+/** One member of a `TestServer`: a real server on an in-memory disk, with a `Relay` in front of each of its ports. */
 import { toError } from '../base/error-message.ts'
 import { parseHandshake } from '../consensus/peer/handshake.ts'
 import type { Clock } from '../platform/io/clock.ts'
@@ -20,7 +20,7 @@ export class TestMember {
   clientUrl = ''
   peerUrl = ''
   isPaused = false
-  /** Only members in the same group reach each other. */
+  /** The side of a network partition that this member is on. Only members in the same group reach each other. */
   group = 0
   /** The fatal error that stopped this member, if any. */
   failure: Error | undefined
@@ -30,7 +30,7 @@ export class TestMember {
   readonly #clock = new TestClock()
   readonly #started: RunningComponent[] = []
   #host: Host | undefined
-  /** Resolves once the start has added all components to `#started`, or has failed. */
+  /** Resolves once `start` has added all components to `#started`, or has failed. */
   #opened: Promise<void> | undefined
   #stopped: Promise<void> | undefined
 

@@ -142,7 +142,7 @@ export class TestServer implements AsyncDisposable {
     this.#requireRunning()
     this.#leaseClock.skip(toMilliseconds(duration))
     await this.#waitFor('the expired leases to be revoked', () => {
-      // One scan revokes a limited number of leases.
+      // Trigger another expiry scan, because each scan revokes only a limited number of leases.
       this.#leaseClock.skip(0)
       return !this.#running().some(hasExpiredLease) || undefined
     })

@@ -14,9 +14,7 @@ import type { CommandRequest, CommandResults, MemberPort } from '../../server/me
 import { header } from './header.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 
-/**
- * The maximum length of a new user or role name. It matches etcd's store, so that a backup can be restored into etcd.
- */
+/** The maximum length of a new user or role name. etcd has the same limit, so a backup can be restored into etcd. */
 const nameBytesMax = 32_768
 
 /** A call for an auth change, whose response has only a header. */

@@ -8,7 +8,7 @@ import { AlarmAction, type MaintenanceService } from '../../generated/etcdserver
 import type { Call, Identity, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
 import type { Handlers } from './service.ts'
 
-/** Runs `proceed` if the caller is authorized. This is synchronous unless the member must catch up first. */
+/** Runs `proceed` if the caller is authorized. The check is synchronous unless the member must first catch up. */
 export function whenAuthorized(
   backend: MemberPort,
   call: Call,
@@ -23,8 +23,8 @@ export function whenAuthorized(
 }
 
 /**
- * A read permission that is checked in order to detect an outdated JWT: one issued before the last change to users and
- * roles. Only checks of key permissions reject such a token.
+ * Check this arbitrary read permission to detect an outdated JWT: one issued before the last change to users and roles.
+ * Checks of other permissions, such as `admin`, accept an outdated JWT.
  */
 export const probeKeyRead: RequiredPermission = { read: '\0', rangeEnd: '' }
 

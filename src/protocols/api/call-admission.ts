@@ -14,10 +14,7 @@ import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
 import type { CallContext, CallInterceptor, Observer, ResponseStream, Timer, Timers } from './service.ts'
 
-/**
- * Streams that require a leader are closed after this many consecutive checks without one. Checks run once per election
- * timeout.
- */
+/** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */
 const maxChecksWithoutLeader = 3
 
 const snapshotPath = '/etcdserverpb.Maintenance/Snapshot'
@@ -119,7 +116,7 @@ function requiresLeader(call: CallContext): boolean {
   return call.metadata('hasleader') === 'true'
 }
 
-/** True if this member has a leader and keeps up with it. A client that requires a leader expects to see new writes. */
+/** True if this member has a leader and keeps up with it. A lagging member could not show new writes to clients. */
 function isFollowingLeader(backend: MemberPort): boolean {
   return backend.hasLeader() && !backend.isLeftBehind()
 }

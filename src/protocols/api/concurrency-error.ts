@@ -11,7 +11,7 @@ import { failure, type UnaryCall } from './service.ts'
  */
 const passthroughReasons: ReadonlySet<Reason> = new Set<Reason>(['Canceled', 'DeadlineExceeded', 'Stopped'])
 
-/** Converts an error to the form that the client receives. */
+/** Replaces the code of a request error with Unknown, as etcd does. */
 export function toConcurrencyError(error: unknown): unknown {
   if (!(error instanceof RequestError) || passthroughReasons.has(error.reason)) return error
   return failure(Code.Unknown, error.message)

@@ -55,8 +55,9 @@ export function checkDeleteRange(request: DeleteRangeRequest): RequestError | un
 
 /**
  * The maximum nesting depth of transactions that have operations. etcd has no such limit, but a rolling upgrade
- * includes members of earlier builds, which crash on log entries nested more than 100 messages deep. A command is at
- * depth 0, its transaction at 1, an operation at 2 and a nested transaction at 3.
+ * includes members of earlier releases, which crash on log entries nested more than 100 messages deep. Each nested
+ * transaction adds two messages: a command is at depth 0, its transaction at 1, an operation at 2 and a nested
+ * transaction at 3.
  */
 const maxTxnDepth = 49
 
@@ -104,7 +105,7 @@ function checkOp({ request }: RequestOp, opsMax: number, levels: number): Reques
   }
 }
 
-/** A transaction with only ranges is not replicated. Any nested transaction makes it a write, even a read-only one. */
+/** A transaction with only ranges is not replicated. A nested transaction, even a read-only one, counts as a write. */
 export function isReadOnly(request: TxnRequest): boolean {
   return request.success.every(isRange) && request.failure.every(isRange)
 }

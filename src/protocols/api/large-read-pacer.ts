@@ -2,8 +2,8 @@
  * Limits linearizable reads to one large response per event loop iteration.
  *
  * Reading and encoding a few megabytes takes milliseconds, and all reads that waited for the same read index become
- * ready in the same iteration. A write takes several iterations to complete, and such a group of reads could delay it
- * in each of them. So after a large response, the remaining reads wait for the next iteration.
+ * ready in the same iteration. A write takes several iterations to complete, and each of those iterations could be
+ * slowed by such a group of reads. So after a large response, the remaining reads wait for the next iteration.
  */
 import { runOrFail, type UnaryCall } from './service.ts'
 

@@ -6,10 +6,11 @@
  * only the store's result, whose values are shared with the value cache or are read as they are needed.
  *
  * The total held by all responses is bounded:
- * - A resumable range can be reread at its revision with the same result. Over the limit, the oldest such ranges are
- *   evicted and reread as they are sent, so a slow client delays no other client.
- * - A result that cannot be reread (a sorted range, a transaction) stays in memory. If a client holds too much, its
- *   next such request waits until some of that is sent. Streamed ranges are limited in the same way.
+ * - An unfiltered range in key order is resumable: its remainder can be reread at the same revision. When the total
+ *   exceeds the limit, the oldest such ranges are evicted and reread as they are sent, so a slow client delays no other
+ *   client.
+ * - A result that cannot be reread (a sorted range, a transaction) is pinned in memory. If a client has too many pinned
+ *   bytes, its next such request waits until some of them are sent. Streamed ranges are limited in the same way.
  */
 import {
   DeleteRangeResponse,
@@ -186,7 +187,7 @@ export class LargeResponses {
   }
 }
 
-/** True if `sendRange` can send this range from `RangeResult.deferred`. */
+/** True if the range's values may be read while `sendRange` sends them (`RangeResult.deferred`), not in advance. */
 export function mayDeferValues(call: UnaryCall<RangeResponseInit>, request: RangeRequest): boolean {
   return request.rangeEnd !== '' && call.replyInChunks !== undefined && isResumableRange(request)
 }

@@ -1,7 +1,6 @@
 /**
- * The Lease service. Grants and revocations go through the Raft log. Renewals and TTL queries are handled by the
- * primary (the member that tracks lease expiry) alone, and report a missing lease in the response instead of as an
- * error.
+ * The Lease service. Grants and revocations go through the Raft log. Renewals and TTL queries do not: the primary (the
+ * member that tracks lease expiry) handles them alone. They report a missing lease in the response, not as an error.
  */
 import { assert } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -31,8 +30,7 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
       if (quotaError !== undefined) return call.fail(quotaError)
       if (request.ttl > leaseTtlSecondsMax) return rejectExcessiveTtl(backend, request, call)
       const id = request.id === 0n ? backend.leases.newId() : request.id
-      // Apply the minimum before proposing, because members may be configured differently but must all apply the same
-      // TTL.
+      // Enforce the minimum before proposing, because members with different settings must all apply the same TTL.
       const ttl = Math.max(request.ttl, backend.limits.minLeaseTtlSeconds)
       backend.propose({ case: 'leaseGrant', value: { id, ttl } }, call, (error, result) => {
         if (result === undefined) return call.fail(error)

@@ -55,7 +55,6 @@ export interface QueuePosition {
   readonly lease: bigint
 }
 
-/** The result of joining the queue. */
 export interface EnqueueResult {
   readonly position: QueuePosition
   /** The key's previous value, or undefined if this lease was not in the queue yet. */
@@ -86,7 +85,7 @@ export class LockQueue {
     this.#lease = lease
   }
 
-  /** Closing aborts all waits and rejects new ones, because the member is about to stop. */
+  /** Pass false when the member is about to stop. That aborts all waits and rejects new ones. */
   setOpen(open: boolean): void {
     this.#open = open
     if (!open) this.interrupt()
@@ -160,9 +159,7 @@ export class LockQueue {
     }
   }
 
-  /**
-   * Leaves the queue, even if the caller has disconnected. If that fails, the key is deleted when its lease expires.
-   */
+  /** Leaves the queue, even if the caller has disconnected. On failure, the key is deleted when its lease expires. */
   async leave({ key, revision }: QueuePosition, caller: CallContext): Promise<void> {
     const remove: RequestOpInit = { request: { case: 'requestDeleteRange', value: { key } } }
     try {

@@ -1,7 +1,7 @@
 /**
  * A memory budget for responses that clients have not yet received. Once the total exceeds the limit, a client that
- * holds a lot waits until memory is released. A client that holds little never waits, so a stalled client blocks only
- * itself.
+ * holds more than its guaranteed share waits until memory is released. Other clients never wait, so a stalled client
+ * blocks only itself.
  */
 
 /** The fraction of the budget that a client may always hold, regardless of other clients. */

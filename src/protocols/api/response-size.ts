@@ -6,7 +6,7 @@ import { checkRangeStream } from './kv-check.ts'
 
 /** Response size classes in increasing order. A transaction has the largest class of its operations. */
 export const SizeClass = {
-  /** A few numbers. */
+  /** No values, only numbers such as a revision or a count. */
   Small: 0,
   /** The values of a limited number of keys. */
   Bounded: 1,

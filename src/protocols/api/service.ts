@@ -50,9 +50,7 @@ export interface ChunkedResponse<Response> {
 export interface UnaryCall<Response> extends CallContext {
   /** Adds a listener for cancellation before the response. It runs immediately if the call is already cancelled. */
   onCancel(listener: () => void): void
-  /**
-   * True if the client has so many unsent responses that a large one must wait. Absent if the host has no backpressure.
-   */
+  /** True if the client has so many unsent responses that a large one must wait. Absent without backpressure. */
   readonly isBehind?: boolean
   /** Calls `next` once the client has caught up, and never if it disconnects. */
   whenDrained?(next: () => void): void
@@ -108,7 +106,7 @@ export type HandlerOf<M extends MethodDefinition> = M['requestStream'] extends t
 /** A handler for each method of a service. */
 export type Handlers<S extends ServiceDefinition> = { readonly [K in keyof S['methods']]: HandlerOf<S['methods'][K]> }
 
-/** A method ready to be hosted. Only its codec knows the message types. */
+/** A method's definition and handler. Messages are typed `unknown`, because a host only passes them to the codec. */
 export type HostedMethod =
   | { readonly kind: 'unary'; readonly definition: MethodDefinition; readonly handle: UnaryHandler<unknown, unknown> }
   | {
@@ -138,8 +136,7 @@ export function hostService<S extends ServiceDefinition>(
   interceptor: CallInterceptor,
 ): HostedService {
   const methods = Object.entries(definition.methods).map(([key, method]) =>
-    // The `Handlers` type has already matched each handler to its method. From here on only the codec knows the message
-    // types.
+    // The `Handlers` type has already matched each handler to its method, so the message types can be erased.
     hostMethod(method, (handlers as Record<string, unknown>)[key], interceptor),
   )
   return { name: definition.name, methods }
@@ -208,9 +205,7 @@ function isFailure(error: unknown): error is Failure {
   )
 }
 
-/**
- * Runs deferred handler code from a backend callback. An exception fails the call, as it would have inside the handler.
- */
+/** Runs the rest of a handler from a callback. An exception fails the call, as it would inside the handler itself. */
 export function runOrFail(call: { fail(error: unknown): void }, handle: () => void): void {
   try {
     handle()

@@ -36,10 +36,11 @@ import { watchHandlers } from './watch.ts'
 export interface ServicePorts {
   readonly timers: Timers
   readonly observer: Pick<Observer, 'onClientRequest' | 'onWatchSent'>
-  /** Services that only some members have. */
+  /** Creates the additional services that only some members have. */
   readonly more?: ((interceptor: CallInterceptor) => readonly HostedService[]) | undefined
   /** Set only when tracing is enabled. */
   readonly startSpan?: StartSpan | undefined
+  /** Lets the Explorer service estimate when a revision was written. */
   readonly times?: RevisionTimes
 }
 

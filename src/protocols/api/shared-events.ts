@@ -1,6 +1,6 @@
 /**
- * Encodes an event once for all the watchers that receive it, whatever else their messages contain. An event with only
- * one watcher is not encoded separately from its message.
+ * Avoids encoding an event again for each watcher. When a second watcher receives an event, the event is encoded by
+ * itself and the bytes are cached in `event.sent`. An event with only one watcher is encoded as part of its message.
  */
 import { Event as Codec, type EventInit, EventType } from '../../generated/mvccpb/kv.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'

@@ -1,6 +1,6 @@
 /**
  * Creates a span for each call, so that a client's trace continues in the member. The member's work appears in child
- * spans (see `server/tracing`).
+ * spans (see `server/member/tracing`).
  *
  * Unsampled calls pass through unchanged. This module is not used when tracing is off.
  */
@@ -89,7 +89,7 @@ function codeOf(error: unknown): Code {
   return typeof error.code === 'number' ? (error.code as Code) : Code.Unknown
 }
 
-/** Status names as the conventions spell them, such as `DEADLINE_EXCEEDED`. */
+/** Status names as OpenTelemetry spells them, such as `DEADLINE_EXCEEDED`. */
 const statusNames = codeNames.map((name) => name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').toUpperCase())
 
 /** Wraps the services so that each call gets a span. */

@@ -168,7 +168,7 @@ function toClusterRegion({ name, role, speaker, commit, members }: Region): Clus
   return { name, role, commit, memberIds, ...(speaker !== 0n && { speakerId: hexId(speaker) }) }
 }
 
-/** Only the leader's status is complete. Without a leader, another member still knows the phase and the endpoints. */
+/** Prefers the leader's replica status, the only complete one. Other members know just the phase and the endpoints. */
 function findReplicaStatus(byTerm: readonly PolledMember[]): ReplicaStatus | undefined {
   const leader = byTerm.find(({ member, status }) => status?.leader === member.id)
   if (leader !== undefined) return leader.replica

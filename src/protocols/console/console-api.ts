@@ -167,7 +167,7 @@ export class ConsoleApi {
     response.setHeader('content-type', 'application/json')
     while (!response.closed) {
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
-      // The check also extends the TTL of a simple (non-JWT) token while the page is open.
+      // The permission check also extends the TTL of a simple (non-JWT) token while the page is open.
       await this.#require(response, 'authenticated')
       if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)
@@ -195,7 +195,7 @@ export class ConsoleApi {
   }
 
   async #compareHashes(response: ServerResponse): Promise<void> {
-    // The comparison pauses the writes of a member of the remote cluster.
+    // A read-only console must not compare hashes, because that pauses the writes of a member of the remote cluster.
     if (this.#options.readOnly) throw readOnlyError
     await this.#require(response, 'admin')
     const { replica } = this.#options.host.member

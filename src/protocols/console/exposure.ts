@@ -8,7 +8,7 @@ import { isLoopback, isTrustedHost } from '../http/cross-origin.ts'
 export type Mount = 'client' | 'metrics'
 
 export interface Exposure {
-  /** What the client URLs require of a connection. */
+  /** What a connection to the client URLs must have: nothing, TLS, or TLS with a client certificate. */
   readonly clients: 'nothing' | 'tls' | 'certificate'
   readonly ownHosts: ReadonlySet<string>
   readonly hostWhitelist: ReadonlySet<string>

@@ -26,13 +26,13 @@ type MemberRequest =
   | { readonly ask: 'defragment' }
   | { readonly ask: 'moveLeader'; readonly to: string }
 
-/** A member that runs an earlier release omits the optional fields. */
+/** One member's response to a poll. A member that runs an earlier release omits the optional fields. */
 export interface Report {
   /** A `StatusResponse` in base64. */
   readonly status: string
   /** This member's `ReplicaStatus` in base64. Absent on an ordinary cluster. */
   readonly replica?: string
-  /** The metrics lines that the doctor's checks use. */
+  /** The lines of the Prometheus metrics that the checks of `keelsonctl doctor` use. */
   readonly metrics: string
   readonly nowMs: number
   readonly details: Pick<MemberStatus, 'startedMs' | 'leaderChanges' | 'diskP99Ms' | 'peerP99Ms' | 'certificates'> &

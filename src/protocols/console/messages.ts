@@ -23,7 +23,7 @@ export const routes = {
   /** POST `{ memberId }`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
-  /** POST: `ReplicaHashes`. Compares the data with that of the cluster that this cluster follows or feeds. */
+  /** POST: `ReplicaHashes`. Compares the data with that of the replication source or target cluster. */
   compareHashes: 'api/compare-hashes',
   /** GET: downloads a snapshot. Usable as a link. */
   snapshot: 'api/snapshot',
@@ -171,7 +171,7 @@ export interface ClusterRegion {
   readonly name: string
   /** leader, voter, learner or leaving. */
   readonly role: string
-  /** The region leader. Absent if none has been in contact within the global election timeout. */
+  /** The region leader. Absent if no region leader has been in contact within the global election timeout. */
   readonly speakerId?: string
   /** The last reported commit index in the global log. */
   readonly commit: number
@@ -191,7 +191,7 @@ export interface ClusterReplica {
   readonly promotedRevision: number
   /** Absent unless revisions are being copied. */
   readonly lag?: { readonly ms: number; readonly revisions: number } | undefined
-  /** Describes the source's other clients, once they have been counted. */
+  /** Describes the source cluster's clients other than this replica. Absent until they have been counted. */
   readonly clients?: string | undefined
 }
 
@@ -203,7 +203,7 @@ export interface ReplicaHashes {
 export interface ClusterFinding {
   readonly check: string
   readonly severity: 'ok' | 'note' | 'warning' | 'critical'
-  /** The name of the member, which is the subject of the sentence in `finding`. */
+  /** If set, `finding` is a sentence about this member without its subject, such as "is not responding". */
   readonly member?: string
   readonly finding: string
   readonly advice?: string
@@ -219,7 +219,7 @@ export interface ClusterUpdate {
   readonly members: readonly ClusterMember[]
   /** Empty without `--enable-c-raft`. */
   readonly regions: readonly ClusterRegion[]
-  /** Absent unless the cluster follows, feeds or guards another cluster. */
+  /** Absent unless the cluster has a replication source, a target or a former source. */
   readonly replica?: ClusterReplica | undefined
   readonly alarms: readonly { readonly memberId: string; readonly alarm: 'NOSPACE' | 'CORRUPT' }[]
   readonly findings: readonly ClusterFinding[]
@@ -282,6 +282,7 @@ export interface SearchResponse extends ResponseWithHeader {
   readonly more?: boolean
 }
 
+/** The space and writes that the keys under one prefix account for. */
 export interface Weight {
   /** If equal to the request's prefix, this row covers the keys directly under it. */
   readonly prefix?: Base64
@@ -348,7 +349,7 @@ export interface LockClaim {
 
 export interface LockQueue {
   readonly name?: Base64
-  /** The first claim is the lock holder or leader. The others wait in this order. */
+  /** One claim per contender. The first is the lock holder or leader, and the others wait in this order. */
   readonly claims: readonly LockClaim[]
   /** When the first claim acquired the lock. */
   readonly acquired_revision: Int64

@@ -1,6 +1,4 @@
-/**
- * For `--console=read-only`. Only the methods listed here are allowed, so a new method is rejected until it is added.
- */
+/** Enforces `--console=read-only` with an allowlist, so a new method is rejected until it is listed here. */
 
 import { Code } from '../../base/errors.ts'
 import type { TxnRequest } from '../../generated/etcdserverpb/kv.ts'

@@ -9,13 +9,13 @@ import { type Replication, type Sample, sampleMs } from './messages.ts'
 
 export const samplesKept = 3_600_000 / sampleMs
 
-/** A snapshot of the summed counts of histograms that share the same bounds, in seconds. */
+/** The bucket counts of one or more histograms at one moment. The bucket bounds are in seconds. */
 export interface HistogramCounts {
   readonly bounds: readonly number[]
   readonly counts: readonly number[]
 }
 
-/** All fields except the lags and `commit` are cumulative since the member started. */
+/** All fields except `lag`, `commit` and `followers` are cumulative since the member started. */
 export interface MetricsReading {
   readonly puts: number
   readonly reads: number

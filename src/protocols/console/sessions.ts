@@ -20,7 +20,7 @@ export interface UserSession {
 }
 
 const lifetimeMs = 12 * 3_600_000
-/** Exceeding this closes the same user's oldest session, so one user cannot log out others. */
+/** A login beyond this limit closes the user's oldest session. The limit is per user, so others stay logged in. */
 const sessionsPerUserMax = 32
 
 export class Sessions {
@@ -66,7 +66,7 @@ export class Sessions {
     for (const response of session.open) response.destroy()
   }
 
-  /** With no `Path`, the browser sends the cookie only to `/ui/api`, wherever a proxy has mounted it. */
+  /** Sets no `Path`, so the browser sends the cookie only to `/ui/api`, even if a proxy serves that under a prefix. */
   setCookie(response: ServerResponse, session: UserSession | undefined): void {
     const { socket, headers } = response.req
     const parts = [`${this.#cookieName}=${session?.id ?? ''}`, 'HttpOnly', 'SameSite=Strict']

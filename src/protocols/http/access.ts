@@ -10,7 +10,7 @@ import { isPossibleRebinding, isUntrustedOrigin, type OriginRules } from './cros
 import { sendText } from './reply.ts'
 
 export interface AccessRules {
-  /** Exact origins, or `*` for all. If empty, any origin may read endpoints that expose no keys. */
+  /** Exact origins, or `*` for all. If empty, any origin may read the endpoints that expose no keys. */
   readonly cors: ReadonlySet<string>
   readonly originRules: OriginRules
   /** Host names without a port. If empty or containing `*`, all hosts are allowed. */

@@ -16,8 +16,8 @@ export interface OriginRules {
 }
 
 /**
- * True if a key request comes from a page that this member did not serve, and has no credentials that show that the
- * page is trusted.
+ * True if a request for keys comes from a page that this member did not serve. With authentication on, a request
+ * without cookies is trusted, because the page must supply a token itself.
  */
 export function isUntrustedOrigin({ isAuthDisabled, ownHosts }: OriginRules, request: IncomingMessage): boolean {
   const { origin, host, cookie, 'sec-fetch-site': site } = request.headers

@@ -43,7 +43,7 @@ const httpStatusOf: readonly number[] = [
 /** The base class of unary and streaming calls. */
 class GatewayCall {
   readonly deadlineMs: number | undefined
-  /** A certificate name does not identify the user here, because many users may share a gateway. */
+  /** A certificate name does not identify the user here, because the certificate may belong to a shared proxy. */
   readonly commonName = undefined
   span: CallContext['span'] = undefined
   protected readonly transport: GatewayTransport

@@ -81,7 +81,7 @@ class WebSocketTransport implements GatewayTransport {
         socket.close(internalError)
       },
     })
-    // An error has already closed the connection with a suitable code, and the close is handled below.
+    // After an error, `ws` closes the connection with a suitable code, so the `close` listener below is enough.
     socket.on('error', () => undefined)
     socket.once('close', () => this.#texts.drop())
   }

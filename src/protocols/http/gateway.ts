@@ -41,10 +41,7 @@ export interface Gateway {
   upgrade(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void
 }
 
-/**
- * The maximum size of a message's JSON relative to its protobuf. Base64 adds a third, and names and quotes add the
- * rest.
- */
+/** JSON may be this many times as large as protobuf. Base64 adds a third, and names and quotes add the rest. */
 const jsonExpansion = 3
 /** Larger responses are converted to JSON incrementally, as the client reads them. */
 const largeResponseBytes = 1024 * 1024

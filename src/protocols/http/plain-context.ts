@@ -6,7 +6,7 @@ import type { CallContext } from '../api/service.ts'
 /** Presents an HTTP request to the services as the context of a call. */
 export class PlainContext implements CallContext {
   readonly deadlineMs = undefined
-  /** As in the JSON gateway, a client certificate does not identify the user: it may belong to a proxy. */
+  /** As in the JSON gateway, a client certificate does not identify the user, because it may belong to a proxy. */
   readonly commonName = undefined
   readonly peer: string | undefined
   readonly connection: object

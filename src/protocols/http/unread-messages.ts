@@ -1,6 +1,6 @@
 /**
- * Queues the messages that a gateway stream has received but not handled. A transport can pause only between chunks,
- * and one WebSocket message can hold a million requests.
+ * Queues the messages that a gateway stream has received but not handled. Pausing the transport is not enough, because
+ * a transport pauses only between chunks, and one chunk (a WebSocket message) can hold a million requests.
  */
 import type { GatewayTransport } from './gateway-transport.ts'
 

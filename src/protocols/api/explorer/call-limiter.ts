@@ -6,7 +6,7 @@ import { Code } from '../../../base/errors.ts'
 import { limits } from '../../../server/member/limits.ts'
 import { failure } from '../service.ts'
 
-/** The number of calls in progress, keyed by the name of their limit. `surveys` counts all calls except Search. */
+/** The number of calls in progress, keyed by their row in the `limits` table. `surveys` is all calls except Search. */
 export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
 
 const oneUserShare = 1 / 2
@@ -14,10 +14,10 @@ const restrictedUsersShare = 3 / 4
 
 export class ExplorerCallLimiter {
   readonly #running: ExplorerCallCounts
-  /** The user of each call in progress, except for administrators. */
+  /** One user name for each call in progress by a user without the root role. */
   readonly #restricted: Record<keyof ExplorerCallCounts, string[]> = { surveys: [], searches: [] }
 
-  /** @param running kept up to date, for metrics */
+  /** @param running updated in place, so that metrics can read the counts */
   constructor(running: ExplorerCallCounts) {
     this.#running = running
   }
@@ -31,8 +31,9 @@ export class ExplorerCallLimiter {
     const { bound } = limits[kind]
     const users = this.#restricted[kind]
     const check = (count: number, max: number, scope: string): void => {
-      if (count >= max)
-        throw failure(Code.ResourceExhausted, `keelson: ${count} key ${kind} are already running ${scope}: try again`)
+      if (count < max) return
+      const calls = kind === 'searches' ? 'key searches' : 'Explorer calls'
+      throw failure(Code.ResourceExhausted, `keelson: ${count} ${calls} are already running ${scope}: try again`)
     }
     check(this.#running[kind], bound, 'on this member')
     if (restrictedUser !== undefined) {

@@ -171,9 +171,7 @@ export class Explorer {
     })
   }
 
-  /**
-   * Ignores `--max-txn-ops`, whose default of 128 is too small to revert a prefix. `EditPlan` enforces its own limits.
-   */
+  /** Ignores `--max-txn-ops`, whose default of 128 is too small to revert a prefix. `EditPlan` has its own limits. */
   #propose(txn: TxnRequest): Promise<TxnResult> {
     const quotaError = checkTxnQuota(this.#backend, txn)
     if (quotaError !== undefined) throw quotaError

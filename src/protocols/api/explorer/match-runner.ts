@@ -40,9 +40,9 @@ const choicesMax = 8
 const lengthMax = 200
 
 /**
- * A conservative estimate. Compile time grows with the number of paths through a pattern: each alternative or
- * quantifier multiplies them, and V8 duplicates repeated groups. Metacharacters that are escaped or inside a class are
- * counted too, which errs on the safe side.
+ * True if the pattern certainly compiles quickly. Compile time grows with the number of paths through a pattern: each
+ * alternative or quantifier multiplies them, and V8 duplicates repeated groups. Metacharacters that are escaped or
+ * inside a class are counted too, which errs on the safe side.
  */
 export function compilesQuickly(source: string): boolean {
   if (source.length > lengthMax) return false

@@ -13,7 +13,10 @@ rejectForeignSyntax()
 const pattern = new RegExp(source, flags)
 const contextLength = 40
 const matchLengthMax = 200
-/** V8 maps and unmaps memory for each string above 128 KiB, which interrupts the member's other threads. */
+/**
+ * A batch is decoded in groups of this size. For each string above 128 KiB, V8 would map and unmap memory, which
+ * interrupts the member's other threads.
+ */
 const groupBytes = 32 * 1024
 
 parentPort.on('message', ({ bytes, ends }) => {

@@ -18,7 +18,7 @@ export interface LeaseRules {
   readonly dropEndedLeases: boolean
 }
 
-/** Bounded because the transaction is encoded, and its preview sent, in a single event loop iteration. */
+/** Limits the changes of an edit, because encoding its transaction and sending its preview block the event loop. */
 const changesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
 const envelopeBytes = 256
@@ -39,8 +39,8 @@ export class EditPlan {
   }
 
   /**
-   * Call once per key. `now` is undefined if the key does not exist. `wanted` is undefined if the key should not exist
-   * after the edit.
+   * Plans a write unless the key already has the wanted content. Call once per key. `now` is undefined if the key does
+   * not exist, and `wanted` is undefined if the edit should delete the key.
    */
   set(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     if (isSame(now, wanted)) this.unchanged++

@@ -25,7 +25,7 @@ export class RevisionTimes {
     this.#samples = this.#samples.filter((_, i) => i >= maxSamples / 2 || i % 2 === 0)
   }
 
-  /** Returns a time by which the revision existed, or 0 (unknown) if it already existed at the first sample. */
+  /** Returns when the revision was first observed, or 0 (unknown) if it already existed at the first sample. */
   timeOf(revision: number): number {
     if (revision <= (this.#samples[0]?.revision ?? revision)) return 0
     let [low, high] = [0, this.#samples.length]
@@ -55,7 +55,7 @@ export class RevisionTimes {
     })
   }
 
-  /** Returns the revision as of `seconds` ago, or the first sample if that is later. */
+  /** Returns the revision as of `seconds` ago, or the first sample if sampling started later. */
   sampleAgo(seconds: number): RevisionSample | undefined {
     const atMs = this.#wallMs() - seconds * 1000
     const sample = this.#samples.findLast((each) => each.atMs <= atMs)

@@ -20,7 +20,7 @@ import { Matcher } from './matcher.ts'
 const patternLengthMax = 1000
 const progressMs = 200
 /**
- * The speed limit while writes are in progress. An unthrottled in-memory search is three times as fast and keeps two
+ * Throttles a search while clients are writing. An unthrottled in-memory search is three times as fast, but keeps two
  * CPUs busy.
  */
 const keysPerMsMax = 450

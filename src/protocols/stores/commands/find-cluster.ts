@@ -36,8 +36,8 @@ interface ListedMember {
  * Fetches the peer URLs of the cluster behind a client URL, for `--join`.
  *
  * A member that has already joined knows its peers, so it tries once and starts even without a response. A new member
- * retries, because the others may be starting too. It also saves the address, so that a restart after an interrupted
- * first start never bootstraps a separate cluster.
+ * retries, because the other members may be starting too. A new member also saves the client URL, so that a restart
+ * after an interrupted first start never bootstraps a separate cluster.
  * @throws StoreUsageError
  */
 export async function findCluster(joining: JoiningMember): Promise<Readonly<Record<string, string>>> {

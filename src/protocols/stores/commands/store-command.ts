@@ -2,9 +2,8 @@
 import { scanGoFlags } from '../../../base/go-flag-scanner.ts'
 
 export interface StoreFlag {
-  /** The placeholder for the flag's value, or '' for a boolean flag. */
+  /** Stands for the flag's value in the help, such as `PORT`. Empty for a boolean flag. */
   readonly placeholder: string
-  /** The default value, which is also shown in the help. */
   readonly defaultValue: string
   readonly doc: string
 }
@@ -30,7 +29,6 @@ export interface StoreCommand<F extends StoreFlags = StoreFlags> {
   translate(given: ParsedCommandLine<F>): Promise<Readonly<Record<string, string>>>
 }
 
-/** An invalid command line. */
 export class StoreUsageError extends Error {}
 
 /**

@@ -77,7 +77,7 @@ function includes(tags: Tags, revision: number): boolean {
   return revision !== absentRevision && (tags === '*' || tags.includes(revision))
 }
 
-/** Omits the tags that can never match. Missing quotes are tolerated, because shells strip them. */
+/** Parses a list of ETags, and omits those that can never match. Missing quotes are accepted: shells strip them. */
 function parseTags(header: string | undefined, comparison: 'strong' | 'weak'): Tags | undefined {
   if (header === undefined) return undefined
   if (header.trim() === '*') return '*'

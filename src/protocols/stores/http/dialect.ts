@@ -1,4 +1,4 @@
-/** Definitions shared by the emulated HTTP APIs of other stores. */
+/** Definitions shared by the dialects. A dialect emulates the HTTP API of another store. */
 import type { ServerResponse } from 'node:http'
 import type { Router } from '../../../base/router.ts'
 import type { RequestContext } from './request-context.ts'

@@ -66,9 +66,9 @@ export async function sendEvents(context: RequestContext, watched: WatchTarget):
 }
 
 /**
- * Rejects a Last-Event-ID from the future. Browsers reconnect automatically, even to a store that has been recreated,
- * and would then miss all changes up to that revision. This member might merely be behind, so the request is rejected
- * only after a linearizable read confirms the revision.
+ * Rejects a Last-Event-ID above the store's revision. Browsers reconnect automatically, even to a store that has been
+ * recreated, and would then miss all changes up to that ID. This member might merely be behind, so the request is
+ * rejected only after a linearizable read confirms the store's revision.
  */
 async function rejectFutureRevision(context: RequestContext, key: string, lastEventId: number): Promise<void> {
   let now = 0
@@ -196,9 +196,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
     this.#scheduleHeartbeat()
   }
 
-  /**
-   * Closes the stream and returns true if its user was deleted, has a new password or may not read the keys any more.
-   */
+  /** Closes the stream and returns true if its user was deleted, has a new password or may no longer read the keys. */
   #closeIfRevoked(): boolean {
     const { key, rangeEnd } = this.#options.create
     const denial = recheckIdentity(this.#context.options.member, this.#identity, [{ read: key || '\0', rangeEnd }])

@@ -13,7 +13,7 @@ const maxCachedLogins = 1_000
 
 interface CachedLogin {
   readonly token: Promise<string | undefined>
-  /** The user as of the start of the login. */
+  /** The user's identity when the login started, used to detect a later password change. */
   readonly identity: Identity | undefined
 }
 

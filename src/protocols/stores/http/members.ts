@@ -11,9 +11,7 @@ import { rejectConditions } from './conditions.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 
-/**
- * Members must be connected for a few seconds before a membership change is allowed. The retries last longer than that.
- */
+/** Together, the attempts outlast the few seconds for which members must be connected before a membership change. */
 const unhealthyAttemptsMax = 15
 const unhealthyRetryMs = 500
 

@@ -109,7 +109,7 @@ export class RequestContext {
   }
 
   /**
-   * Without a quorum no token can be issued, so a password is checked against this member's own state.
+   * Without a quorum, checks the password against this member's local state, because no token can be issued.
    * @throws HttpError unless the request comes from an authenticated user
    */
   async requireUser(hasQuorum: boolean): Promise<void> {

@@ -21,8 +21,8 @@ interface Conflict {
 }
 
 /**
- * A value is edited with escapes if a text area would alter it: if it has a carriage return or is not UTF-8. JSON on a
- * single line is formatted for editing. Other JSON keeps its author's formatting.
+ * Prepares a value for editing. A text area would alter a value that has a carriage return or is not UTF-8, so such a
+ * value is edited with escapes. JSON on a single line is formatted. Other JSON keeps its author's formatting.
  */
 function openDraft(original: Bytes) {
   const reformatted = isJsonDocument(original) && !original.trimEnd().includes('\n')

@@ -1,4 +1,4 @@
-/** The URL fragment, such as `#/keys/app/db?rev=7`. It holds everything needed to share the current screen. */
+/** The URL fragment, such as `#/keys/app/db?rev=7`. Sharing the URL shares the current screen and its inputs. */
 import { type Bytes, encodeText, hexOf } from '../../../../tools/key-files/bytes.ts'
 
 export interface PageLocation {

@@ -7,7 +7,7 @@ export const normalLag = 100
 const slowMs = 100
 const recentSamples = 6
 
-/** The committed entries that a member has not applied, from the leader's view if the member does not respond. */
+/** The committed entries that a member has not applied, as reported by the leader if the member does not respond. */
 export function findLag({ status, replication }: ClusterMember): number | undefined {
   return status?.lag ?? replication?.lag ?? undefined
 }

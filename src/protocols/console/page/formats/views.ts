@@ -1,4 +1,4 @@
-/** The views in which a value can be displayed. Each produces text, so one viewer and one diff work for all of them. */
+/** The views in which a value can be displayed. All views produce text, so they share one viewer and one diff. */
 import { stringify } from 'yaml'
 import { type Bytes, displayText, encodeText, hexDump, toArray } from '../../../../tools/key-files/bytes.ts'
 import { decodeCbor, isCbor } from './cbor.ts'

@@ -5,7 +5,7 @@ import { call, session, sessionStore } from '../server/requests.ts'
 import { Field, useSubmit } from '../ui/form.tsx'
 import { Failure } from '../ui/parts.tsx'
 
-/** A dialog on top of all others, so a draft survives if the session expires during an edit. */
+/** The login form opens on top of any other dialog, so a draft survives if the session expires during an edit. */
 export function Login() {
   const dialog = useRef<HTMLDialogElement>(null)
   const show = () => dialog.current?.showModal()

@@ -1,7 +1,4 @@
-/**
- * The findings of `keelsonctl doctor`. Those that need action are always visible, and notes and passed checks are
- * collapsed.
- */
+/** The findings of `keelsonctl doctor`. Problems are always visible, while notes and passed checks are collapsed. */
 import type { ClusterFinding } from '../../messages.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { Notice, type Tone } from '../ui/parts.tsx'

@@ -1,6 +1,4 @@
-/**
- * The revisions of one key. In the URL, `rev` is the displayed revision and `base` is the one it is compared with.
- */
+/** The revisions of one key. In the URL, `rev` is the displayed revision and `base` is the one it is compared with. */
 import { GitCompareArrows, History, RotateCcw } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'

@@ -23,7 +23,7 @@ function leaseWithKeys(ID: Int64, signal: AbortSignal): Promise<Lease> {
   return etcd('lease/timetolive', { ID, keys: true }, signal)
 }
 
-/** The member denies a lease's keys unless the user may read all of them. The lease is then loaded without keys. */
+/** Loads a lease with its keys, or without them if the user may not read all of them. */
 export async function loadLease(ID: Int64, signal: AbortSignal): Promise<Lease & { keysHidden?: boolean }> {
   return leaseWithKeys(ID, signal).catch(async (error: Error) => {
     if (!isPermissionDenied(error)) throw error

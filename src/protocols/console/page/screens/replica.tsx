@@ -1,4 +1,4 @@
-/** The state of a cluster that follows, feeds or guards another cluster. The findings explain any problem. */
+/** The state of replication between this cluster and another. Problems appear among the cluster's findings. */
 import type { ClusterReplica, ClusterUpdate } from '../../messages.ts'
 import { CompareHashes } from '../dialogs/operations.tsx'
 import { formatCount, formatMs, formatQuantity, formatSeconds, formatTimestamp } from '../formats/units.ts'

@@ -1,4 +1,4 @@
-/** A watch that resumes after its last event following a pause or a lost connection. */
+/** A watch that survives a pause or a lost connection, by resuming after the last event that it received. */
 
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { type Int64, routes } from '../../messages.ts'
@@ -20,7 +20,7 @@ export interface SeenEvent extends KeyValue {
 }
 
 const eventsKept = 200
-/** Must be a multiple of four, the size of a base64 group. */
+/** The number of base64 characters kept of each value. Must be a multiple of four, so that they can be decoded. */
 const valueDigitsKept = 256
 
 function seenEvent({ value = '', ...kv }: WireKeyValue): SeenEvent {

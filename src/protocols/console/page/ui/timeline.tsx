@@ -1,6 +1,4 @@
-/**
- * A slider over the uncompacted revisions. It shows their times, because users remember times, not revision numbers.
- */
+/** A slider over the uncompacted revisions. It shows their times, which users remember better than revisions. */
 import { Clock } from 'lucide-preact'
 import { useRef, useState } from 'preact/hooks'
 import { routes, type Timeline as TimelineData } from '../../messages.ts'
@@ -43,7 +41,7 @@ function Slider({ timeline, revision, onChange }: TimelineProps & { timeline: Ti
 
 function TimeShortcuts({ timeline, onChange }: TimelineProps & { timeline: TimelineData }) {
   const [error, setError] = useState<Error>()
-  // Fetch again, because the page may have been open for hours.
+  // Fetch the timeline again, because the page may have been open for hours.
   const go = async (name: string) => {
     setError(undefined)
     const step = listTimeShortcuts(await call<TimelineData>(routes.timeline)).find((each) => each.name === name)

@@ -8,7 +8,7 @@ import { listViews, renderView, type View } from '../formats/views.ts'
 import { Button, type ChildrenProps, Empty, ToggleGroup } from './parts.tsx'
 import { Scroll, useShowMore } from './table.tsx'
 
-/** Laying out a 1 MB line takes seconds, so the rest is shown only on request. */
+/** Longer lines are truncated until the user asks for the rest, because laying out a 1 MB line takes seconds. */
 export const lineLengthShown = 2000
 /** Longer documents open with their inner levels folded. */
 const unfoldedLinesMax = 200
