@@ -10,7 +10,7 @@ const replacement = '\ufffd'
 export interface ProcessArguments {
   /** The arguments as Node decoded them. */
   readonly words: readonly string[]
-  readonly environment: { readonly [name: string]: string | undefined }
+  readonly environment: NodeJS.ProcessEnv
   /** Only variables whose names have one of these prefixes are checked. */
   readonly prefixes: readonly string[]
 }

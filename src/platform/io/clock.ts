@@ -58,6 +58,14 @@ export function sleep(clock: Pick<Clock, 'setTimer'>, ms: number, signal?: Abort
   })
 }
 
+/** Resolves when the signal aborts, or immediately if it already has. */
+export function whenAborted(signal: AbortSignal): Promise<'aborted'> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve('aborted')
+    else signal.addEventListener('abort', () => resolve('aborted'), { once: true })
+  })
+}
+
 /** Starts the timer returned by `next` after `ms`. Cancelling the result cancels whichever timer is pending. */
 function chainTimers(ms: number, next: () => Timer): Timer {
   let timer = realClock.setTimer(ms, () => {

@@ -18,18 +18,9 @@ import { fileURLToPath } from 'node:url'
 import { errorMessage } from '../../base/error-message.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import {
-  isS3,
-  type LocalCopy,
-  localCopy,
-  openSnapshotStore,
-  type SnapshotStore,
-  type StoreFlags,
-} from '../backup/snapshot-store.ts'
+import { isS3, type LocalCopy, localCopy, openSnapshotStore, type SnapshotStore, type StoreFlags } from '../backup/snapshot-store.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { decodeSegment, type Segment } from './segment.ts'
-
-type Environment = { readonly [name: string]: string | undefined }
 
 export interface Generation {
   readonly id: number
@@ -76,9 +67,9 @@ export class Archive {
   readonly location: string
   readonly store: SnapshotStore
   readonly #flags: StoreFlags
-  readonly #environment: Environment
+  readonly #environment: NodeJS.ProcessEnv
 
-  private constructor(location: string, store: SnapshotStore, flags: StoreFlags, environment: Environment) {
+  private constructor(location: string, store: SnapshotStore, flags: StoreFlags, environment: NodeJS.ProcessEnv) {
     this.location = location
     this.store = store
     this.#flags = flags
@@ -86,7 +77,7 @@ export class Archive {
   }
 
   /** @param given `s3://BUCKET/PREFIX`, `file:DIRECTORY`, or a directory */
-  static async open(given: string, flags: StoreFlags, environment: Environment): Promise<Archive> {
+  static async open(given: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): Promise<Archive> {
     const path = given.startsWith('file:///') ? fileURLToPath(given) : given.replace(/^file:(?!\/\/)/, '')
     if (path === '' || (/^[a-z][a-z0-9+.-]*:\/\//i.test(path) && !/^s3:\/\/[^/]/.test(path))) {
       throw badArguments(`${JSON.stringify(given)} is not an archive: write s3://BUCKET/PREFIX or file:DIRECTORY`)

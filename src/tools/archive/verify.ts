@@ -1,7 +1,6 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
-import { createHash } from 'node:crypto'
+import { hashSnapshot } from '../backup/snapshot-store.ts'
 import { digestBytes } from '../../client/snapshot.ts'
-import { readSnapshotChunks } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged, type Generation, parseFileName, segmentName } from './archive.ts'
 import { type Extent, readChain, withLastRestorablePoint } from './chain.ts'
@@ -65,19 +64,8 @@ export async function verifyBase(
   if (!names.includes(base)) throw fail('is missing')
   const file = await archive.store.open(archive.location + base)
   try {
-    const hash = createHash('sha256')
-    const trailer: Buffer[] = []
-    let databaseBytes = file.bytes - digestBytes
-    for await (const chunk of readSnapshotChunks(file)) {
-      signal?.throwIfAborted()
-      const split = Math.max(0, databaseBytes)
-      hash.update(chunk.subarray(0, split))
-      trailer.push(Buffer.from(chunk.subarray(split)))
-      databaseBytes -= chunk.length
-    }
-    if (hash.digest('hex') !== previous || Buffer.concat(trailer).toString('hex') !== previous) {
-      throw fail('is truncated or modified: its checksum does not match')
-    }
+    const { digest, trailer } = await hashSnapshot(file, file.bytes - digestBytes, signal)
+    if (digest !== previous || trailer !== previous) throw fail('is truncated or modified: its checksum does not match')
   } finally {
     await file.close()
   }

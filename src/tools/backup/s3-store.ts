@@ -5,16 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
-import {
-  DeleteObjectCommand,
-  GetObjectCommand,
-  type GetObjectCommandOutput,
-  HeadObjectCommand,
-  PutObjectCommand,
-  paginateListObjectsV2,
-  S3Client,
-  S3ServiceException,
-} from '@aws-sdk/client-s3'
+import { DeleteObjectCommand, GetObjectCommand, type GetObjectCommandOutput, HeadObjectCommand, PutObjectCommand, paginateListObjectsV2, S3Client, S3ServiceException } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
 import { completeUrl, thisMachine } from '../../base/address.ts'
 import { badArguments } from '../command-line/failure.ts'
@@ -44,7 +35,7 @@ export class S3Store implements SnapshotStore {
    * Creates the client without sending a request.
    * @throws Failure for an invalid name or flags
    */
-  static open(name: string, flags: StoreFlags, environment: { readonly [name: string]: string | undefined }): S3Store {
+  static open(name: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Store {
     parseObjectName(name)
     const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''
     // Only `[host]:port` defaults to http. A host without a port is usually a public service, to which a snapshot must
@@ -191,7 +182,7 @@ function checkEndpoint(endpoint: string): void {
  * Disables AWS's newer checksums, which many other services do not support. Those services get MD5 instead (see
  * `addDigest`). The SDK's environment variables take precedence.
  */
-function compatibleChecksumOptions(environment: { readonly [name: string]: string | undefined }) {
+function compatibleChecksumOptions(environment: NodeJS.ProcessEnv) {
   return {
     ...(environment['AWS_REQUEST_CHECKSUM_CALCULATION']
       ? {}

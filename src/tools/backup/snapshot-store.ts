@@ -1,6 +1,6 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
-import { randomBytes } from 'node:crypto'
-import { type FileHandle, link, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { createHash, randomBytes } from 'node:crypto'
+import { link, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { errorCode, type OpenFile } from '../../platform/io/files.ts'
@@ -70,7 +70,7 @@ export function isS3(name: string): boolean {
 export async function openSnapshotStore(
   name: string,
   flags: StoreFlags,
-  environment: { readonly [name: string]: string | undefined },
+  environment: NodeJS.ProcessEnv,
 ): Promise<SnapshotStore> {
   if (isS3(name)) {
     // Imported lazily, because no other command needs the AWS SDK.
@@ -85,7 +85,7 @@ export async function openSnapshotStore(
 }
 
 /** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
-export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
+async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
   const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
   for (let at = 0; at < snapshot.bytes; ) {
     const read = await snapshot.read(buffer, at)
@@ -93,6 +93,27 @@ export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenera
     at += read
     yield buffer.subarray(0, read)
   }
+}
+
+/** Returns, in hex, the SHA-256 of the first `databaseBytes` bytes and the bytes that follow them. */
+export async function hashSnapshot(
+  snapshot: StoredSnapshot,
+  databaseBytes: number,
+  signal?: AbortSignal,
+  progress?: Progress,
+): Promise<{ readonly digest: string; readonly trailer: string }> {
+  const hash = createHash('sha256')
+  let trailer = ''
+  let at = 0
+  for await (const chunk of readSnapshotChunks(snapshot)) {
+    signal?.throwIfAborted()
+    const split = Math.max(0, databaseBytes - at)
+    hash.update(chunk.subarray(0, split))
+    trailer += chunk.subarray(split).toString('hex')
+    at += chunk.length
+    progress?.add(chunk.length)
+  }
+  return { digest: hash.digest('hex'), trailer }
 }
 
 /** A snapshot as a local file, for random access. */
@@ -104,7 +125,7 @@ export interface LocalCopy extends AsyncDisposable {
 export async function localCopy(
   name: string,
   flags: StoreFlags,
-  environment: { readonly [name: string]: string | undefined },
+  environment: NodeJS.ProcessEnv,
   signal?: AbortSignal,
 ): Promise<LocalCopy> {
   const store = await openSnapshotStore(name, flags, environment)
@@ -151,14 +172,10 @@ export async function* snapshotFileChunks(
   if (snapshot.digest !== undefined) yield snapshot.digest
 }
 
-async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten
-}
-
 async function writeAndSync(path: string, chunks: AsyncIterable<Buffer> | readonly Buffer[]): Promise<void> {
   const file = await open(path, 'w', 0o600)
   try {
-    for await (const chunk of chunks) await writeAll(file, chunk)
+    await writeFile(file, chunks)
     await file.sync()
   } finally {
     await file.close()
@@ -171,7 +188,7 @@ const files: SnapshotStore = {
     try {
       await writeAndSync(part, chunks)
       await rename(part, name)
-      await syncDirectoryAt(dirname(name))
+      await realFiles.syncDirectory(dirname(name))
     } catch (error) {
       await rm(part, { force: true })
       throw error
@@ -189,7 +206,7 @@ const files: SnapshotStore = {
       throw error
     } finally {
       await rm(part, { force: true })
-      await syncDirectoryAt(dirname(name))
+      await realFiles.syncDirectory(dirname(name))
     }
   },
   exists: async (name) => (await realFiles.stat(name)) !== undefined,
@@ -204,14 +221,4 @@ const files: SnapshotStore = {
     return names.map((name) => directory + name).filter((name) => name.startsWith(prefix))
   },
   remove: (name) => rm(name),
-}
-
-/** A new directory entry is durable only once the directory is synced. */
-async function syncDirectoryAt(path: string): Promise<void> {
-  const directory = await open(path, 'r')
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
-  }
 }

@@ -1,10 +1,10 @@
 /** The `auth` commands: enable or disable authentication and show its status. */
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 import { type Client, RequestError } from '../../client/index.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { omitZeroValues } from './shared/json.ts'
-import { messageReport } from './shared/message-report.ts'
 
 const { methods } = AuthService
 
@@ -13,7 +13,6 @@ const enable = command({
   usage: 'auth enable',
   summary: 'Enables authentication',
   description: 'Enables authentication. The user root must exist, and is granted the role root if necessary.',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
     if (args.length > 0) throw badArguments('auth enable command does not accept any arguments')
@@ -40,12 +39,10 @@ const disable = command({
   name: 'disable',
   usage: 'auth disable',
   summary: 'Disables authentication',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
     if (args.length > 0) throw badArguments('auth disable command does not accept any arguments')
-    const response = await (await session.client()).call(methods.authDisable, {})
-    await session.print(messageReport(methods.authDisable, response, ['Authentication Disabled\n']))
+    await callAndPrint(session, methods.authDisable, {}, 'Authentication Disabled')
   },
 })
 
@@ -53,11 +50,10 @@ const status = command({
   name: 'status',
   usage: 'auth status',
   summary: 'Returns authentication status',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
     if (args.length > 0) throw badArguments('auth status command does not accept any arguments')
-    const response = await (await session.client()).call(methods.authStatus, {})
+    const response = await session.call(methods.authStatus, {})
     const { enabled, authRevision } = response
     const sentence = [`Authentication Status: ${enabled}\nAuthRevision: ${authRevision}\n`]
     await session.print(

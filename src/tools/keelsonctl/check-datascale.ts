@@ -1,18 +1,10 @@
 /** `check datascale`: measures a member's memory usage for a given amount of data. */
+import type { Client } from '../../client/index.ts'
 import { defined } from '../../base/assert.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { MetricsText } from '../doctor/metrics-text.ts'
-import {
-  checkFlags,
-  compactAndReport,
-  defragmentAndReport,
-  deleteWritten,
-  type Load,
-  openClients,
-  parseLoad,
-  requireEmptyPrefix,
-} from './shared/check.ts'
+import { checkFlags, compactAndReport, defragmentAndReport, deleteWritten, type Load, openClients, parseLoad, requireEmptyPrefix } from './shared/check.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
@@ -46,7 +38,7 @@ export const checkDatascale = command({
     const what = `${load.count} key-value pairs, ${pairBytes} bytes per key-value, ${load.clients} concurrent clients`
     await session.out(`Start data scale check for work load [${what}].\n`)
     using interrupt = new Interrupt()
-    const { errors } = await fill(clients.all, prefix, load.count, interrupt.signal)
+    const { errors } = await writePairs(clients.all, prefix, load.count, interrupt.signal)
     const after = await readResidentMemory(session, 'after')
     const revision = await deleteWritten(clients.first, prefix)
     if (interrupt.signal.aborted) throw new Failure(interrupt.exitCode, '')
@@ -62,8 +54,8 @@ export const checkDatascale = command({
   },
 })
 
-async function fill(
-  clients: Parameters<typeof runPuts>[0]['clients'],
+async function writePairs(
+  clients: readonly Client[],
   prefix: string,
   count: number,
   signal: AbortSignal,

@@ -3,16 +3,7 @@
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { duration } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
-import {
-  checkFlags,
-  compactAndReport,
-  defragmentAndReport,
-  deleteWritten,
-  type Load,
-  openClients,
-  parseLoad,
-  requireEmptyPrefix,
-} from './shared/check.ts'
+import { checkFlags, compactAndReport, defragmentAndReport, deleteWritten, type Load, openClients, parseLoad, requireEmptyPrefix } from './shared/check.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { type LoadResult, runPuts } from './shared/put-load.ts'
@@ -51,15 +42,7 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
     setTimeout(() => deadline.abort(), flags.duration).unref()
     const signal = AbortSignal.any([interrupt.signal, deadline.signal])
     const result = await withBar(flags.duration / 1000, () =>
-      runPuts({
-        clients: clients.all,
-        prefix,
-        keyBytes,
-        valueBytes,
-        perSecond: load.perSecond,
-        signal,
-        onPut: () => {},
-      }),
+      runPuts({ clients: clients.all, prefix, keyBytes, valueBytes, perSecond: load.perSecond, signal }),
     )
     try {
       const revision = await deleteWritten(clients.first, prefix)

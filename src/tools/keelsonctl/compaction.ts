@@ -1,7 +1,8 @@
 /** `compaction`: discards the history below a revision. */
 
+import { singleArgument } from './shared/arguments.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
+import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { parseInt64 } from '../command-line/go-text.ts'
 import { command } from './shared/command.ts'
@@ -13,8 +14,7 @@ export const compaction = command({
   summary: 'Compacts the event history',
   flags: { physical: bool('wait until the contacted member has deleted the compacted revisions') },
   async run({ session, flags, args }) {
-    const [given] = args
-    if (given === undefined || args.length > 1) throw badArguments('compaction command needs 1 argument')
+    const given = singleArgument(args, 'compaction command needs 1 argument')
     const revision = readRevision(given)
     // Deleting a long history can take longer than the request timeout.
     const timeoutMs = flags.physical ? 0 : undefined

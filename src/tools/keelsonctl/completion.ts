@@ -20,7 +20,6 @@ export const completion = command({
          keelsonctl completion bash > /etc/bash_completion.d/keelsonctl
   zsh    keelsonctl completion zsh > "\${fpath[1]}/_keelsonctl"     (with 'autoload -U compinit; compinit' in ~/.zshrc)
   fish   keelsonctl completion fish > ~/.config/fish/completions/keelsonctl.fish`,
-  flags: {},
   choices: Object.keys(scripts),
   async run({ program, session, args }) {
     const [shell, ...more] = args

@@ -1,14 +1,13 @@
+import { formatElapsed, clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { setTimeout as pause } from 'node:timers/promises'
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
-import { formatGoDuration } from '../../server/config/go-values.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { nextStep } from './defrag/rolling.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
-import { clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
 
@@ -46,17 +45,16 @@ error stops the command. The members' advertised client URLs must be reachable f
 /** Defragments one endpoint and prints the result. Returns true on success. */
 async function defragment(session: Session, client: Client, endpoint: string): Promise<boolean> {
   const start = performance.now()
-  const took = () => formatGoDuration(Math.round((performance.now() - start) * 1000) / 1000)
   try {
     {
       using _ = showProgress({ label: `defragmenting ${endpoint}`, unit: 'seconds' })
       await client.maintenance.defragment({ endpoint })
     }
-    await session.out(`Finished defragmenting etcd member[${endpoint}]. took ${took()}\n`)
+    await session.out(`Finished defragmenting etcd member[${endpoint}]. took ${formatElapsed(start)}\n`)
     return true
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    session.printStderr(`Failed to defragment etcd member[${endpoint}]. took ${took()}. (${error.message})`)
+    session.printStderr(`Failed to defragment etcd member[${endpoint}]. took ${formatElapsed(start)}. (${error.message})`)
     return false
   }
 }

@@ -34,7 +34,7 @@ export const del = command({
       )
       await pause(rangeDeleteDelayMs)
     }
-    const response = await (await session.client()).call(KvService.methods.deleteRange, request)
+    const response = await session.call(KvService.methods.deleteRange, request)
     await session.print(deleteReport(response, { hex: session.globals.hex }))
   },
 })

@@ -9,7 +9,6 @@ const validate = command({
   name: 'validate',
   usage: 'downgrade validate <TARGET_VERSION>',
   summary: 'Validate downgrade capability before starting downgrade',
-  flags: {},
   run: ({ session, args }) => sendDowngrade(session, 'validate', DowngradeAction.VALIDATE, readVersion(args)),
 })
 
@@ -17,7 +16,6 @@ const enable = command({
   name: 'enable',
   usage: 'downgrade enable <TARGET_VERSION>',
   summary: 'Starts a downgrade of the cluster',
-  flags: {},
   run: ({ session, args }) => sendDowngrade(session, 'enable', DowngradeAction.ENABLE, readVersion(args)),
 })
 
@@ -25,7 +23,6 @@ const cancel = command({
   name: 'cancel',
   usage: 'downgrade cancel',
   summary: 'Cancels the downgrade in progress',
-  flags: {},
   run: ({ session }) => sendDowngrade(session, 'cancel', DowngradeAction.CANCEL, ''),
 })
 
@@ -44,7 +41,7 @@ function readVersion([version, ...more]: readonly string[]): string {
 async function sendDowngrade(session: Session, name: string, action: DowngradeAction, target: string): Promise<void> {
   session.rejectFormats('fields', 'table')
   const method = MaintenanceService.methods.downgrade
-  const response = await (await session.client()).call(method, { action, version: target })
+  const response = await session.call(method, { action, version: target })
   const { version } = response
   const sentence = [`Downgrade ${name} success, cluster version ${version}\n`]
   await session.print(messageReport(method, response, sentence, { version }))

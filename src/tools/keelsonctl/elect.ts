@@ -1,12 +1,13 @@
 /** `elect`: campaigns in an election, or observes its leader. */
 
+import { whenAborted } from '../../platform/io/clock.ts'
 import type { Leader } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { aborted, Interrupt } from './shared/interrupt.ts'
+import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
 import { wireKv } from './shared/messages.ts'
 import type { Session } from './shared/session.ts'
@@ -48,7 +49,7 @@ async function campaign(session: Session, name: string, proposal: string): Promi
   await using leadership = await owner.election(name).campaign(proposal, { signal: interrupt.signal })
   const response = await client.call(KvService.methods.range, getRequest(leadership.key, {}))
   await session.print(rangeReport(response, { hex: session.globals.hex }))
-  await Promise.race([aborted(interrupt.signal), aborted(owner.lost)])
+  await Promise.race([whenAborted(interrupt.signal), whenAborted(owner.lost)])
   if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'elect: session expired', { cause: owner.lost.reason })
 }
 

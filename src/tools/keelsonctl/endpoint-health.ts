@@ -1,9 +1,8 @@
+import { formatElapsed, clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { type Client, RequestError } from '../../client/index.ts'
 import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
-import { formatGoDuration } from '../../server/config/go-values.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { command } from './shared/command.ts'
-import { clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { field } from './shared/fields.ts'
 
 interface Health {
@@ -44,7 +43,7 @@ export const endpointHealth = command({
 async function checkHealth(client: Client, endpoint: string): Promise<Health> {
   const start = performance.now()
   const error = await findProblem(client, endpoint)
-  return { endpoint, health: error === '', took: tookText(performance.now() - start), error }
+  return { endpoint, health: error === '', took: formatElapsed(start), error }
 }
 
 /** Returns an endpoint's problem, or an empty string if it is healthy. */
@@ -67,11 +66,6 @@ async function probeLinearizableRead(client: Client, endpoint: string): Promise<
   } catch (error) {
     if (!(error instanceof RequestError) || error.reason !== 'PermissionDenied') throw error
   }
-}
-
-/** Formats a duration with microsecond precision. */
-function tookText(ms: number): string {
-  return formatGoDuration(Math.round(ms * 1000) / 1000)
 }
 
 function sentence({ endpoint, health, took, error }: Health): string {

@@ -1,4 +1,5 @@
 /** `export`: writes keys and values in the console's file format. */
+import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { bytesKey, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../command-line/failure.ts'
@@ -6,7 +7,7 @@ import { bool, integer, text } from '../command-line/flags.ts'
 import { collectPages } from '../key-files/batches.ts'
 import type { Pair } from '../key-files/key-files.ts'
 import { command } from './shared/command.ts'
-import { checkFlagRange, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import { parseKeyArgument } from './shared/explorer.ts'
 import type { Session } from './shared/session.ts'
 
 const pageKeys = 500

@@ -44,7 +44,7 @@ export const get = command({
     checkOutputFormat(flags, session.format)
     const response = flags.stream
       ? await readStreamedRange(session, key, options)
-      : await (await session.client()).call(KvService.methods.range, getRequest(key, options))
+      : await session.call(KvService.methods.range, getRequest(key, options))
     const report = rangeReport(response, { hex: session.globals.hex, valueOnly: flags['print-value-only'] })
     await session.print(report)
   },

@@ -1,12 +1,32 @@
+/** The commands that describe `keelsonctl` itself: `help`, `options` and `version`. */
 import { command } from './shared/command.ts'
-import { formatHelp } from './shared/program.ts'
+import { formatHelp, optionsHelp } from './shared/program.ts'
+import { keelsonVersion, serverVersion } from '../../server/config/version.ts'
 
 export const help = command({
   name: 'help',
   usage: 'help [command]',
   summary: 'Help about any command',
-  flags: {},
   async run({ program, session, args }) {
     await session.out(formatHelp(program, args))
+  },
+})
+
+export const options = command({
+  name: 'options',
+  usage: 'options',
+  summary: 'Show the global command-line flags',
+  async run({ session }) {
+    await session.out(optionsHelp())
+  },
+})
+
+export const version = command({
+  name: 'version',
+  usage: 'version',
+  summary: 'Prints the version of keelsonctl',
+  async run({ session }) {
+    const api = serverVersion.split('.').slice(0, 2).join('.')
+    await session.out(`keelsonctl version: ${keelsonVersion}\nAPI version: ${api}\n`)
   },
 })

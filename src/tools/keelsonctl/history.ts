@@ -1,9 +1,9 @@
 /** `history`: lists the revisions of one key. */
+import { singleArgument, checkFlagRange } from './shared/arguments.ts'
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
-import { badArguments } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { callExplorer, checkFlagRange, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'
 import type { Report, Session } from './shared/session.ts'
 
@@ -18,8 +18,7 @@ approximate, and is "-" for revisions written before the member started.`,
   flags: { limit: integer('maximum number of revisions, newest first; 0 for all') },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
-    const [key] = args
-    if (key === undefined || args.length > 1) throw badArguments('history needs one argument, the key')
+    const key = singleArgument(args, 'history needs one argument, the key')
     let left = checkFlagRange('limit', flags.limit, 0, Number.MAX_SAFE_INTEGER) || Number.POSITIVE_INFINITY
     for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
       const request = { key: parseKeyArgument(key), before, limit: Math.min(left, pageRevisions) }

@@ -1,14 +1,15 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
+import { singleArgument, parseFlagChoice } from './shared/arguments.ts'
 import { readFile } from 'node:fs/promises'
 import { keyBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
+import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { splitIntoBatches } from '../key-files/batches.ts'
 import type { Pair, ReadOptions } from '../key-files/key-files.ts'
 import { command } from './shared/command.ts'
-import { callExplorer, changesJson, formatChanges, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, changesJson, formatChanges, parseKeyArgument } from './shared/explorer.ts'
 import type { Report, Session } from './shared/session.ts'
 
 /** The default of a member's `--max-request-bytes`, which a client cannot query. */
@@ -30,8 +31,7 @@ file is validated before anything is written. Existing keys are overwritten and 
   },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
-    const [path] = args
-    if (path === undefined || args.length > 1) throw badArguments('import needs one argument: a file, or - for stdin')
+    const path = singleArgument(args, 'import needs one argument: a file, or - for stdin')
     const format =
       flags.format === '' ? undefined : parseFlagChoice('format', flags.format, { json: 'json', yaml: 'yaml' } as const)
     const prefix = parseKeyArgument(flags.prefix)

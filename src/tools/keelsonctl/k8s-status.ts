@@ -26,9 +26,7 @@ in order to report whether a controller is running.`,
     kubeconfig: text(
       "Path to the kubeconfig file (default: KUBECONFIG, ~/.kube/config, or this pod's service account)",
       '',
-      {
-        isFile: true,
-      },
+      { isFile: true },
     ),
     context: text('The kubeconfig context to use'),
   },
@@ -49,7 +47,7 @@ in order to report whether a controller is running.`,
       throw new Failure(ExitCode.Error, `no access to Kubernetes: ${cause.message}`, { cause })
     }
     const namespace = flags.namespace || config.getContextObject(config.getCurrentContext())?.namespace || 'default'
-    const found = await fetchStatuses({ kubernetes, config, namespace, name })
+    const found = await fetchStatuses(kubernetes, config, namespace, name)
     await session.print({
       simple: () => found.map(formatStatus),
       json: () =>
@@ -66,41 +64,27 @@ in order to report whether a controller is running.`,
   },
 })
 
-interface StatusQuery {
-  readonly kubernetes: typeof import('@kubernetes/client-node')
-  readonly config: KubeConfig
-  readonly namespace: string
-  readonly name: string | undefined
-}
-
-async function fetchStatuses({
-  kubernetes,
-  config,
-  namespace,
-  name,
-}: StatusQuery): Promise<readonly StatefulSetReport[]> {
+async function fetchStatuses(
+  kubernetes: typeof import('@kubernetes/client-node'),
+  config: KubeConfig,
+  namespace: string,
+  name: string | undefined,
+): Promise<readonly StatefulSetReport[]> {
   const { membershipLabels, membershipSuffix, leaseSuffix, parseStatus } = await import(
     '../../kubernetes/controller/membership-map.ts'
   )
-  const callApi = async <T>(call: Promise<T>): Promise<T> => {
-    try {
-      return await call
-    } catch (error) {
-      if (error instanceof kubernetes.ApiException) {
-        throw new Failure(ExitCode.Error, `the API server returned an error: ${getApiErrorMessage(error)}`, {
-          cause: error,
-        })
-      }
-      const text = errorMessage(error)
-      const server = config.getCurrentCluster()?.server ?? 'an unknown server'
-      throw new Failure(ExitCode.Error, `cannot query the API server at ${server}: ${text}`, { cause: error })
-    }
-  }
   const labelSelector = Object.entries(membershipLabels)
     .map((pair) => pair.join('='))
     .join()
   const core = config.makeApiClient(kubernetes.CoreV1Api)
-  const { items } = await callApi(core.listNamespacedConfigMap({ namespace, labelSelector }))
+  const { items } = await core.listNamespacedConfigMap({ namespace, labelSelector }).catch((cause: unknown) => {
+    const server = config.getCurrentCluster()?.server ?? 'an unknown server'
+    const problem =
+      cause instanceof kubernetes.ApiException
+        ? `the API server returned an error: ${getApiErrorMessage(cause)}`
+        : `cannot query the API server at ${server}: ${errorMessage(cause)}`
+    throw new Failure(ExitCode.Error, problem, { cause })
+  })
   const maps = items.flatMap(({ metadata, data }) => {
     const set = metadata?.name?.slice(0, -membershipSuffix.length) ?? ''
     const status = parseStatus(data)

@@ -1,4 +1,5 @@
 /** `lock`: holds a named lock until interrupted, or while a program runs. */
+import { whenAborted } from '../../platform/io/clock.ts'
 import type { Session as LeaseSession, Lock } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
@@ -6,7 +7,7 @@ import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { startProgram } from './shared/child.ts'
 import { command } from './shared/command.ts'
-import { aborted, Interrupt } from './shared/interrupt.ts'
+import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
 import type { Session } from './shared/session.ts'
 
@@ -31,7 +32,7 @@ its exit code. Put '--' before a program that has flags. If the owner dies, the 
     const response = await client.call(KvService.methods.range, getRequest(held.key, {}))
     if (response.kvs.length === 0) throw new Failure(ExitCode.Error, 'lock lost on init')
     await session.print(rangeReport(response, { hex: session.globals.hex }))
-    await Promise.race([aborted(interrupt.signal), aborted(owner.lost)])
+    await Promise.race([whenAborted(interrupt.signal), whenAborted(owner.lost)])
     if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'session expired', { cause: owner.lost.reason })
   },
 })
@@ -46,8 +47,8 @@ async function runLocked(
     ETCD_LOCK_REV: String(held.header.revision),
   })
   // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
-  void aborted(interrupt.signal).then(() => interrupt.receivedSignal === 'SIGTERM' && child.kill('SIGTERM'))
-  void aborted(owner.lost).then(() =>
+  void whenAborted(interrupt.signal).then(() => interrupt.receivedSignal === 'SIGTERM' && child.kill('SIGTERM'))
+  void whenAborted(owner.lost).then(() =>
     session.printStderr(`the lock is lost while ${program} is still running: another client may now hold it`),
   )
   const code = await ended

@@ -1,8 +1,9 @@
 /** `make-mirror`: continuously replicates one cluster's keys to another. */
+import { singleArgument } from './shared/arguments.ts'
 import { Client, mirror } from '../../client/index.ts'
 import { badArguments, Failure } from '../command-line/failure.ts'
 import { bool, type FlagValues, integer, text } from '../command-line/flags.ts'
-import { type Progress, showProgress } from '../command-line/progress.ts'
+import { showProgress } from '../command-line/progress.ts'
 import { command } from './shared/command.ts'
 import { readTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
@@ -14,9 +15,7 @@ const mirrorFlags = {
   'max-txn-ops': integer("maximum operations per transaction (the destination's --max-txn-ops)", 128),
   'dest-prefix': text('prefix that replaces --prefix in the destination'),
   'no-dest-prefix': bool('strip --prefix from keys in the destination'),
-  'dest-cacert': text("CA bundle for verifying the destination's certificate", '', {
-    isFile: true,
-  }),
+  'dest-cacert': text("CA bundle for verifying the destination's certificate", '', { isFile: true }),
   'dest-cert': text('client certificate file for the destination', '', { isFile: true }),
   'dest-key': text('private key file for that certificate', '', { isFile: true }),
   'dest-insecure-transport': bool('disable TLS for a destination without a scheme', true),
@@ -37,24 +36,23 @@ Each revision becomes one transaction in the destination. Prints the number of m
 Keys that exist only in the destination are kept. Leases and revision numbers are not mirrored.`,
   flags: mirrorFlags,
   async run({ session, flags, args }) {
-    const [destination] = args
-    if (destination === undefined || args.length > 1) throw badArguments('make-mirror takes one destination argument')
+    const destination = singleArgument(args, 'make-mirror takes one destination argument')
     if (flags['no-dest-prefix'] && flags['dest-prefix'] !== '') {
       throw badArguments('`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one')
     }
     if (flags['max-txn-ops'] < 1) throw badArguments(`--max-txn-ops must be at least 1, is ${flags['max-txn-ops']}`)
     using target = await connect(session, flags, destination)
-    await run(session, flags, target.client, destination)
+    await mirrorUntilInterrupted(session, flags, target.client, destination)
   },
 })
 
-async function run(session: Session, flags: MirrorFlags, target: Client, destination: string): Promise<void> {
+async function mirrorUntilInterrupted(session: Session, flags: MirrorFlags, target: Client, destination: string): Promise<void> {
   const { prefix } = flags
   const destinationPrefix = flags['no-dest-prefix'] ? '' : flags['dest-prefix'] || prefix
   let total = 0
-  using shown = new MirrorProgress(destination)
+  let progress = showProgress({ label: `copying to ${destination}`, unit: 'keys' })
   const timer = setInterval(() => {
-    shown.progress.clear()
+    progress.clear()
     void session.out(`${total}\n`)
   }, countMs)
   using interrupt = new Interrupt()
@@ -64,40 +62,24 @@ async function run(session: Session, flags: MirrorFlags, target: Client, destina
       destinationPrefix,
       revision: flags.rev,
       txnOpsMax: flags['max-txn-ops'],
-      onTotal: (keys) => shown.progress.setTotal(keys),
+      onTotal: (keys) => progress.setTotal(keys),
       onMirrored: (keys) => {
         total += keys
-        shown.progress.add(keys)
+        progress.add(keys)
       },
-      onCopied: () => shown.follow(),
+      onCopied: () => {
+        progress[Symbol.dispose]()
+        progress = showProgress({ label: `mirroring to ${destination}`, unit: 'keys' })
+      },
       signal: interrupt.signal,
     })
   } catch (error) {
     if (!interrupt.signal.aborted) throw error
   } finally {
     clearInterval(timer)
+    progress[Symbol.dispose]()
   }
   throw new Failure(interrupt.exitCode, '')
-}
-
-/** Shows progress for the two stages: the initial copy, and then continuous mirroring. */
-class MirrorProgress implements Disposable {
-  progress: Progress
-  readonly #destination: string
-
-  constructor(destination: string) {
-    this.#destination = destination
-    this.progress = showProgress({ label: `copying to ${destination}`, unit: 'keys' })
-  }
-
-  follow(): void {
-    this.progress[Symbol.dispose]()
-    this.progress = showProgress({ label: `mirroring to ${this.#destination}`, unit: 'keys' })
-  }
-
-  [Symbol.dispose](): void {
-    this.progress[Symbol.dispose]()
-  }
 }
 
 async function connect(

@@ -1,5 +1,5 @@
+import { singleArgument, parseArgument } from './shared/arguments.ts'
 import { hexId } from '../../base/bytes.ts'
-import { errorMessage } from '../../base/error-message.ts'
 import type { Client } from '../../client/index.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { parseMemberId } from '../command-line/go-text.ts'
@@ -10,25 +10,15 @@ export const moveLeader = command({
   usage: 'move-leader <transferee-member-id>',
   summary: 'Transfers leadership to another cluster member.',
   description: 'Transfers leadership to another member. The leader must be among --endpoints.',
-  flags: {},
   async run({ session, args }) {
-    const [given] = args
-    if (given === undefined || args.length > 1) throw badArguments('move-leader command needs 1 argument')
-    const target = readTarget(given)
+    const given = singleArgument(args, 'move-leader command needs 1 argument')
+    const target = parseArgument(given, parseMemberId)
     const client = await session.client()
     const leader = await findLeader(client, await session.endpoints())
     await client.maintenance.moveLeader(target, { endpoint: leader.endpoint })
     await session.out(`Leadership transferred from ${hexId(leader.id)} to ${hexId(target)}\n`)
   },
 })
-
-function readTarget(given: string): bigint {
-  try {
-    return parseMemberId(given)
-  } catch (cause) {
-    throw badArguments(errorMessage(cause))
-  }
-}
 
 /**
  * Finds the leader among the endpoints.

@@ -1,8 +1,14 @@
 /** All `keelsonctl` commands, in the order shown by help. */
 
-import { alarmDisarm } from './alarm-disarm.ts'
-import { alarmList } from './alarm-list.ts'
-import { archive } from './archive/commands.ts'
+import { archiveRun } from './archive/run.ts'
+import { archiveRevert } from './archive/revert.ts'
+import { archiveRestore } from './archive/restore.ts'
+import { archiveList, archiveVerify } from './archive/inspect.ts'
+import { archiveDiff } from './archive/diff.ts'
+import { options, version, help } from './help.ts'
+import { member } from './member.ts'
+import { lease } from './lease.ts'
+import { alarm } from './alarm.ts'
 import { auth } from './auth.ts'
 import { checkDatascale } from './check-datascale.ts'
 import { checkPerf } from './check-perf.ts'
@@ -18,24 +24,12 @@ import { endpointHealth } from './endpoint-health.ts'
 import { endpointStatus } from './endpoint-status.ts'
 import { exportKeys } from './export.ts'
 import { get } from './get.ts'
-import { help } from './help.ts'
 import { history } from './history.ts'
 import { importKeys } from './import.ts'
 import { k8sStatus } from './k8s-status.ts'
-import { leaseGrant } from './lease-grant.ts'
-import { leaseKeepAlive } from './lease-keep-alive.ts'
-import { leaseList } from './lease-list.ts'
-import { leaseRevoke } from './lease-revoke.ts'
-import { leaseTimeToLive } from './lease-timetolive.ts'
 import { lock } from './lock.ts'
 import { makeMirror } from './make-mirror.ts'
-import { memberAdd } from './member-add.ts'
-import { memberList } from './member-list.ts'
-import { memberPromote } from './member-promote.ts'
-import { memberRemove } from './member-remove.ts'
-import { memberUpdate } from './member-update.ts'
 import { moveLeader } from './move-leader.ts'
-import { options } from './options.ts'
 import { put } from './put.ts'
 import { regionCommands } from './region.ts'
 import { replica } from './replica/commands.ts'
@@ -50,7 +44,6 @@ import { snapshotStatus } from './snapshot-status.ts'
 import { top } from './top.ts'
 import { txn } from './txn.ts'
 import { user } from './user.ts'
-import { version } from './version.ts'
 import { watch } from './watch.ts'
 import { weigh } from './weigh.ts'
 
@@ -67,11 +60,7 @@ export const program: Program = {
         get,
         history,
         importKeys,
-        {
-          name: 'lease',
-          summary: 'Lease related commands',
-          commands: [leaseGrant, leaseKeepAlive, leaseList, leaseRevoke, leaseTimeToLive],
-        },
+        lease,
         put,
         revert,
         search,
@@ -83,8 +72,12 @@ export const program: Program = {
     {
       title: 'Cluster maintenance commands',
       entries: [
-        { name: 'alarm', summary: 'Alarm related commands', commands: [alarmDisarm, alarmList] },
-        archive,
+        alarm,
+        {
+          name: 'archive',
+          summary: 'Archives every revision, and recovers to any point in time',
+          commands: [archiveDiff, archiveList, archiveRestore, archiveRevert, archiveRun, archiveVerify],
+        },
         defrag,
         doctor,
         downgrade,
@@ -94,11 +87,7 @@ export const program: Program = {
           commands: [endpointHashKv, endpointHealth, endpointStatus],
         },
         { name: 'k8s', summary: 'Kubernetes related commands', commands: [k8sStatus] },
-        {
-          name: 'member',
-          summary: 'Membership related commands',
-          commands: [memberAdd, memberList, memberPromote, memberRemove, memberUpdate],
-        },
+        member,
         moveLeader,
         {
           name: 'region',

@@ -1,6 +1,6 @@
 /** `put`: writes one key. */
 
-import { errorMessage } from '../../base/error-message.ts'
+import { parseArgument } from './shared/arguments.ts'
 import { putRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../command-line/failure.ts'
@@ -29,7 +29,7 @@ A <value> that begins with '-' would be read as a flag; '--' ends the flags:
   async run({ session, flags, args }) {
     session.rejectFormats('table')
     const request = await readPut({ flags, args }, () => session.readAll())
-    const response = await (await session.client()).call(KvService.methods.put, request)
+    const response = await session.call(KvService.methods.put, request)
     await session.print(putReport(response, { hex: session.globals.hex }))
   },
 })
@@ -52,17 +52,9 @@ export async function readPut(
   }
   const bytes = value ?? (flags['ignore-value'] ? '' : await readValue?.())
   return putRequest(key, bytes ?? '', {
-    leaseId: parseLeaseFlag(flags.lease),
+    leaseId: parseArgument(flags.lease, parseLeaseId, (reason) => `bad lease ID (${reason}), expecting ID in Hex`),
     prevKv: flags['prev-kv'],
     ignoreValue: flags['ignore-value'],
     ignoreLease: flags['ignore-lease'],
   })
-}
-
-function parseLeaseFlag(given: string): bigint {
-  try {
-    return parseLeaseId(given)
-  } catch (cause) {
-    throw badArguments(`bad lease ID (${errorMessage(cause)}), expecting ID in Hex`)
-  }
 }

@@ -7,7 +7,7 @@ import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { text } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
 import { command } from './shared/command.ts'
-import { readPeerUrl } from './shared/members.ts'
+import { readPeerUrl } from './member.ts'
 import { getRegionLag, getRegionLeaderName, memberName } from './shared/regions.ts'
 import type { Session } from './shared/session.ts'
 
@@ -20,11 +20,10 @@ const list = command({
   description: `Lists the regions as seen by the contacted member. Does not require a quorum.
 The simple format shows each region's name, role, speaker (the region leader, or 'away' if none is reachable), commit index,
 lag in entries behind the most advanced region, and members.`,
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 0) throw badArguments('region list accepts no arguments')
-    const regions = await awaitRegions((await session.client()).call(methods.regionList, {}))
+    const regions = await awaitRegions(session.call(methods.regionList, {}))
     const rows = regions.map((region) => [
       region.name,
       region.role,
@@ -50,7 +49,7 @@ const add = command({
   async run({ session, flags, args }) {
     const name = parseRegionName(session, args)
     const members = parseMembers(flags.members)
-    const regions = await awaitRegions((await session.client()).call(methods.regionAdd, { name, members }))
+    const regions = await awaitRegions(session.call(methods.regionAdd, { name, members }))
     const peers = regions
       .flatMap((region) => region.members)
       .flatMap((member) => member.peerUrls.map((url) => `${memberName(member)}=${url}`))
@@ -70,10 +69,9 @@ const promote = command({
   usage: 'region promote <regionName>',
   summary: 'Promotes a learner region that has caught up',
   description: 'Promotes a learner region to a voter once it has caught up. Its members then serve all requests.',
-  flags: {},
   async run({ session, args }) {
     const name = parseRegionName(session, args)
-    const regions = await awaitRegions((await session.client()).call(methods.regionPromote, { name }))
+    const regions = await awaitRegions(session.call(methods.regionPromote, { name }))
     await report(session, regions, [`Region ${name} promoted`])
   },
 })
@@ -84,10 +82,9 @@ const remove = command({
   summary: 'Removes a region with all its members',
   description:
     'Removes a region, even an unreachable one. Its members stop. Send the request to a member of another region.',
-  flags: {},
   async run({ session, args }) {
     const name = parseRegionName(session, args)
-    const regions = await awaitRegions((await session.client()).call(methods.regionRemove, { name }))
+    const regions = await awaitRegions(session.call(methods.regionRemove, { name }))
     await report(session, regions, [`Region ${name} removed`])
   },
 })

@@ -1,4 +1,6 @@
 /** The `role` commands. Each makes a single RPC. */
+import { singleArgument } from './shared/arguments.ts'
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 import { keyBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { permissionTypes } from '../../client/auth.ts'
 import { wireRange } from '../../client/keys.ts'
@@ -11,7 +13,6 @@ import { parseRangeFlags } from './get.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'
-import { messageReport } from './shared/message-report.ts'
 import type { OutputChunk } from './shared/session.ts'
 
 const { methods } = AuthService
@@ -25,13 +26,10 @@ const add = command({
   name: 'add',
   usage: 'role add <role name>',
   summary: 'Adds a new role',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
-    const [name] = args
-    if (name === undefined || args.length > 1) throw badArguments('role add command requires role name as its argument')
-    const response = await (await session.client()).call(methods.roleAdd, { name })
-    await session.print(messageReport(methods.roleAdd, response, [`Role ${name} created\n`]))
+    const name = singleArgument(args, 'role add command requires role name as its argument')
+    await callAndPrint(session, methods.roleAdd, { name }, `Role ${name} created`)
   },
 })
 
@@ -39,15 +37,10 @@ const remove = command({
   name: 'delete',
   usage: 'role delete <role name>',
   summary: 'Deletes a role',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
-    const [role] = args
-    if (role === undefined || args.length > 1) {
-      throw badArguments('role delete command requires role name as its argument')
-    }
-    const response = await (await session.client()).call(methods.roleDelete, { role })
-    await session.print(messageReport(methods.roleDelete, response, [`Role ${role} deleted\n`]))
+    const role = singleArgument(args, 'role delete command requires role name as its argument')
+    await callAndPrint(session, methods.roleDelete, { role }, `Role ${role} deleted`)
   },
 })
 
@@ -55,12 +48,10 @@ const get = command({
   name: 'get',
   usage: 'role get <role name>',
   summary: 'Shows the permissions of a role',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
-    const [role] = args
-    if (role === undefined || args.length > 1) throw badArguments('role get command requires role name as its argument')
-    const response = await (await session.client()).call(methods.roleGet, { role })
+    const role = singleArgument(args, 'role get command requires role name as its argument')
+    const response = await session.call(methods.roleGet, { role })
     const { perm } = response
     const report = messageReport(methods.roleGet, response, formatPermissions(role, perm), {
       perm: perm.map(({ permType, key, rangeEnd }) => {
@@ -78,11 +69,10 @@ const list = command({
   name: 'list',
   usage: 'role list',
   summary: 'Lists all roles',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
     if (args.length > 0) throw badArguments('role list command requires no arguments')
-    const response = await (await session.client()).call(methods.roleList, {})
+    const response = await session.call(methods.roleList, {})
     const { roles } = response
     const lines = roles.map((name) => `${name}\n`)
     await session.print({
@@ -106,8 +96,7 @@ const grantPermission = command({
       throw badArguments('role grant command requires role name, permission type, and key [endkey] as its argument')
     }
     const perm = { permType: parsePermissionType(type), ...wireRange(key, parseRangeFlags(flags, rangeEnd)) }
-    const response = await (await session.client()).call(methods.roleGrantPermission, { name, perm })
-    await session.print(messageReport(methods.roleGrantPermission, response, [`Role ${name} updated\n`]))
+    await callAndPrint(session, methods.roleGrantPermission, { name, perm }, `Role ${name} updated`)
   },
 })
 
@@ -124,11 +113,9 @@ const revokePermission = command({
       throw badArguments('role revoke-permission command requires role name and key [endkey] as its argument')
     }
     const range = wireRange(key, parseRangeFlags(flags, rangeEnd))
-    const response = await (await session.client()).call(methods.roleRevokePermission, { role, ...range })
     const end = range.rangeEnd === openEnd ? '<open ended>' : `${keyBytes(range.rangeEnd)})`
     const what = range.rangeEnd === '' ? `key ${key}` : `range [${key}, ${end}`
-    const sentence = [`Permission of ${what} is revoked from role ${role}\n`]
-    await session.print(messageReport(methods.roleRevokePermission, response, sentence))
+    await callAndPrint(session, methods.roleRevokePermission, { role, ...range }, `Permission of ${what} is revoked from role ${role}`)
   },
 })
 

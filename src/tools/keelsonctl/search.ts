@@ -1,17 +1,11 @@
 /** `search`: searches keys and values for text on the server. */
+import { singleArgument, checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { keyBytes } from '../../base/bytes.ts'
 import { ExplorerService, type SearchMatch, SearchTarget } from '../../generated/keelson/explorer.ts'
-import { badArguments } from '../command-line/failure.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
 import { command } from './shared/command.ts'
-import {
-  checkFlagRange,
-  formatKeyOrValue,
-  parseFlagChoice,
-  parseKeyArgument,
-  rethrowExplorerError,
-} from './shared/explorer.ts'
+import { formatKeyOrValue, parseKeyArgument, rethrowExplorerError } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'
 import type { Report, Session } from './shared/session.ts'
 
@@ -33,8 +27,7 @@ a key, a tab, and the text around the first match in its value.`,
   },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
-    const [pattern] = args
-    if (pattern === undefined || args.length > 1) throw badArguments('search needs one argument, the pattern')
+    const pattern = singleArgument(args, 'search needs one argument, the pattern')
     const request = {
       pattern,
       regex: flags.regex,

@@ -1,5 +1,6 @@
+import { singleArgument } from './shared/arguments.ts'
 import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
+import { ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { withSnapshotFile } from './shared/snapshot-file.ts'
@@ -16,8 +17,7 @@ ${storeHelp}`,
   flags: { ...storeFlags, rev: integer('maximum revision to hash (default: latest revision)') },
   async run({ session, args, flags }) {
     session.rejectFormats('fields', 'protobuf')
-    const [path] = args
-    if (path === undefined || args.length > 1) throw badArguments('snapshot hashkv requires exactly one argument')
+    const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')
     const { RequestError } = await import('../../base/errors.ts')
     const { hashStoredRows } = await import('../../state/mvcc/hash-kv.ts')
     const { hash, hashRevision, compactRevision } = await withSnapshotFile(path, flags, session, async (file) => {

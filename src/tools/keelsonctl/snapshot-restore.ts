@@ -1,3 +1,4 @@
+import { singleArgument } from './shared/arguments.ts'
 import { hexId } from '../../base/bytes.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -57,8 +58,7 @@ ${storeHelp}`,
     'initial-memory-map-size': integer('Ignored; accepted for compatibility with etcdutl'),
   },
   async run({ args, flags, session }) {
-    const [path] = args
-    if (path === undefined || args.length > 1) throw badArguments('snapshot restore requires exactly one argument')
+    const path = singleArgument(args, 'snapshot restore requires exactly one argument')
     const bumpRevision = flags['bump-revision']
     if (bumpRevision < 0) throw badArguments(`--bump-revision must not be negative, is ${bumpRevision}`)
     if (bumpRevision > 0 !== flags['mark-compacted']) {

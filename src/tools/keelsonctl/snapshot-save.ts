@@ -1,15 +1,7 @@
-import { createHash } from 'node:crypto'
+import { singleArgument } from './shared/arguments.ts'
+import { hashSnapshot, isS3, openSnapshotStore, type SnapshotStore, snapshotFileChunks, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import type { Snapshot } from '../../client/index.ts'
 import { digestBytes } from '../../client/snapshot.ts'
-import {
-  isS3,
-  openSnapshotStore,
-  readSnapshotChunks,
-  type SnapshotStore,
-  snapshotFileChunks,
-  storeFlags,
-  storeHelp,
-} from '../backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
@@ -40,8 +32,7 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     keep: integer(`Number of snapshots to keep among those that differ only in ${timePlaceholder}; 0 keeps all`),
   },
   async run({ session, args, flags, given }) {
-    const [pattern] = args
-    if (pattern === undefined || args.length > 1) throw badArguments('snapshot save expects one argument <filename>')
+    const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
     const { keep } = flags
     if (keep < 0) throw badArguments(`--keep must not be negative, is ${keep}`)
     const [before = '', after] = pattern.split(timePlaceholder)
@@ -70,10 +61,10 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     await session.out(`Snapshot saved at ${name}\n`)
     if (snapshot.version !== '') await session.out(`Server version ${snapshot.version}\n`)
     if (!isS3(name) && keep === 0) return
-    const found = await step(`read ${name} back`, readBack({ snapshot, store, name, signal }))
+    const found = await step(`read ${name} back`, readBack(snapshot, store, name, signal))
     await session.out(`Read back: ${found}\n`)
     if (keep === 0) return
-    const deleted = await step('delete older snapshots', deleteOldest({ store, before, after: after ?? '', keep }))
+    const deleted = await step('delete older snapshots', deleteOldest(store, before, after ?? '', keep))
     await session.out(...deleted.map((old) => `Deleted ${old}\n`))
   },
 })
@@ -97,30 +88,13 @@ async function write(snapshot: Snapshot, store: SnapshotStore, name: string): Pr
  * be mistaken for a backup.
  * @returns a description of the snapshot
  */
-async function readBack({
-  snapshot,
-  store,
-  name,
-  signal,
-}: {
-  readonly snapshot: Snapshot
-  readonly store: SnapshotStore
-  readonly name: string
-  readonly signal: AbortSignal
-}): Promise<string> {
+async function readBack(snapshot: Snapshot, store: SnapshotStore, name: string, signal: AbortSignal): Promise<string> {
   using progress = showProgress({ label: `reading back ${name}`, total: snapshot.bytes })
   const stored = await store.open(name)
   try {
     const databaseBytes = stored.bytes - digestBytes
-    const hash = createHash('sha256')
-    let at = 0
-    for await (const chunk of readSnapshotChunks(stored)) {
-      signal.throwIfAborted()
-      hash.update(chunk.subarray(0, Math.max(0, databaseBytes - at)))
-      at += chunk.length
-      progress.add(chunk.length)
-    }
-    const [found, sent] = [hash.digest('hex'), snapshot.digest?.toString('hex')]
+    const { digest: found } = await hashSnapshot(stored, databaseBytes, signal, progress)
+    const sent = snapshot.digest?.toString('hex')
     if (found !== sent) {
       await store.remove(name)
       throw new Error(`its SHA-256 is ${found}, not ${sent}; it was deleted`)
@@ -134,17 +108,7 @@ async function readBack({
 }
 
 /** Among the snapshots named `before` + timestamp + `after`, deletes all but the newest `keep`. */
-async function deleteOldest({
-  store,
-  before,
-  after,
-  keep,
-}: {
-  readonly store: SnapshotStore
-  readonly before: string
-  readonly after: string
-  readonly keep: number
-}): Promise<readonly string[]> {
+async function deleteOldest(store: SnapshotStore, before: string, after: string, keep: number): Promise<string[]> {
   const isTime = /^\d{8}T\d{6}Z$/
   const all = (await store.list(before)).filter(
     (name) => name.endsWith(after) && isTime.test(name.slice(before.length, name.length - after.length)),

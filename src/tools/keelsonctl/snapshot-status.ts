@@ -1,9 +1,9 @@
+import { singleArgument } from './shared/arguments.ts'
 import { formatByteSize } from '../../base/format-size.ts'
-import { type StoreFlags, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
-import { badArguments } from '../command-line/failure.ts'
+import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import { command } from './shared/command.ts'
 import { field } from './shared/fields.ts'
-import type { Report, Session } from './shared/session.ts'
+import type { Report } from './shared/session.ts'
 import { withSnapshotFile } from './shared/snapshot-file.ts'
 
 interface SnapshotStatus {
@@ -28,9 +28,15 @@ ${storeHelp}`,
   flags: storeFlags,
   async run({ session, args, flags }) {
     session.rejectFormats('protobuf')
-    const [path] = args
-    if (path === undefined || args.length > 1) throw badArguments('snapshot status requires exactly one argument')
-    await session.print(statusReport(await readStatus(path, flags, session)))
+    const path = singleArgument(args, 'snapshot status requires exactly one argument')
+    const status = await withSnapshotFile(path, flags, session, async (file) => {
+      const { describeDatabase } = await import('../../server/member/etcd-files/describe.ts')
+      await file.verify()
+      await using database = await file.database()
+      const { hash, revision, keys } = await describeDatabase(database)
+      return { hash, revision, keys, bytes: file.databaseBytes, version: database.storageVersion }
+    })
+    await session.print(statusReport(status))
   },
 })
 
@@ -47,14 +53,4 @@ export function statusReport({ hash, revision, keys, bytes, version }: SnapshotS
       field('Version', version),
     table: () => ({ headers: ['Hash', 'Revision', 'Total Keys', 'Total Size', 'Version'], rows: [cells] }),
   }
-}
-
-function readStatus(path: string, flags: StoreFlags, session: Session): Promise<SnapshotStatus> {
-  return withSnapshotFile(path, flags, session, async (file) => {
-    const { describeDatabase } = await import('../../server/member/etcd-files/describe.ts')
-    await file.verify()
-    await using database = await file.database()
-    const { hash, revision, keys } = await describeDatabase(database)
-    return { hash, revision, keys, bytes: file.databaseBytes, version: database.storageVersion }
-  })
 }

@@ -1,11 +1,11 @@
-import { realClock, sleep } from '../../platform/io/clock.ts'
+import { whenAborted, realClock, sleep } from '../../platform/io/clock.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, duration } from '../command-line/flags.ts'
 import type { ClusterView } from '../doctor/cluster-view.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
-import { aborted, Interrupt } from './shared/interrupt.ts'
+import { Interrupt } from './shared/interrupt.ts'
 import { writeJson } from './shared/json.ts'
 import type { Session } from './shared/session.ts'
 import { buildFrame, type Frame } from './top/frame.ts'
@@ -58,7 +58,7 @@ async function drawFrames(observer: ClusterObserver, first: ClusterView, interva
     screen.draw((columns) => [...renderFrame(now, time, { columns, colour }), '', "press 'q' to quit"])
     await sleep(realClock, intervalMs, stopSignal)
     // Quit immediately, without waiting for an unreachable member.
-    const view = await Promise.race([observer.observe(), aborted(stopSignal)])
+    const view = await Promise.race([observer.observe(), whenAborted(stopSignal)])
     if (view === 'aborted') return
     frame = buildFrame(view, before)
     before = view

@@ -1,10 +1,11 @@
 /** The `user` commands. */
+import { singleArgument } from './shared/arguments.ts'
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { formatPermissions } from './role.ts'
 import { command, type Group } from './shared/command.ts'
-import { messageReport } from './shared/message-report.ts'
 import type { Session } from './shared/session.ts'
 
 const { methods } = AuthService
@@ -22,15 +23,11 @@ const add = command({
   },
   async run({ session, flags, args }) {
     session.rejectFormats('table')
-    const [given] = args
-    if (given === undefined || args.length > 1) {
-      throw badArguments('user add command requires user name as its argument')
-    }
+    const given = singleArgument(args, 'user add command requires user name as its argument')
     const noPassword = flags['no-password']
     const [name, givenPassword] = noPassword ? [given, ''] : splitUser(given, flags['new-user-password'])
     const password = givenPassword ?? (await readPassword(session, name, flags.interactive))
-    const response = await (await session.client()).call(methods.userAdd, { name, password, options: { noPassword } })
-    await session.print(messageReport(methods.userAdd, response, [`User ${name} created\n`]))
+    await callAndPrint(session, methods.userAdd, { name, password, options: { noPassword } }, `User ${name} created`)
   },
 })
 
@@ -38,15 +35,10 @@ const remove = command({
   name: 'delete',
   usage: 'user delete <user name>',
   summary: 'Deletes a user',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
-    const [name] = args
-    if (name === undefined || args.length > 1) {
-      throw badArguments('user delete command requires user name as its argument')
-    }
-    const response = await (await session.client()).call(methods.userDelete, { name })
-    await session.print(messageReport(methods.userDelete, response, [`User ${name} deleted\n`]))
+    const name = singleArgument(args, 'user delete command requires user name as its argument')
+    await callAndPrint(session, methods.userDelete, { name }, `User ${name} deleted`)
   },
 })
 
@@ -57,8 +49,7 @@ const get = command({
   flags: { detail: bool("show the permissions of the user's roles") },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'table')
-    const [name] = args
-    if (name === undefined || args.length > 1) throw badArguments('user get command requires user name as its argument')
+    const name = singleArgument(args, 'user get command requires user name as its argument')
     const client = await session.client()
     const response = await client.call(methods.userGet, { name })
     const { roles } = response
@@ -78,11 +69,10 @@ const list = command({
   name: 'list',
   usage: 'user list',
   summary: 'Lists all users',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
     if (args.length > 0) throw badArguments('user list command requires no arguments')
-    const response = await (await session.client()).call(methods.userList, {})
+    const response = await session.call(methods.userList, {})
     const { users } = response
     const lines = users.map((name) => `${name}\n`)
     await session.print(messageReport(methods.userList, response, lines, { users }))
@@ -96,13 +86,9 @@ const passwd = command({
   flags: { interactive },
   async run({ session, flags, args }) {
     session.rejectFormats('table')
-    const [name] = args
-    if (name === undefined || args.length > 1) {
-      throw badArguments('user passwd command requires user name as its argument')
-    }
+    const name = singleArgument(args, 'user passwd command requires user name as its argument')
     const password = await readPassword(session, name, flags.interactive)
-    const response = await (await session.client()).call(methods.userChangePassword, { name, password })
-    await session.print(messageReport(methods.userChangePassword, response, ['Password updated\n']))
+    await callAndPrint(session, methods.userChangePassword, { name, password }, 'Password updated')
   },
 })
 
@@ -110,16 +96,13 @@ const grantRole = command({
   name: 'grant-role',
   usage: 'user grant-role <user name> <role name>',
   summary: 'Grants a role to a user',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
     const [user, role] = args
     if (user === undefined || role === undefined || args.length > 2) {
       throw badArguments('user grant command requires user name and role name as its argument')
     }
-    const response = await (await session.client()).call(methods.userGrantRole, { user, role })
-    const sentence = [`Role ${role} is granted to user ${user}\n`]
-    await session.print(messageReport(methods.userGrantRole, response, sentence))
+    await callAndPrint(session, methods.userGrantRole, { user, role }, `Role ${role} is granted to user ${user}`)
   },
 })
 
@@ -127,16 +110,13 @@ const revokeRole = command({
   name: 'revoke-role',
   usage: 'user revoke-role <user name> <role name>',
   summary: 'Revokes a role from a user',
-  flags: {},
   async run({ session, args }) {
     session.rejectFormats('table')
     const [name, role] = args
     if (name === undefined || role === undefined || args.length > 2) {
       throw badArguments('user revoke-role requires user name and role name as its argument')
     }
-    const response = await (await session.client()).call(methods.userRevokeRole, { name, role })
-    const sentence = [`Role ${role} is revoked from user ${name}\n`]
-    await session.print(messageReport(methods.userRevokeRole, response, sentence))
+    await callAndPrint(session, methods.userRevokeRole, { name, role }, `Role ${role} is revoked from user ${name}`)
   },
 })
 

@@ -116,13 +116,13 @@ async function runProgram(
 async function runInteractive(session: Session): Promise<void> {
   const client = await session.client()
   const watches: Watch[] = []
-  const failed = new AbortController()
   const lines = session.lines()[Symbol.asyncIterator]()
-  const stopped = new Promise<never>((_, reject) => {
-    failed.signal.addEventListener('abort', () => reject(failed.signal.reason), { once: true })
+  let fail: (error: unknown) => void = () => {}
+  const failed = new Promise<never>((_, reject) => {
+    fail = reject
   })
   for (;;) {
-    const next = await Promise.race([lines.next(), stopped])
+    const next = await Promise.race([lines.next(), failed])
     if (next.done === true) {
       throw new Failure(ExitCode.InvalidInput, 'error reading watch request line: EOF')
     }
@@ -135,7 +135,7 @@ async function runInteractive(session: Session): Promise<void> {
       const watching = client.watch(spec.key, spec.options)
       watches.push(watching)
       // A failed watch stops the loop above, which throws its error.
-      void printEvents(session, watching, spec.program).catch((error: unknown) => failed.abort(error))
+      void printEvents(session, watching, spec.program).catch(fail)
     }
   }
 }

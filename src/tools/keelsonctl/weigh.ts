@@ -1,11 +1,12 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
+import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { keyBytes } from '../../base/bytes.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { duration, integer, text } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
-import { callExplorer, checkFlagRange, formatKeyOrValue, parseFlagChoice, parseKeyArgument } from './shared/explorer.ts'
+import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import type { Json } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
 

@@ -1,5 +1,5 @@
+import { whenAborted, realClock, sleep } from '../../platform/io/clock.ts'
 import type { Client } from '../../client/client.ts'
-import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Log } from '../../protocols/api/service.ts'
 
 export interface ProxyRegistryOptions {
@@ -66,7 +66,7 @@ export class ProxyRegistry {
     const value = JSON.stringify({ Op: 0, Addr: address, Metadata: JSON.stringify({ name }) })
     await client.kv.put(`${prefix}/${address}`, value, { leaseId: session.leaseId, signal })
     log.info('registered session with lease', { addr: address, 'lease-ttl': ttlSeconds })
-    await aborted(AbortSignal.any([session.lost, signal]))
+    await whenAborted(AbortSignal.any([session.lost, signal]))
     if (!signal.aborted) log.warn('session expired; possible network partition or server restart')
   }
 
@@ -95,11 +95,4 @@ export class ProxyRegistry {
       this.#options.log.warn('unmarshal endpoint update failed', { key, error })
     }
   }
-}
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve()
-    else signal.addEventListener('abort', () => resolve(), { once: true })
-  })
 }

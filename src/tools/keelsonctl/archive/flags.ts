@@ -1,5 +1,5 @@
 /** Flags and arguments that the `archive` commands share. */
-import { errorMessage } from '../../../base/error-message.ts'
+import { parseArgument } from '../shared/arguments.ts'
 import { parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
 import type { Point, Replay } from '../../archive/replay.ts'
@@ -33,11 +33,8 @@ export function readPointFlags(
 }
 
 export function parseTimeFlag(flag: string, value: string): number {
-  try {
-    return parseTime(value, Date.now())
-  } catch (error) {
-    throw badArguments(`--${flag} ${JSON.stringify(value)} is ${errorMessage(error)}`)
-  }
+  const parse = (text: string): number => parseTime(text, Date.now())
+  return parseArgument(value, parse, (reason) => `--${flag} ${JSON.stringify(value)} is ${reason}`)
 }
 
 /** The archive's modules are imported lazily, because no other command needs them. */

@@ -1,9 +1,10 @@
 /** `archive list` and `archive verify`. */
 
+import { singleArgument } from '../shared/arguments.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Extent } from '../../archive/chain.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
-import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
+import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { command } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
 import { writeColumns } from '../shared/table.ts'
@@ -44,9 +45,7 @@ ${archiveHelp}`,
 
 function readLocation(name: string, session: Session, args: readonly string[]): string {
   session.rejectFormats('fields', 'protobuf')
-  const [location] = args
-  if (location === undefined || args.length > 1) throw badArguments(`archive ${name} expects one argument, the archive`)
-  return location
+  return singleArgument(args, `archive ${name} expects one argument, the archive`)
 }
 
 async function report(

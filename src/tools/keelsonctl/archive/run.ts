@@ -1,5 +1,5 @@
+import { parseArgument } from '../shared/arguments.ts'
 import { type HostPort, parseTcpAddress } from '../../../base/address.ts'
-import { errorMessage } from '../../../base/error-message.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { duration, text } from '../../command-line/flags.ts'
@@ -52,9 +52,5 @@ ${archiveHelp}`,
 })
 
 function parseFlag<T>(name: string, value: string, parse: (value: string) => T): T {
-  try {
-    return parse(value)
-  } catch (error) {
-    throw badArguments(`--${name} is ${JSON.stringify(value)}: ${errorMessage(error)}`)
-  }
+  return parseArgument(value, parse, (reason) => `--${name} is ${JSON.stringify(value)}: ${reason}`)
 }

@@ -93,7 +93,6 @@ a snapshot of this cluster, and start it at the given URLs without any clients. 
 
 The members connect to the target with their --follow-cacert, --follow-cert, --follow-key and --follow-user settings.
 Users and roles cannot be changed during the feed.`,
-  flags: {},
   async run(invocation) {
     const { session, args } = invocation
     checkUsage(session, 'feed', [])
@@ -138,7 +137,6 @@ const forget = command({
   summary: 'Stops feeding the target, or stops guarding the former source',
   description: `Makes this primary stop contacting the remote cluster. The fence on a former source stays, but is not raised again if it
 is disarmed, so stop the former source first. To feed again, you need a target that is restored from a new snapshot.`,
-  flags: {},
   async run(invocation) {
     const { session, args } = invocation
     checkUsage(session, 'forget', args)

@@ -12,7 +12,7 @@ const signalled = 255
 export async function startProgram(
   program: string,
   args: readonly string[],
-  environment: { readonly [name: string]: string | undefined },
+  environment: NodeJS.ProcessEnv,
 ): Promise<{ readonly child: ChildProcess; readonly ended: Promise<number> }> {
   const child = spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit'], env: environment })
   const ended = new Promise<number>((resolve) => child.on('close', (code) => resolve(code ?? signalled)))

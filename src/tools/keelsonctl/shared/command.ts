@@ -42,7 +42,9 @@ export interface Group {
 }
 
 /** Type-checks `run` against the command's own flags, then erases the flag types. */
-export function command<const F extends FlagSpecs>(definition: CommandDefinition<F>): Command {
+export function command<const F extends FlagSpecs>(
+  definition: Omit<CommandDefinition<F>, 'flags'> & { readonly flags?: F },
+): Command {
   // Safe, because `run` only receives values parsed from this definition's flags.
-  return definition as unknown as Command
+  return { flags: {}, ...definition } as unknown as Command
 }

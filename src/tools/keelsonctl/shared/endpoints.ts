@@ -1,4 +1,5 @@
 /** Support for commands that query each endpoint individually. */
+import { formatGoDuration } from '../../../server/config/go-values.ts'
 import { bool } from '../../command-line/flags.ts'
 import type { Session } from './session.ts'
 
@@ -9,4 +10,9 @@ export async function resolveTargetEndpoints(session: Session, cluster: boolean)
   if (!cluster) return session.endpoints()
   const { members } = await (await session.client()).cluster.list()
   return members.flatMap(({ clientUrls }) => clientUrls)
+}
+
+/** Formats the time since `startMs` as a Go duration, with microsecond precision. */
+export function formatElapsed(startMs: number): string {
+  return formatGoDuration(Math.round((performance.now() - startMs) * 1000) / 1000)
 }

@@ -4,16 +4,16 @@ import { bytesKey, keyBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { ChangeAction, type KeyChange } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
-import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
+import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { escapedHex, escapeForTerminal, quote } from '../../command-line/go-text.ts'
 import type { Session } from './session.ts'
 
-export async function callExplorer<M extends MethodDefinition>(
+export function callExplorer<M extends MethodDefinition>(
   session: Session,
   method: M,
   request: RequestInitOf<M>,
 ): Promise<ResponseOf<M>> {
-  return (await session.client()).call(method, request).catch(rethrowExplorerError)
+  return session.call(method, request).catch(rethrowExplorerError)
 }
 
 export function rethrowExplorerError(error: unknown): never {
@@ -44,16 +44,4 @@ export function formatChanges(session: Session, changes: readonly KeyChange[]): 
 
 export function changesJson(changes: readonly KeyChange[]) {
   return changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyBytes(key) }))
-}
-
-export function checkFlagRange(flag: string, value: number, min: number, max: number): number {
-  if (value < min || value > max) throw badArguments(`--${flag} is ${value}: expected a number from ${min} to ${max}`)
-  return value
-}
-
-export function parseFlagChoice<T>(flag: string, value: string, choices: Readonly<Record<string, T>>): T {
-  const choice = Object.hasOwn(choices, value) ? choices[value] : undefined
-  if (choice === undefined)
-    throw badArguments(`--${flag} is ${quote(value)}: expected one of ${Object.keys(choices).join(', ')}`)
-  return choice
 }

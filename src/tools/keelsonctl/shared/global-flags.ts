@@ -6,17 +6,7 @@ import { readFileSync } from 'node:fs'
 import { normalizePem, type PemKind, pemProblem } from '../../../base/pem.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
-import {
-  bool,
-  duration,
-  type FlagSpecs,
-  type FlagValues,
-  integer,
-  list,
-  type ParsedFlags,
-  parseValue,
-  text,
-} from '../../command-line/flags.ts'
+import { bool, duration, type FlagSpecs, type FlagValues, integer, list, type ParsedFlags, parseValue, text } from '../../command-line/flags.ts'
 
 export const globalFlags = {
   endpoints: {
@@ -59,7 +49,7 @@ const prefixes = ['KEELSONCTL_', 'ETCDCTL_']
 export function withEnvironment(
   parsed: ParsedFlags,
   inherited: FlagSpecs,
-  environment: { readonly [name: string]: string | undefined },
+  environment: NodeJS.ProcessEnv,
 ): ParsedFlags {
   const values: Record<string, unknown> = { ...parsed.values }
   const given = new Set(parsed.given)

@@ -39,11 +39,3 @@ export class Interrupt implements Disposable {
     this.#controller.abort(new Error('context canceled'))
   }
 }
-
-/** Resolves when the signal aborts, or immediately if it already has. */
-export function aborted(signal: AbortSignal): Promise<'aborted'> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve('aborted')
-    else signal.addEventListener('abort', () => resolve('aborted'), { once: true })
-  })
-}

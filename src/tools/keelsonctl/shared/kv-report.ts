@@ -1,17 +1,10 @@
 /** Output formats for KV responses, standalone and inside a transaction. */
-import { unreachable } from '../../../base/assert.ts'
 import { keyBytes } from '../../../base/bytes.ts'
-import {
-  DeleteRangeResponse,
-  PutResponse,
-  RangeResponse,
-  type ResponseOp,
-  TxnResponse,
-} from '../../../generated/etcdserverpb/kv.ts'
+import { DeleteRangeResponse, PutResponse, RangeResponse, type ResponseOp, TxnResponse } from '../../../generated/etcdserverpb/kv.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { escapedHex } from '../../command-line/go-text.ts'
 import { field, headerFields, kvFields } from './fields.ts'
-import { type Json, omitZeroValues } from './json.ts'
+import { omitZeroValues } from './json.ts'
 import { headerJson, kvJson } from './messages.ts'
 import type { OutputChunk, Report } from './session.ts'
 
@@ -20,10 +13,9 @@ export interface KvFormatOptions {
   readonly valueOnly?: boolean
 }
 
-/** `inner` is true for a response inside a transaction. */
-interface FieldsForm {
-  readonly hex: boolean
-  readonly inner: boolean
+/** A transaction prints each of its responses with `isNested`, which includes the revision even if it is 0. */
+interface KvReport extends Report {
+  readonly fields: (hex: boolean, isNested?: boolean) => string
 }
 
 /** Formats a key-value as two lines, or only its value as one. */
@@ -32,141 +24,73 @@ export function formatKeyValue(kv: KeyValue, { hex, valueOnly = false }: KvForma
   return [...(valueOnly ? [] : [shown(keyBytes(kv.key)), '\n']), shown(kv.value), '\n']
 }
 
-export function rangeReport(response: RangeResponse, form: KvFormatOptions): Report {
+export function rangeReport(response: RangeResponse, options: KvFormatOptions): KvReport {
+  const { header, kvs, more, count } = response
   return {
-    simple: () => response.kvs.flatMap((kv) => formatKeyValue(kv, form)),
-    json: () => rangeJson(response),
-    fields: (hex) => rangeFields(response, { hex, inner: false }),
+    simple: () => kvs.flatMap((kv) => formatKeyValue(kv, options)),
+    json: () => omitZeroValues({ header: headerJson(header), kvs: kvs.map(kvJson), more, count }),
+    fields: (hex, isNested) => {
+      const pairs = kvs.map((kv) => kvFields(kv, hex)).join('')
+      return headerFields(header, hex, isNested) + pairs + field('More', more) + field('Count', count)
+    },
     protobuf: () => RangeResponse.encode(response),
   }
 }
 
-export function putReport(response: PutResponse, form: KvFormatOptions): Report {
+export function putReport(response: PutResponse, options: KvFormatOptions): KvReport {
+  const { header, prevKv } = response
   return {
-    simple: () => putPieces(response, form),
-    json: () => putJson(response),
-    fields: (hex) => putFields(response, { hex, inner: false }),
+    simple: () => ['OK\n', ...(prevKv === undefined ? [] : formatKeyValue(prevKv, options))],
+    json: () => omitZeroValues({ header: headerJson(header), prev_kv: prevKv && kvJson(prevKv) }),
+    fields: (hex, isNested) => headerFields(header, hex, isNested) + (prevKv ? kvFields(prevKv, hex, 'Prev') : ''),
     protobuf: () => PutResponse.encode(response),
   }
 }
 
-export function deleteReport(response: DeleteRangeResponse, form: KvFormatOptions): Report {
+export function deleteReport(response: DeleteRangeResponse, options: KvFormatOptions): KvReport {
+  const { header, deleted, prevKvs } = response
   return {
-    simple: () => deletePieces(response, form),
-    json: () => deleteJson(response),
-    fields: (hex) => deleteFields(response, { hex, inner: false }),
+    simple: () => [`${deleted}\n`, ...prevKvs.flatMap((kv) => formatKeyValue(kv, options))],
+    json: () => omitZeroValues({ header: headerJson(header), deleted, prev_kvs: prevKvs.map(kvJson) }),
+    fields: (hex, isNested) => {
+      const pairs = prevKvs.map((kv) => kvFields(kv, hex, 'Prev')).join('')
+      return headerFields(header, hex, isNested) + field('Deleted', deleted) + pairs
+    },
     protobuf: () => DeleteRangeResponse.encode(response),
   }
 }
 
-export function txnReport(response: TxnResponse, form: KvFormatOptions): Report {
+export function txnReport(response: TxnResponse, options: KvFormatOptions): KvReport {
+  const { header, succeeded } = response
+  const ops = response.responses.map((op) => operationReport(op, options))
   return {
-    simple: () => txnPieces(response, form),
-    json: () => txnJson(response),
-    fields: (hex) => txnFields(response, { hex, inner: false }),
+    simple: () => [succeeded ? 'SUCCESS\n' : 'FAILURE\n', ...ops.flatMap((op) => ['\n', ...(op?.simple() ?? [])])],
+    json: () => {
+      const responses = ops.map((op) => ({ Response: op === undefined ? null : { [op.jsonName]: op.json() } }))
+      return omitZeroValues({ header: headerJson(header), succeeded, responses })
+    },
+    fields: (hex, isNested) => {
+      const nested = ops.map((op) => op?.fields(hex, true) ?? '').join('')
+      return headerFields(header, hex, isNested) + field('Succeeded', succeeded) + nested
+    },
     protobuf: () => TxnResponse.encode(response),
   }
 }
 
-function putPieces({ prevKv }: PutResponse, form: KvFormatOptions): OutputChunk[] {
-  return ['OK\n', ...(prevKv === undefined ? [] : formatKeyValue(prevKv, form))]
-}
-
-function deletePieces({ deleted, prevKvs }: DeleteRangeResponse, form: KvFormatOptions): OutputChunk[] {
-  return [`${deleted}\n`, ...prevKvs.flatMap((kv) => formatKeyValue(kv, form))]
-}
-
-function txnPieces({ succeeded, responses }: TxnResponse, form: KvFormatOptions): OutputChunk[] {
-  return [succeeded ? 'SUCCESS\n' : 'FAILURE\n', ...responses.flatMap((op) => ['\n', ...opPieces(op, form)])]
-}
-
-function opPieces({ response }: ResponseOp, form: KvFormatOptions): OutputChunk[] {
-  if (response === undefined) return []
-  switch (response.case) {
+function operationReport(
+  { response }: ResponseOp,
+  options: KvFormatOptions,
+): (KvReport & { readonly jsonName: string }) | undefined {
+  switch (response?.case) {
     case 'responseRange':
-      return response.value.kvs.flatMap((kv) => formatKeyValue(kv, form))
+      return { jsonName: 'response_range', ...rangeReport(response.value, options) }
     case 'responsePut':
-      return putPieces(response.value, form)
+      return { jsonName: 'response_put', ...putReport(response.value, options) }
     case 'responseDeleteRange':
-      return deletePieces(response.value, form)
+      return { jsonName: 'response_delete_range', ...deleteReport(response.value, options) }
     case 'responseTxn':
-      return txnPieces(response.value, form)
-    default:
-      return unreachable(response)
-  }
-}
-
-function rangeJson({ header, kvs, more, count }: RangeResponse): Json {
-  return omitZeroValues({ header: headerJson(header), kvs: kvs.map(kvJson), more, count })
-}
-
-function putJson({ header, prevKv }: PutResponse): Json {
-  return omitZeroValues({ header: headerJson(header), prev_kv: prevKv === undefined ? undefined : kvJson(prevKv) })
-}
-
-function deleteJson({ header, deleted, prevKvs }: DeleteRangeResponse): Json {
-  return omitZeroValues({ header: headerJson(header), deleted, prev_kvs: prevKvs.map(kvJson) })
-}
-
-function txnJson({ header, succeeded, responses }: TxnResponse): Json {
-  return omitZeroValues({
-    header: headerJson(header),
-    succeeded,
-    responses: responses.map((op) => ({ Response: opJson(op) })),
-  })
-}
-
-function opJson({ response }: ResponseOp): Json {
-  if (response === undefined) return null
-  switch (response.case) {
-    case 'responseRange':
-      return { response_range: rangeJson(response.value) }
-    case 'responsePut':
-      return { response_put: putJson(response.value) }
-    case 'responseDeleteRange':
-      return { response_delete_range: deleteJson(response.value) }
-    case 'responseTxn':
-      return { response_txn: txnJson(response.value) }
-    default:
-      return unreachable(response)
-  }
-}
-
-function rangeFields({ header, kvs, more, count }: RangeResponse, form: FieldsForm): string {
-  const pairs = kvs.map((kv) => kvFields(kv, form.hex)).join('')
-  return headerFields(header, form.hex, form.inner) + pairs + field('More', more) + field('Count', count)
-}
-
-function putFields({ header, prevKv }: PutResponse, form: FieldsForm): string {
-  return headerFields(header, form.hex, form.inner) + (prevKv === undefined ? '' : kvFields(prevKv, form.hex, 'Prev'))
-}
-
-function deleteFields({ header, deleted, prevKvs }: DeleteRangeResponse, form: FieldsForm): string {
-  const pairs = prevKvs.map((kv) => kvFields(kv, form.hex, 'Prev')).join('')
-  return headerFields(header, form.hex, form.inner) + field('Deleted', deleted) + pairs
-}
-
-function txnFields({ header, succeeded, responses }: TxnResponse, form: FieldsForm): string {
-  return (
-    headerFields(header, form.hex, form.inner) +
-    field('Succeeded', succeeded) +
-    responses.map((op) => opFields(op, form.hex)).join('')
-  )
-}
-
-function opFields({ response }: ResponseOp, hex: boolean): string {
-  if (response === undefined) return ''
-  const form = { hex, inner: true }
-  switch (response.case) {
-    case 'responseRange':
-      return rangeFields(response.value, form)
-    case 'responsePut':
-      return putFields(response.value, form)
-    case 'responseDeleteRange':
-      return deleteFields(response.value, form)
-    case 'responseTxn':
-      return txnFields(response.value, form)
-    default:
-      return unreachable(response)
+      return { jsonName: 'response_txn', ...txnReport(response.value, options) }
+    case undefined:
+      return undefined
   }
 }

@@ -1,7 +1,6 @@
 /** etcdctl's JSON for messages that several commands print. It uses the protocol's field names and unquoted numbers. */
 import { bytesKey, keyBytes } from '../../../base/bytes.ts'
 import type { KeyValue as ClientKeyValue } from '../../../client/index.ts'
-import type { Member } from '../../../generated/etcdserverpb/cluster.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { type Json, omitZeroValues } from './json.ts'
@@ -40,16 +39,5 @@ export function kvJson(kv: KeyValue): Json {
     version: kv.version,
     value: kv.value,
     lease: kv.lease,
-  })
-}
-
-/** @param id formats ids as numbers or hex */
-export function memberJson(member: Member, id: (id: bigint) => Json = (number) => number): Json {
-  return omitZeroValues({
-    ID: id(member.id),
-    name: member.name,
-    peerURLs: member.peerUrls,
-    clientURLs: member.clientUrls,
-    isLearner: member.isLearner,
   })
 }

@@ -3,14 +3,7 @@ import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
 import { suggestName } from '../../../server/config/nearest.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
-import {
-  bool,
-  describeFlags,
-  type FlagSpecs,
-  parseFlags,
-  resolveAlias,
-  UsageFailure,
-} from '../../command-line/flags.ts'
+import { bool, describeFlags, type FlagSpecs, parseFlags, resolveAlias, UsageFailure } from '../../command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { checkTlsFlags, type GlobalValues, globalFlags, withEnvironment } from './global-flags.ts'
 import { Session, type Streams } from './session.ts'
@@ -35,7 +28,7 @@ const helpFlag = { help: bool('show this help', false, 'h') }
 export async function runProgram(
   program: Program,
   words: readonly string[],
-  environment: { readonly [name: string]: string | undefined },
+  environment: NodeJS.ProcessEnv,
   streams: Streams = process,
 ): Promise<number> {
   let found: Command | undefined

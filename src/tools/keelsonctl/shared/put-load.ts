@@ -13,7 +13,7 @@ export interface LoadOptions {
   /** Stop after this many puts. By default, run until the signal aborts. */
   readonly count?: number
   readonly signal: AbortSignal
-  readonly onPut: () => void
+  readonly onPut?: () => void
 }
 
 export interface LoadResult {
@@ -53,7 +53,7 @@ export async function runPuts(options: LoadOptions): Promise<LoadResult> {
         if (!(error instanceof Error)) throw error
         errors.set(error.message, (errors.get(error.message) ?? 0) + 1)
       }
-      options.onPut()
+      options.onPut?.()
     }
   }
   await Promise.all(clients.map(worker))

@@ -1,4 +1,6 @@
 /** A command's context: the client, the output format and the standard streams. */
+import type { CallOptions } from '../../../client/transport.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
@@ -38,7 +40,7 @@ export interface Streams {
 export class Session implements AsyncDisposable {
   readonly globals: GlobalValues
   readonly format: Format
-  readonly environment: { readonly [name: string]: string | undefined }
+  readonly environment: NodeJS.ProcessEnv
   readonly #streams: Streams
   #client: Client | undefined
   #endpoints: Promise<readonly string[]> | undefined
@@ -47,8 +49,8 @@ export class Session implements AsyncDisposable {
 
   constructor(
     globals: GlobalValues,
-    environment: { readonly [name: string]: string | undefined },
-    streams: Streams = process,
+    environment: NodeJS.ProcessEnv,
+    streams: Streams,
   ) {
     const format = formats.find((name) => name === globals['write-out'])
     if (format === undefined) throw new Failure(ExitCode.BadFeature, 'unsupported output format')
@@ -62,7 +64,7 @@ export class Session implements AsyncDisposable {
    * The endpoints from `--discovery-srv`, or else from `--endpoints`.
    * @throws Failure if there are none
    */
-  async endpoints(): Promise<readonly string[]> {
+  endpoints(): Promise<readonly string[]> {
     this.#endpoints ??= this.#findEndpoints()
     return this.#endpoints
   }
@@ -86,6 +88,11 @@ export class Session implements AsyncDisposable {
   async client(): Promise<Client> {
     this.#client ??= await this.connect()
     return this.#client
+  }
+
+  /** Sends one request with the shared client. */
+  async call<M extends MethodDefinition>(method: M, request: RequestInitOf<M>, options?: CallOptions): Promise<ResponseOf<M>> {
+    return (await this.client()).call(method, request, options)
   }
 
   /** Creates a client with its own connections. The caller must close it. */

@@ -48,17 +48,13 @@ function typeName(type: EventType): string {
 }
 
 function eventJson({ type, kv, prevKv }: Event) {
-  return omitZeroValues({
-    type,
-    kv: kv === undefined ? undefined : kvJson(kv),
-    prev_kv: prevKv === undefined ? undefined : kvJson(prevKv),
-  })
+  return omitZeroValues({ type, kv: kv && kvJson(kv), prev_kv: prevKv && kvJson(prevKv) })
 }
 
 function wireEvent({ kind, kv, prevKv }: WatchEvent): Event {
   return {
     type: kind === 'delete' ? EventType.DELETE : EventType.PUT,
     kv: wireKv(kv),
-    prevKv: prevKv === undefined ? undefined : wireKv(prevKv),
+    prevKv: prevKv && wireKv(prevKv),
   }
 }

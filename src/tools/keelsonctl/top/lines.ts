@@ -75,24 +75,17 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
   const alarmLine = `alarms: ${alarms === undefined ? 'unknown' : alarms.length === 0 ? 'none' : alarms.join(', ')}`
   const shown = selectColumns(members, maxWidth)
   const widths = columnWidths(shown, members)
+  const titles = row(shown, widths, ({ title }) => title)
   return [
     paint(leader === '' ? red : bold, truncate(head.join('  '), maxWidth)),
     truncate(load.join('  '), maxWidth),
     alarms?.length === 0 ? truncate(alarmLine, maxWidth) : paint(red, truncate(alarmLine, maxWidth)),
     '',
-    paint(
-      inverse,
-      truncate(
-        row(shown, widths, ({ title }) => title),
-        maxWidth,
-      ).padEnd(colour ? maxWidth : 0),
-    ),
+    paint(inverse, truncate(titles, maxWidth).padEnd(colour ? maxWidth : 0)),
     ...members.map((member) => {
-      if (member.role === 'unreachable') return paint(red, truncate(unreachable(member, shown, widths), maxWidth))
-      return truncate(
-        row(shown, widths, ({ cell }) => cell(member)),
-        maxWidth,
-      )
+      if (member.role === 'unreachable') return paint(red, truncate(unreachableRow(member, shown, widths), maxWidth))
+      const cells = row(shown, widths, ({ cell }) => cell(member))
+      return truncate(cells, maxWidth)
     }),
   ]
 }
@@ -125,7 +118,7 @@ function row(shown: readonly Column[], widths: readonly number[], text: (column:
   return cells.join('  ').trimEnd()
 }
 
-function unreachable(member: MemberStats, shown: readonly Column[], widths: readonly number[]): string {
+function unreachableRow(member: MemberStats, shown: readonly Column[], widths: readonly number[]): string {
   const upToRole = shown.slice(0, shown.findIndex(({ title }) => title === 'ROLE') + 1)
   return `${row(upToRole, widths, ({ cell }) => cell(member))}  ${member.trouble}`
 }

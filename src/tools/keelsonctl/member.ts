@@ -1,0 +1,189 @@
+/** The `member` commands. */
+import { singleArgument, parseArgument } from './shared/arguments.ts'
+import type { Session } from './shared/session.ts'
+import { headerJson } from './shared/messages.ts'
+import { type Json, omitZeroValues } from './shared/json.ts'
+import { parseMemberId, escapeForTerminal } from '../command-line/go-text.ts'
+import { ExitCode, Failure, badArguments } from '../command-line/failure.ts'
+import { parseUrl } from '../../server/config/urls.ts'
+import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { getFlags, isSerializable } from './get.ts'
+import { type Group, command } from './shared/command.ts'
+import { ClusterService, MemberAddResponse, type Member, MemberListResponse, MemberPromoteResponse, MemberRemoveResponse, MemberUpdateResponse } from '../../generated/etcdserverpb/cluster.ts'
+import { bool, text } from '../command-line/flags.ts'
+import { hexId } from '../../base/bytes.ts'
+import { field, headerFields, idField } from './shared/fields.ts'
+
+const { methods } = ClusterService
+
+interface MembersResponse {
+  readonly header: ResponseHeader | undefined
+  readonly member?: Member | undefined
+  readonly members: readonly Member[]
+}
+
+const add = command({
+  name: 'add',
+  usage: 'member add <memberName> [options]',
+  summary: 'Adds a member into the cluster',
+  description: `Adds a member to the cluster and prints the settings for starting it.`,
+  flags: {
+    'peer-urls': text('comma-separated peer URLs of the new member'),
+    learner: bool('add the member as a learner, to be promoted later'),
+  },
+  async run({ session, flags, args }) {
+    session.rejectFormats('fields', 'table')
+    const [name, ...more] = args
+    if (name === undefined || name === '') throw badArguments('member name not provided')
+    if (more.length > 0) throw badArguments('too many arguments')
+    const peerUrls = readPeerUrls(flags['peer-urls'])
+    const response = await session.call(methods.memberAdd, { peerUrls, isLearner: flags.learner })
+    const id = response.member?.id ?? 0n
+    const peers = response.members.flatMap((member) => {
+      return member.peerUrls.map((url) => `${member.id === id ? name : member.name}=${url}`)
+    })
+    const sentence = [
+      describeChange(id, flags.learner ? 'added as learner to' : 'added to', response),
+      `ETCD_NAME="${name}"`,
+      `ETCD_INITIAL_CLUSTER="${peers.join(',')}"`,
+      `ETCD_INITIAL_ADVERTISE_PEER_URLS="${(response.member?.peerUrls ?? []).join(',')}"`,
+      `ETCD_INITIAL_CLUSTER_STATE="existing"`,
+      '',
+    ].join('\n')
+    await printChange(session, MemberAddResponse, response, sentence)
+  },
+})
+
+const list = command({
+  name: 'list',
+  usage: 'member list',
+  summary: 'Lists all members in the cluster',
+  description: `Lists all members in the cluster.
+The simple format shows ID, status, name, peer addresses, client addresses and whether the member is a learner.`,
+  flags: { consistency: getFlags.consistency },
+  async run({ session, flags }) {
+    const request = { linearizable: !isSerializable(flags.consistency) }
+    const response = await session.call(methods.memberList, request)
+    await session.print({
+      simple: () => response.members.map((member) => `${escapeForTerminal(memberCells(member).join(', '))}\n`),
+      json: () => membersJson(response, session.globals.hex),
+      fields: (hex) =>
+        headerFields(response.header, hex) + response.members.map((each) => memberFields(each, hex)).join(''),
+      table: () => ({
+        headers: ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'],
+        rows: response.members.map(memberCells),
+      }),
+      protobuf: () => MemberListResponse.encode(response),
+    })
+  },
+})
+
+const promote = command({
+  name: 'promote',
+  usage: 'member promote <memberID>',
+  summary: 'Promotes a non-voting member in the cluster',
+  async run({ session, args }) {
+    session.rejectFormats('fields', 'table')
+    const id = readMemberId(args)
+    const response = await session.call(methods.memberPromote, { id })
+    await printChange(session, MemberPromoteResponse, response, describeChange(id, 'promoted in', response))
+  },
+})
+
+const remove = command({
+  name: 'remove',
+  usage: 'member remove <memberID>',
+  summary: 'Removes a member from the cluster',
+  async run({ session, args }) {
+    session.rejectFormats('fields', 'table')
+    const id = readMemberId(args)
+    const response = await session.call(methods.memberRemove, { id })
+    await printChange(session, MemberRemoveResponse, response, describeChange(id, 'removed from', response))
+  },
+})
+
+const update = command({
+  name: 'update',
+  usage: 'member update <memberID> [options]',
+  summary: 'Updates a member in the cluster',
+  flags: { 'peer-urls': text('comma-separated new peer URLs of the member') },
+  async run({ session, flags, args }) {
+    session.rejectFormats('fields', 'table')
+    const request = { id: readMemberId(args), peerUrls: readPeerUrls(flags['peer-urls']) }
+    const response = await session.call(methods.memberUpdate, request)
+    await printChange(session, MemberUpdateResponse, response, describeChange(request.id, 'updated in', response))
+  },
+})
+
+export const member: Group = {
+  name: 'member',
+  summary: 'Membership related commands',
+  commands: [add, list, promote, remove, update],
+}
+
+function readMemberId(args: readonly string[]): bigint {
+  const given = singleArgument(args, 'member ID is not provided')
+  return parseArgument(given, parseMemberId, (reason) => `bad member ID arg (${reason}), expecting ID in Hex`)
+}
+
+function readPeerUrls(given: string): string[] {
+  if (given === '') throw badArguments('member peer urls not provided')
+  return given.split(',').map(readPeerUrl)
+}
+
+/** Validates one peer URL and fills in a missing scheme or host. @throws Failure */
+export function readPeerUrl(text: string): string {
+  try {
+    return parseUrl(text).text
+  } catch (cause) {
+    throw new Failure(ExitCode.Error, errorMessage(cause), { cause })
+  }
+}
+
+function describeChange(id: bigint, change: string, { header }: MembersResponse): string {
+  return `Member ${hexId(id).padStart(16)} ${change} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}\n`
+}
+
+/** Prints `sentence` in the simple format, and the resulting member list in the other formats. */
+function printChange<R extends MembersResponse>(
+  session: Session,
+  codec: { encode(response: NoInfer<R>): Buffer },
+  response: R,
+  sentence: string,
+): Promise<void> {
+  return session.print({
+    simple: () => [sentence],
+    json: () => membersJson(response, session.globals.hex),
+    protobuf: () => codec.encode(response),
+  })
+}
+
+/** @param hex print ids as hex strings instead of numbers */
+function membersJson({ header, member, members }: MembersResponse, hex: boolean): Json {
+  const memberJson = ({ id, name, peerUrls, clientUrls, isLearner }: Member): Json =>
+    omitZeroValues({ ID: hex ? hexId(id) : id, name, peerURLs: peerUrls, clientURLs: clientUrls, isLearner })
+  const hexHeaderJson = ({ clusterId, memberId, raftTerm }: ResponseHeader): Json =>
+    omitZeroValues({ cluster_id: hexId(clusterId), member_id: hexId(memberId), raft_term: raftTerm })
+  return omitZeroValues({
+    header: hex && header !== undefined ? hexHeaderJson(header) : headerJson(header),
+    member: member && memberJson(member),
+    members: members.map(memberJson),
+  })
+}
+
+function memberCells({ id, name, peerUrls, clientUrls, isLearner }: Member): string[] {
+  const status = name === '' ? 'unstarted' : 'started'
+  return [hexId(id), status, name, peerUrls.join(','), clientUrls.join(','), String(isLearner)]
+}
+
+function memberFields({ id, name, peerUrls, clientUrls, isLearner }: Member, hex: boolean): string {
+  return [
+    idField('ID', id, hex),
+    field('Name', name),
+    ...peerUrls.map((url) => field('PeerURL', url)),
+    ...clientUrls.map((url) => field('ClientURL', url)),
+    field('IsLearner', isLearner),
+    '\n',
+  ].join('')
+}
