@@ -3,13 +3,14 @@
  * guide where it gives any.
  */
 
+import type { Member } from '../../generated/etcdserverpb/cluster.ts'
+import { clusterFinding, type Finding, type Severity } from './finding.ts'
 import { errorTable } from '../../base/errors.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
-import type { Finding, Severity } from './finding.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
 
@@ -51,6 +52,14 @@ export const checks: readonly DoctorCheck[] = [
   hashes,
 ]
 
+function memberFinding(check: string, severity: Severity, member: Member, finding: string, advice: string): Finding {
+  return { check, severity, member: getMemberDisplayName(member), finding, advice }
+}
+
+function reachableMembers(members: readonly MemberView[]) {
+  return members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+}
+
 function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
   const [overall, ...regionFindings] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
   const down = members.filter(({ status }) => status === undefined)
@@ -64,32 +73,22 @@ function memberQuorum(members: readonly MemberView[]): Finding {
   const needed = majoritySize(voters.length)
   const responding = `${reachable} of ${voters.length} voting members respond`
   if (reachable < needed) {
-    return {
-      check,
-      severity: 'critical',
-      finding: `${responding}, ${needed} are needed: writes are unavailable`,
-      advice:
-        'start the members that are down, or repair the network to them; if they are permanently lost, restore a ' +
-        'snapshot, or start one survivor with --force-new-cluster',
-    }
+    return clusterFinding(check, 'critical', `${responding}, ${needed} are needed: writes are unavailable`, 'start the members that are down, or repair the network to them; if they are permanently lost, restore a ' +
+        'snapshot, or start one survivor with --force-new-cluster')
   }
   if (reachable === needed && voters.length > 1) {
     const advice = 'restart or replace the unreachable members before doing anything else'
-    return { check, severity: 'warning', finding: `${responding}: one more failure stops all writes`, advice }
+    return clusterFinding(check, 'warning', `${responding}: one more failure stops all writes`, advice)
   }
   const spare = reachable - needed
   const finding = voters.length === 1 ? responding : `${responding}: ${spare} more may fail`
-  return { check, severity: 'ok', finding }
+  return clusterFinding(check, 'ok', finding)
 }
 
-function downFinding(view: MemberView, quorate: boolean): Finding {
-  return {
-    check: 'members',
-    severity: quorate ? 'warning' : 'critical',
-    member: getMemberDisplayName(view.member),
-    finding: `does not respond at ${view.endpoint === '' ? 'any address' : view.endpoint}: ${view.trouble}`,
-    advice: 'check its process and log output; if the member is permanently lost, remove it and add a new one',
-  }
+function downFinding({ member, endpoint, trouble }: MemberView, hasQuorum: boolean): Finding {
+  const finding = `does not respond at ${endpoint === '' ? 'any address' : endpoint}: ${trouble}`
+  const advice = 'check its process and log output; if the member is permanently lost, remove it and add a new one'
+  return memberFinding('members', hasQuorum ? 'warning' : 'critical', member, finding, advice)
 }
 
 function size({ view: { members, regions } }: Evidence): readonly Finding[] {
@@ -101,34 +100,29 @@ function size({ view: { members, regions } }: Evidence): readonly Finding[] {
   if (voters === 1) {
     const advice = `run three or five ${unit}s for high availability`
     return [
-      {
-        check,
-        severity: 'note',
-        finding: `there is one voting ${unit}: if it fails, the cluster is unavailable`,
-        advice,
-      },
+      clusterFinding(check, 'note', `there is one voting ${unit}: if it fails, the cluster is unavailable`, advice),
     ]
   }
   if (voters % 2 === 0) {
     const finding = `${voters} voting ${unit}s tolerate the loss of ${tolerated}, the same as ${voters - 1} would`
     const advice = `add or remove one: an even number only increases the quorum size`
-    return [{ check, severity: voters === 2 ? 'warning' : 'note', finding, advice }]
+    return [clusterFinding(check, voters === 2 ? 'warning' : 'note', finding, advice)]
   }
   if (voters > 7) {
     const advice = `five ${unit}s are enough for most clusters: every write waits for a majority`
-    return [{ check, severity: 'note', finding: `${voters} voting ${unit}s make writes slow`, advice }]
+    return [clusterFinding(check, 'note', `${voters} voting ${unit}s make writes slow`, advice)]
   }
-  return [{ check, severity: 'ok', finding: `${voters} voting ${unit}s tolerate the loss of ${tolerated}` }]
+  return [clusterFinding(check, 'ok', `${voters} voting ${unit}s tolerate the loss of ${tolerated}`)]
 }
 
 function leader({ view }: Evidence): readonly Finding[] {
   const check = 'leader'
-  const statuses = view.members.flatMap(({ status }) => (status === undefined ? [] : [status]))
+  const statuses = reachableMembers(view.members).map(({ status }) => status)
   if (statuses.length === 0) return []
   const id = findReportedLeader(view)
   if (id === 0n) {
     const advice = 'check that the members can reach each other on their peer URLs, and check their disk latency'
-    return [{ check, severity: 'critical', finding: 'the cluster has no leader', advice }]
+    return [clusterFinding(check, 'critical', 'the cluster has no leader', advice)]
   }
   const others = view.members.filter(({ status }) => status !== undefined && status.leader !== id)
   const leaderView = view.members.find(({ member }) => member.id === id)
@@ -137,7 +131,7 @@ function leader({ view }: Evidence): readonly Finding[] {
     const names = others.map(({ member }) => getMemberDisplayName(member)).join(', ')
     const finding = `${names} do not follow ${name}, which the other members report as leader`
     const advice = 'run the check again; if this persists, those members are partitioned from their peers'
-    return [{ check, severity: 'warning', finding, advice }]
+    return [clusterFinding(check, 'warning', finding, advice)]
   }
   const changes = view.members.flatMap((each) => changesPerHour(each) ?? [])
   const most = Math.max(0, ...changes)
@@ -145,14 +139,10 @@ function leader({ view }: Evidence): readonly Finding[] {
     const finding = `${name} is the leader, but the leader changes ${most.toFixed(1)} times per hour`
     const advice =
       'disk or network stalls longer than --election-timeout cause this: see the disk check, or raise the timeout'
-    return [{ check, severity: 'warning', finding, advice }]
+    return [clusterFinding(check, 'warning', finding, advice)]
   }
   return [
-    {
-      check,
-      severity: 'ok',
-      finding: `${name} is the leader in term ${Math.max(...statuses.map((each) => each.raftTerm))}`,
-    },
+    clusterFinding(check, 'ok', `${name} is the leader in term ${Math.max(...statuses.map((each) => each.raftTerm))}`),
   ]
 }
 
@@ -187,9 +177,9 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
 
 function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
   if (raised === undefined) {
-    return [{ check: 'alarms', severity: 'note', finding: 'cannot list alarms: this requires a quorum' }]
+    return [clusterFinding('alarms', 'note', 'cannot list alarms: this requires a quorum')]
   }
-  if (raised.length === 0) return [{ check: 'alarms', severity: 'ok', finding: 'no alarm is set' }]
+  if (raised.length === 0) return [clusterFinding('alarms', 'ok', 'no alarm is set')]
   return raised.map(({ memberId, alarm }) => {
     const view = members.find(({ member }) => member.id === memberId)
     const member = view === undefined ? memberId.toString(16) : getMemberDisplayName(view.member)
@@ -220,7 +210,7 @@ const lagCriticalEntries = 5000
 
 function lag({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'lag'
-  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+  const reachable = reachableMembers(members)
   const index = Math.max(0, ...reachable.map(({ status }) => status.raftIndex))
   const revision = Math.max(0, ...reachable.map(({ status }) => status.header?.revision ?? 0))
   const behind = reachable.flatMap(({ member, status }): Finding[] => {
@@ -230,15 +220,11 @@ function lag({ view: { members } }: Evidence): readonly Finding[] {
     const severity: Severity = entries >= lagCriticalEntries && !member.isLearner ? 'critical' : 'warning'
     const finding = `is behind by ${entries} unapplied entries (${revisions} revisions)`
     const advice = 'run the check again; if the member does not catch up, its disk, CPU or network is too slow'
-    return [{ check, severity, member: getMemberDisplayName(member), finding, advice }]
+    return [memberFinding(check, severity, member, finding, advice)]
   })
   if (behind.length > 0 || reachable.length === 0) return behind
   return [
-    {
-      check,
-      severity: 'ok',
-      finding: `all reachable members are within ${lagWarningEntries} entries of index ${index}`,
-    },
+    clusterFinding(check, 'ok', `all reachable members are within ${lagWarningEntries} entries of index ${index}`),
   ]
 }
 
@@ -247,13 +233,13 @@ function replica({ replica: { status, trouble } = {} }: Evidence): readonly Find
   if (status === undefined) {
     return trouble === undefined
       ? []
-      : [{ check, severity: 'note', finding: `cannot read the replica status: ${trouble}` }]
+      : [clusterFinding(check, 'note', `cannot read the replica status: ${trouble}`)]
   }
   if (trouble === undefined) return assessReplica(status)
   const finding = `cannot compare hashes with the remote cluster: ${trouble}`
   return [
     ...assessReplica(status),
-    { check, severity: 'warning', finding, advice: 'run keelsonctl replica status --verify' },
+    clusterFinding(check, 'warning', finding, 'run keelsonctl replica status --verify'),
   ]
 }
 
@@ -269,18 +255,12 @@ function quota({ view: { members } }: Evidence): readonly Finding[] {
     const advice =
       'compact more often (--auto-compaction-retention), delete unused keys, or raise --quota-backend-bytes'
     return [
-      {
-        check,
-        severity: share >= 0.95 ? 'critical' : 'warning',
-        member: getMemberDisplayName(member),
-        finding,
-        advice,
-      },
+      memberFinding(check, share >= 0.95 ? 'critical' : 'warning', member, finding, advice),
     ]
   })
   if (full.length > 0 || shares.length === 0) return full
   const most = Math.max(...shares.map(({ share }) => share))
-  return [{ check, severity: 'ok', finding: `at most ${Math.round(most * 100)} % of the quota is used` }]
+  return [clusterFinding(check, 'ok', `at most ${Math.round(most * 100)} % of the quota is used`)]
 }
 
 function memory({ view: { members } }: Evidence): readonly Finding[] {
@@ -295,34 +275,28 @@ function memory({ view: { members } }: Evidence): readonly Finding[] {
     const advice =
       'compact more often (--auto-compaction-retention), delete unused keys, or give the members more memory'
     return [
-      {
-        check,
-        severity: percent >= 95 ? 'critical' : 'warning',
-        member: getMemberDisplayName(member),
-        finding,
-        advice,
-      },
+      memberFinding(check, percent >= 95 ? 'critical' : 'warning', member, finding, advice),
     ]
   })
   if (high.length > 0 || usages.length === 0) return high
   const highest = Math.max(...usages.map(({ percent }) => percent))
-  return [{ check, severity: 'ok', finding: `at most ${highest} % of the memory budget is used` }]
+  return [clusterFinding(check, 'ok', `at most ${highest} % of the memory budget is used`)]
 }
 
 const unusedBytesMin = 64 * 1024 ** 2
 
 function defrag({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'defrag'
-  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
+  const reachable = reachableMembers(members)
   const wasteful = reachable.flatMap(({ member, status }): Finding[] => {
     const unused = status.dbSize - status.dbSizeInUse
     if (unused < unusedBytesMin || unused < status.dbSize / 2) return []
     const finding = `${formatByteSize(unused)} of its ${formatByteSize(status.dbSize)} on disk is unused`
     const advice = 'Keelson members reclaim the space automatically; for etcd members, run keelsonctl defrag --rolling'
-    return [{ check, severity: 'note', member: getMemberDisplayName(member), finding, advice }]
+    return [memberFinding(check, 'note', member, finding, advice)]
   })
   if (wasteful.length > 0 || reachable.length === 0) return wasteful
-  return [{ check, severity: 'ok', finding: 'no defragmentation is needed' }]
+  return [clusterFinding(check, 'ok', 'no defragmentation is needed')]
 }
 
 const fsyncWarnMs = 10
@@ -348,9 +322,7 @@ function disk({ view: { members } }: Evidence): readonly Finding[] {
   const faults = members.flatMap(({ member, status }) =>
     diskFaults
       .filter(({ error }) => status?.errors.includes(error))
-      .map(({ finding, advice }): Finding => {
-        return { check: 'disk', severity: 'critical', member: getMemberDisplayName(member), finding, advice }
-      }),
+      .map(({ finding, advice }) => memberFinding('disk', 'critical', member, finding, advice)),
   )
   const latency = diskLatency(members)
   return faults.length === 0 ? latency : [...faults, ...latency.filter(({ severity }) => severity !== 'ok')]
@@ -366,13 +338,7 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
     return [{ member: view.member, ms: seconds * 1000, syncs, isNew: (hoursUp(view) ?? 1) < 1 }]
   })
   const withoutMetrics = members.filter(({ status, metrics }) => status !== undefined && metrics === undefined)
-  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) => ({
-    check,
-    severity: 'note',
-    member: getMemberDisplayName(member),
-    finding: `has no metrics page at ${endpoint}: disk latency and other metrics cannot be checked`,
-    advice: 'use an endpoint that also serves HTTP (see the server flag --listen-client-http-urls)',
-  }))
+  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) => (memberFinding(check, 'note', member, `has no metrics page at ${endpoint}: disk latency and other metrics cannot be checked`, 'use an endpoint that also serves HTTP (see the server flag --listen-client-http-urls)')))
   const slow = times.flatMap(({ member, ms, syncs, isNew }): Finding[] => {
     if (ms <= fsyncWarnMs) return []
     const common = { check, member: getMemberDisplayName(member) }
@@ -387,34 +353,27 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
   })
   if (slow.length > 0 || times.length === 0) return [...slow, ...unknown]
   const most = Math.max(...times.map(({ ms }) => ms))
-  return [{ check, severity: 'ok', finding: `p99 WAL sync latency is at most ${most.toFixed(1)} ms` }, ...unknown]
+  return [clusterFinding(check, 'ok', `p99 WAL sync latency is at most ${most.toFixed(1)} ms`), ...unknown]
 }
 
 function versions({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'versions'
-  const reachable = members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
-  const target = reachable.find(({ status }) => status.downgradeInfo?.enabled === true)?.status.downgradeInfo
-    ?.targetVersion
-  const downgrading: Finding[] =
-    target === undefined
-      ? []
-      : [
-          {
-            check,
-            severity: 'note',
-            finding: `a downgrade to ${target} is in progress`,
-            advice: 'replace the members one at a time, or run keelsonctl downgrade cancel',
-          },
-        ]
+  const reachable = reachableMembers(members)
+  const downgrade = reachable.map(({ status }) => status.downgradeInfo).find((info) => info?.enabled === true)
+  const downgrading: Finding[] = []
+  if (downgrade !== undefined) {
+    const advice = 'replace the members one at a time, or run keelsonctl downgrade cancel'
+    downgrading.push(clusterFinding(check, 'note', `a downgrade to ${downgrade.targetVersion} is in progress`, advice))
+  }
   const found = [...new Set(reachable.map(({ status }) => status.version))].toSorted()
   if (found.length > 1) {
     const finding = `the members run ${found.join(' and ')}`
     const advice = 'finish the upgrade: the cluster uses only the features of its oldest member'
-    return [{ check, severity: 'warning', finding, advice }, ...downgrading]
+    return [clusterFinding(check, 'warning', finding, advice), ...downgrading]
   }
   return found.length === 0
     ? downgrading
-    : [{ check, severity: 'ok', finding: `all members run ${found[0]}` }, ...downgrading]
+    : [clusterFinding(check, 'ok', `all members run ${found[0]}`), ...downgrading]
 }
 
 /**
@@ -440,40 +399,34 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
     if (off < clockWarnMs) return []
     const finding = `its clock is ${(off / 1000).toFixed(0)} s ${ms > median ? 'ahead' : 'behind'}, compared with the others`
     return [
-      {
-        check,
-        severity: off >= clockCriticalMs ? 'critical' : 'warning',
-        member: getMemberDisplayName(member),
-        finding,
-        advice,
-      },
+      memberFinding(check, off >= clockCriticalMs ? 'critical' : 'warning', member, finding, advice),
     ]
   })
   if (skewed.length > 0) return skewed
   if (Math.abs(median) >= clockWarnMs) {
     const finding = `the members' clocks agree, but are ${(Math.abs(median) / 1000).toFixed(0)} s ${median > 0 ? 'ahead of' : 'behind'} the local clock`
-    return [{ check, severity: 'note', finding, advice: 'correct the clock of this machine' }]
+    return [clusterFinding(check, 'note', finding, 'correct the clock of this machine')]
   }
-  return [{ check, severity: 'ok', finding: 'the clocks of all members agree to within two seconds' }]
+  return [clusterFinding(check, 'ok', 'the clocks of all members agree to within two seconds')]
 }
 
 function certificates({ certificates: presented, nowMs }: Evidence): readonly Finding[] {
   const check = 'certificates'
   const findings = presented.flatMap(({ presentedBy, subject, validToMs, trouble }): Finding[] => {
     if (validToMs === undefined) {
-      return [{ check, severity: 'note', finding: `no certificate could be read at ${presentedBy}: ${trouble}` }]
+      return [clusterFinding(check, 'note', `no certificate could be read at ${presentedBy}: ${trouble}`)]
     }
     const days = Math.floor((validToMs - nowMs) / dayMs)
     if (days >= 30) return []
     const what = `the certificate of ${presentedBy}${subject === '' ? '' : ` (${subject.replaceAll('\n', ', ')})`}`
     const finding = validToMs < nowMs ? `${what} has expired` : `${what} expires in ${days} days`
     const advice = 'renew it: Keelson members reload certificate files without a restart'
-    return [{ check, severity: days < 7 ? 'critical' : 'warning', finding, advice }]
+    return [clusterFinding(check, days < 7 ? 'critical' : 'warning', finding, advice)]
   })
   if (findings.length > 0 || presented.length === 0) return findings
   const soonest = Math.min(...presented.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
   return [
-    { check, severity: 'ok', finding: `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days` },
+    clusterFinding(check, 'ok', `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days`),
   ]
 }
 
@@ -484,7 +437,7 @@ function files({ view: { members } }: Evidence): readonly Finding[] {
     const finding = `has ${open} of at most ${most} files and connections open`
     const advice =
       'raise its limit of open files (LimitNOFILE, ulimit -n), or find the client that opens so many connections'
-    return [{ check: 'files', severity: 'warning', member: getMemberDisplayName(member), finding, advice }]
+    return [memberFinding('files', 'warning', member, finding, advice)]
   })
 }
 
@@ -499,7 +452,7 @@ function connections({ view: { members } }: Evidence): readonly Finding[] {
         const finding = `has ${open} of at most ${limit} ${kind} connections open; at the limit it rejects new ones`
         const advice =
           'find the program that leaks connections (ss -tnp), or raise the limit of open files (LimitNOFILE, ulimit -n)'
-        return [{ check: 'connections', severity: 'warning', member: getMemberDisplayName(member), finding, advice }]
+        return [memberFinding('connections', 'warning', member, finding, advice)]
       },
     ),
   )
@@ -512,13 +465,13 @@ function hashes({ hashes: found }: Evidence): readonly Finding[] {
   const compacted = new Set(found.map(({ compactRevision }) => compactRevision))
   if (compacted.size > 1) {
     const finding = `a compaction is in progress, so the members' hashes ${at} cannot be compared`
-    return [{ check, severity: 'note', finding, advice: 'run the check again shortly' }]
+    return [clusterFinding(check, 'note', finding, 'run the check again shortly')]
   }
   const groups = groupMembersByHash(found)
-  if (groups.size === 1) return [{ check, severity: 'ok', finding: `all members have the same data ${at}` }]
+  if (groups.size === 1) return [clusterFinding(check, 'ok', `all members have the same data ${at}`)]
   const finding = `the members' data differs ${at}: ${[...groups.values()].map((ids) => ids.join(', ')).join(' / ')}`
   const advice = 'take a snapshot from a member in the majority now, then replace the other members'
-  return [{ check, severity: 'critical', finding, advice }]
+  return [clusterFinding(check, 'critical', finding, advice)]
 }
 
 /** Reports nothing if no member has the fast path enabled. */
@@ -530,16 +483,10 @@ function fastPath({ view }: Evidence): readonly Finding[] {
   if (withoutFastPath.length > 0) {
     const finding = 'runs without --enable-fast-path, unlike other members: all writes take the classic path'
     const advice = 'set the flag on all members or on none'
-    return withoutFastPath.map(({ member }) => ({
-      check,
-      severity: 'warning',
-      member: getMemberDisplayName(member),
-      finding,
-      advice,
-    }))
+    return withoutFastPath.map(({ member }) => (memberFinding(check, 'warning', member, finding, advice)))
   }
   const leaderFastPath = reachable.find(({ member }) => member.id === findReportedLeader(view))?.status?.fastPath
   if (leaderFastPath === undefined) return []
-  if (leaderFastPath.open) return [{ check, severity: 'ok', finding: 'the fast path is open' }]
-  return [{ check, severity: 'note', finding: `the fast path is closed: ${leaderFastPath.reason}` }]
+  if (leaderFastPath.open) return [clusterFinding(check, 'ok', 'the fast path is open')]
+  return [clusterFinding(check, 'note', `the fast path is closed: ${leaderFastPath.reason}`)]
 }

@@ -1,7 +1,7 @@
 /** The result of one `doctor` check. */
 
 /** In ascending severity. A `note` is informational and not a problem. */
-export const severities = ['ok', 'note', 'warning', 'critical'] as const
+const severities = ['ok', 'note', 'warning', 'critical'] as const
 export type Severity = (typeof severities)[number]
 
 export interface Finding {
@@ -14,6 +14,10 @@ export interface Finding {
   readonly finding: string
   /** The recommended action, if any. */
   readonly advice?: string
+}
+
+export function clusterFinding(check: string, severity: Severity, finding: string, advice?: string): Finding {
+  return { check, severity, finding, ...(advice !== undefined && { advice }) }
 }
 
 /** Returns the highest severity, or `ok` if there are no findings. */

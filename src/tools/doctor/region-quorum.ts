@@ -1,9 +1,9 @@
 /** A multi-region cluster has a quorum if a majority of its voting regions each have a majority of their own voters. */
 
+import { clusterFinding, type Finding } from './finding.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import type { MemberView } from './cluster-view.ts'
-import type { Finding } from './finding.ts'
 
 export function votingRegions(regions: readonly Region[]): readonly Region[] {
   return regions.filter(({ role }) => role !== 'learner')
@@ -49,10 +49,5 @@ function clusterQuorum(margins: readonly number[], regions: number): Finding {
     return { check, severity: 'ok', finding: `${up}: ${spare} more may fail; it takes ${fewest} to stop all writes` }
   }
   const advice = 'restart what is down, or add a region, before doing anything else'
-  return {
-    check,
-    severity: 'warning',
-    finding: `${up}: one more lost region, or ${fewest}, can stop all writes`,
-    advice,
-  }
+  return clusterFinding(check, 'warning', `${up}: one more lost region, or ${fewest}, can stop all writes`, advice)
 }

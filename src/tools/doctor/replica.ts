@@ -1,13 +1,7 @@
 /** Assesses a replica's status. `doctor`, the console and `keelsonctl replica status` all report these findings. */
-import {
-  countLostRevisions,
-  getLag,
-  getRemoteRole,
-  isRemoteReachable,
-  isWaitingForTarget,
-} from '../../base/replica-status.ts'
+import { clusterFinding, type Finding, type Severity } from './finding.ts'
+import { countLostRevisions, getLag, getRemoteRole, isRemoteReachable, isWaitingForTarget } from '../../base/replica-status.ts'
 import { ReplicaPhase, type ReplicaStatus, type SourceClients } from '../../generated/keelson/replica.ts'
-import type { Finding, Severity } from './finding.ts'
 
 /** Promotion and demotion need a lag under a second, but a busy cluster exceeds that briefly. */
 const lagWarningMs = 5_000
@@ -152,7 +146,7 @@ function assessHashes(status: ReplicaStatus): Finding | undefined {
 }
 
 function report(severity: Severity, finding: string, advice?: string): Finding {
-  return { check: 'replica', severity, finding, ...(advice !== undefined && { advice }) }
+  return clusterFinding('replica', severity, finding, advice)
 }
 
 function errorSuffix({ error }: ReplicaStatus): string {
