@@ -1,17 +1,16 @@
 /** `keelson gateway start`: a TCP proxy in front of the members, for clients that know only one address. */
 
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { parseHostPort, startupFailure, proxyCommand, timers } from './proxy-command.ts'
 import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { everyInterface, formatHostPort, isWildcardHost, thisMachine } from '../../base/address.ts'
 import { normalizePem } from '../../base/pem.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
 import { duration, text } from '../command-line/flags.ts'
 import type { Target } from '../proxy/gateway/targets.ts'
 import { TcpGateway } from '../proxy/gateway/tcp-gateway.ts'
-import { parseHostPort } from './host-port.ts'
 import { type MemberFlags, memberFlags, membersFromDns } from './members.ts'
-import { proxyCommand, timers } from './proxy-command.ts'
 
 export const gateway = proxyCommand({
   summary: 'start the gateway',
@@ -19,11 +18,9 @@ export const gateway = proxyCommand({
     ...memberFlags,
     'listen-addr': text('address to listen on', '127.0.0.1:23790'),
     'retry-delay': duration('delay before retrying a failed endpoint', 60_000),
-    'trusted-ca-file': text('CA bundle for verifying the certificates of discovered members', '', {
-      isFile: true,
-    }),
+    'trusted-ca-file': text('CA bundle for verifying the certificates of discovered members', '', { isFile: true }),
   },
-  async start(flags, _given, logger) {
+  async start(flags, logger) {
     const listenAddress = flags['listen-addr']
     const listen = parseHostPort(listenAddress, everyInterface, `failed to validate listen address: ${listenAddress}`)
     const caFile = flags['trusted-ca-file']
@@ -41,7 +38,7 @@ export const gateway = proxyCommand({
 async function resolveTargets(
   flags: MemberFlags,
   ca: Buffer | undefined,
-  logger: Parameters<typeof membersFromDns>[2],
+  logger: Logger,
 ): Promise<readonly Target[]> {
   const discovered = await membersFromDns(flags, ca, logger)
   if (discovered !== undefined) return discovered
@@ -83,10 +80,6 @@ async function resolveAddresses(host: string, what: string): Promise<readonly st
   try {
     return (await lookup(host, { all: true })).map(({ address }) => address)
   } catch (cause) {
-    throw new Failure(ExitCode.Error, `${what}: ${host}`, { cause })
+    throw startupFailure(`${what}: ${host}`, { cause })
   }
-}
-
-function startupFailure(message: string): Failure {
-  return new Failure(ExitCode.Error, message)
 }

@@ -1,8 +1,8 @@
 /** The etcd-compatible flags of `keelson grpc-proxy start`, and their validation. */
 
+import { startupFailure } from './proxy-command.ts'
 import { ConfigError } from '../../server/config/config-error.ts'
 import { type SharedTlsSettings, tlsLimits } from '../../server/config/tls.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, duration, type FlagValues, integer, list, text } from '../command-line/flags.ts'
 import { memberFlags } from './members.ts'
 
@@ -91,8 +91,4 @@ export function checkFlags(flags: GrpcProxyFlags): SharedTlsSettings {
     if (!(error instanceof ConfigError)) throw error
     throw startupFailure(String(error.line?.fields['error'] ?? error.message), { cause: error })
   }
-}
-
-export function startupFailure(message: string, options?: ErrorOptions): Failure {
-  return new Failure(ExitCode.Error, message, options)
 }

@@ -1,5 +1,6 @@
 /** `keelson grpc-proxy start`: serves the etcd API to clients and forwards their requests to a cluster. */
 
+import { parseHostPort, startupFailure, proxyCommand, timers } from './proxy-command.ts'
 import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -23,10 +24,8 @@ import { checkWatchHealth, clusterProblem, hasRootRole, memberMetrics } from '..
 import { createProxyHttpHandler } from '../proxy/http.ts'
 import { ProxyRegistry } from '../proxy/registry.ts'
 import { createProxyServices } from '../proxy/services.ts'
-import { checkFlags, type GrpcProxyFlags, grpcProxyFlags, startupFailure } from './grpc-proxy-flags.ts'
-import { parseHostPort } from './host-port.ts'
+import { checkFlags, type GrpcProxyFlags, grpcProxyFlags } from './grpc-proxy-flags.ts'
 import { membersFromDns } from './members.ts'
-import { proxyCommand, timers } from './proxy-command.ts'
 import { createProxyMetrics } from './proxy-metrics.ts'
 
 /** How long shutdown waits for calls in flight. */
@@ -36,7 +35,7 @@ const neverMs = 2 ** 31 - 1
 export const grpcProxy = proxyCommand({
   summary: 'start the grpc proxy',
   flags: grpcProxyFlags,
-  async start(flags, _given, logger) {
+  async start(flags, logger) {
     const limits = checkFlags(flags)
     const listenAddress = flags['listen-addr']
     const { scheme, ...listen } = parseHostPort(

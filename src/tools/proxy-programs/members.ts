@@ -1,12 +1,12 @@
 /** Selects the members behind a proxy, from DNS discovery or from `--endpoints`. */
 
+import { type FlagValues, bool, list, text } from '../command-line/flags.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { connectTls, dialTlsOptions } from '../../platform/tls/connect.ts'
 import { type DiscoveredMember, discoverMembers, endpointOf } from '../command-line/discovery.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
-import { bool, list, text } from '../command-line/flags.ts'
 
 export const memberFlags = {
   endpoints: list('comma-separated member addresses', ['127.0.0.1:2379']),
@@ -15,12 +15,7 @@ export const memberFlags = {
   'insecure-discovery': bool('accept SRV records for members without TLS, and do not verify the others'),
 } as const
 
-export interface MemberFlags {
-  readonly endpoints: readonly string[]
-  readonly 'discovery-srv': string
-  readonly 'discovery-srv-name': string
-  readonly 'insecure-discovery': boolean
-}
+export type MemberFlags = FlagValues<typeof memberFlags>
 
 /**
  * Discovers members through DNS. Unless discovery is insecure, returns only those with a valid certificate for the
@@ -40,11 +35,9 @@ export async function membersFromDns(
   logger.info('discovered cluster from SRV', { 'srv-server': domain, endpoints: found.map(endpointOf) })
   if (flags['insecure-discovery']) return found
   const problems = await Promise.all(found.map((member) => tlsProblem(member, domain, ca)))
-  for (const [i, problem] of problems.entries()) {
-    const member = found[i]
-    if (problem !== undefined && member !== undefined) {
-      logger.warn('ignoring a discovered endpoint', { endpoint: endpointOf(member), error: problem })
-    }
+  for (const [i, member] of found.entries()) {
+    const error = problems[i]
+    if (error !== undefined) logger.warn('ignoring a discovered endpoint', { endpoint: endpointOf(member), error })
   }
   const usable = found.filter((_, i) => problems[i] === undefined)
   if (usable.length > 0) return usable

@@ -1,5 +1,7 @@
-/** The definition shared by `keelson gateway start` and `keelson grpc-proxy start`. */
+/** What `keelson gateway start` and `keelson grpc-proxy start` share: the command type and startup helpers. */
 
+import { ExitCode, Failure } from '../command-line/failure.ts'
+import { type Address, parseTcpAddress } from '../../base/address.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -11,10 +13,9 @@ export interface ProxyCommandDefinition<F extends FlagSpecs> {
   readonly flags: F
   /**
    * Starts the proxy. Resolves, once it is serving, with a function that stops it.
-   * @param given the names of the flags that were set explicitly
    * @throws Failure for invalid flags, Error if the proxy cannot start
    */
-  start(flags: FlagValues<F>, given: ReadonlySet<string>, logger: Logger): Promise<() => Promise<void>>
+  start(flags: FlagValues<F>, logger: Logger): Promise<() => Promise<void>>
 }
 
 export type ProxyCommand = ProxyCommandDefinition<FlagSpecs>
@@ -29,4 +30,22 @@ export const timers: Timers = {
   nowMs: () => realClock.monotonicMs(),
   after: (delayMs, callback) => realClock.setTimer(delayMs, callback),
   random: () => realEntropy.below(2 ** 32) / 2 ** 32,
+}
+
+export function startupFailure(message: string, options?: ErrorOptions): Failure {
+  return new Failure(ExitCode.Error, message, options)
+}
+
+/**
+ * @param defaultHost replaces a missing host
+ * @param problem the prefix of the error message
+ * @throws Failure
+ */
+export function parseHostPort(text: string, defaultHost: string, problem: string): Omit<Address, 'path'> {
+  try {
+    const { scheme, host, port } = parseTcpAddress(text, { ignorePath: true })
+    return { scheme, host: host || defaultHost, port }
+  } catch (cause) {
+    throw startupFailure(`${problem}: want [HOST]:PORT or http://HOST:PORT`, { cause })
+  }
 }

@@ -24,7 +24,7 @@ const helpFlag = { help: bool('show this help', false, 'h') }
 export async function runProxy(name: keyof typeof commands, words: readonly string[]): Promise<number> {
   const command: ProxyCommand = commands[name]
   try {
-    const { values, given, args } = parseFlags(words, { ...command.flags, ...helpFlag })
+    const { values, args } = parseFlags(words, { ...command.flags, ...helpFlag })
     if (args[0] !== 'start' || values['help'] === true) {
       process.stdout.write(
         `${args[0] === 'start' ? command.summary : groupHelp(name, command)}\n\n${usage(name, command)}`,
@@ -35,7 +35,7 @@ export async function runProxy(name: keyof typeof commands, words: readonly stri
     if (stray !== undefined) throw new UsageFailure(1, `unexpected argument ${JSON.stringify(stray)}`)
     const level = values['debug'] === true ? 'debug' : 'info'
     const logger = createLogger({ level, format: 'json', outputs: [], caller: 'tools/proxy-programs/run-proxy.ts' })
-    return await runUntilSignal(() => command.start(values as never, given, logger), logger)
+    return await runUntilSignal(() => command.start(values as never, logger), logger)
   } catch (error) {
     if (!(error instanceof Failure)) throw error
     process.stderr.write(`Error: ${error.message}\n${error instanceof UsageFailure ? usage(name, command) : ''}`)

@@ -9,12 +9,7 @@ import { Code, RequestError } from '../../base/errors.ts'
 import { callError, codeOf } from '../../client/errors.ts'
 import { retryDelayMs } from '../../client/retry.ts'
 import type { Link, Transport } from '../../client/transport.ts'
-import {
-  type LeaseKeepAliveRequest,
-  type LeaseKeepAliveResponse,
-  type LeaseKeepAliveResponseInit,
-  LeaseService,
-} from '../../generated/etcdserverpb/lease.ts'
+import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, type LeaseKeepAliveResponseInit, LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { BidiStream, Handlers } from '../../protocols/api/service.ts'
 import { createForwardingHandlers, type Rewrites, toClientError } from './forward.ts'
 
@@ -25,9 +20,7 @@ export function leaseHandlers(transport: Transport, rewrites: Rewrites): Handler
   const renewals = new KeepAliveProxy(transport)
   return {
     ...createForwardingHandlers(LeaseService, transport, rewrites),
-    leaseKeepAlive(stream) {
-      renewals.serve(stream)
-    },
+    leaseKeepAlive: (stream) => renewals.serve(stream),
   }
 }
 

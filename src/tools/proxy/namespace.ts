@@ -4,16 +4,8 @@
  *
  * Lock and election names are keys, so they are namespaced too. etcd's proxy does not namespace them.
  */
-import { openEnd, prefixEnd } from '../../base/bytes.ts'
-import {
-  type Compare,
-  KvService,
-  type RangeResponse,
-  type RequestOp,
-  type ResponseOp,
-  type TxnRequest,
-  type TxnResponse,
-} from '../../generated/etcdserverpb/kv.ts'
+import { KeyPrefix } from '../../client/key-prefix.ts'
+import { KvService, type RequestOp, type TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { Event, KeyValue } from '../../generated/mvccpb/kv.ts'
 import { ElectionService, type LeaderKey } from '../../generated/v3electionpb/v3election.ts'
@@ -21,31 +13,29 @@ import { LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { explorerRewrites } from './explorer-namespace.ts'
 import { type Rewrites, rewriteEntry } from './forward.ts'
 
-interface Ranged {
+interface Keyed {
   readonly key: string
-  readonly rangeEnd: string
+  readonly rangeEnd?: string
 }
 
 export class Namespace {
   readonly #prefix: string
+  readonly #keys: KeyPrefix
 
   /** @param prefix one character per byte; '' disables the namespace */
   constructor(prefix: string) {
     this.#prefix = prefix
+    this.#keys = KeyPrefix.none.extend(prefix)
   }
 
-  /**
-   * Translates a client's `(key, rangeEnd)` to the cluster's key space. An empty key stays empty, so that the member
-   * rejects it.
-   */
-  prefixRange<R extends Ranged>(range: R): R {
-    if (range.key === '') return range
-    return { ...range, key: this.#prefix + range.key, rangeEnd: this.#end(range.rangeEnd) }
+  /** Adds the prefix to a client's key or range. An empty key stays empty, so that the member rejects it. */
+  prefixRange<R extends Keyed>(range: R): R {
+    return range.key === '' ? range : this.#keys.request(range)
   }
 
   event(event: Event): Event {
     const { kv, prevKv } = event
-    return { ...event, kv: kv && this.#pair(kv), prevKv: prevKv && this.#pair(prevKv) }
+    return { ...event, kv: kv && this.#stripPair(kv), prevKv: prevKv && this.#stripPair(prevKv) }
   }
 
   /** The rewrites for each method. Empty if there is no prefix. */
@@ -56,54 +46,43 @@ export class Namespace {
     const { lock, unlock } = LockService.methods
     const prefixName = <R extends { readonly name: string }>(request: R): R => ({
       ...request,
-      name: this.#key(request.name),
+      name: this.#prefixKey(request.name),
     })
     const prefixLeader = <R extends { readonly leader: LeaderKey | undefined }>(request: R): R => ({
       ...request,
-      leader: request.leader && { ...prefixName(request.leader), key: this.#key(request.leader.key) },
+      leader: request.leader && { ...prefixName(request.leader), key: this.#prefixKey(request.leader.key) },
     })
     const stripKv = <R extends { readonly kv: KeyValue | undefined }>(response: R): R => ({
       ...response,
-      kv: response.kv && this.#pair(response.kv),
+      kv: response.kv && this.#stripPair(response.kv),
     })
-    const stripPrevKv = <R extends { readonly prevKv: KeyValue | undefined }>(response: R): R => ({
-      ...response,
-      prevKv: response.prevKv && this.#pair(response.prevKv),
-    })
+    const keys = this.#keys
+    const request = <R extends Keyed>(message: R): R => this.prefixRange(message)
     return new Map([
-      rewriteEntry(range, {
-        request: (request) => this.prefixRange(request),
-        response: (response) => this.#range(response),
-      }),
+      rewriteEntry(range, { request, response: (response) => keys.rangeResponse(response) }),
       rewriteEntry(rangeStream, {
-        request: (request) => this.prefixRange(request),
-        response: ({ rangeResponse }) => ({ rangeResponse: rangeResponse && this.#range(rangeResponse) }),
+        request,
+        response: ({ rangeResponse }) => ({ rangeResponse: rangeResponse && keys.rangeResponse(rangeResponse) }),
       }),
-      rewriteEntry(put, {
-        request: (request) => ({ ...request, key: request.key === '' ? '' : this.#key(request.key) }),
-        response: stripPrevKv,
-      }),
-      rewriteEntry(deleteRange, {
-        request: (request) => this.prefixRange(request),
-        response: (response) => ({ ...response, prevKvs: this.#pairs(response.prevKvs) }),
-      }),
+      rewriteEntry(put, { request, response: (response) => keys.putResponse(response) }),
+      rewriteEntry(deleteRange, { request, response: (response) => keys.deleteResponse(response) }),
       rewriteEntry(txn, {
-        request: (request) => this.#txn(request),
-        response: (response) => this.#txnResponse(response),
+        request: (request) => this.#prefixTxn(request),
+        response: (response) => keys.txnResponse(response),
       }),
       rewriteEntry(LeaseService.methods.leaseTimeToLive, {
-        response: (response) => ({ ...response, keys: response.keys.map((key) => this.#strip(key)) }),
+        response: (response) => ({ ...response, keys: response.keys.map((key) => this.#stripKey(key)) }),
       }),
       rewriteEntry(lock, {
         request: prefixName,
-        response: (response) => ({ ...response, key: this.#strip(response.key) }),
+        response: (response) => ({ ...response, key: this.#stripKey(response.key) }),
       }),
-      rewriteEntry(unlock, { request: (request) => ({ ...request, key: this.#key(request.key) }) }),
+      rewriteEntry(unlock, { request: (request) => ({ ...request, key: this.#prefixKey(request.key) }) }),
       rewriteEntry(campaign, {
         request: prefixName,
         response: ({ header, leader: leaderKey }) => ({
           header,
-          leader: leaderKey && { ...leaderKey, name: this.#strip(leaderKey.name), key: this.#strip(leaderKey.key) },
+          leader: leaderKey && { ...leaderKey, name: this.#stripKey(leaderKey.name), key: this.#stripKey(leaderKey.key) },
         }),
       }),
       rewriteEntry(proclaim, { request: prefixLeader }),
@@ -114,77 +93,30 @@ export class Namespace {
     ])
   }
 
-  #key(key: string): string {
+  #prefixKey(key: string): string {
     return this.#prefix + key
   }
 
-  #strip(key: string): string {
+  #stripKey(key: string): string {
     return key.slice(this.#prefix.length)
   }
 
-  #end(rangeEnd: string): string {
-    if (rangeEnd === '') return ''
-    return rangeEnd === openEnd ? prefixEnd(this.#prefix) : this.#prefix + rangeEnd
+  #stripPair(pair: KeyValue): KeyValue {
+    return { ...pair, key: this.#stripKey(pair.key) }
   }
 
-  #pair(pair: KeyValue): KeyValue {
-    return { ...pair, key: this.#strip(pair.key) }
-  }
-
-  #pairs(pairs: readonly KeyValue[]): KeyValue[] {
-    return pairs.map((pair) => this.#pair(pair))
-  }
-
-  #range(response: RangeResponse): RangeResponse {
-    return { ...response, kvs: this.#pairs(response.kvs) }
-  }
-
-  #txn({ compare, success, failure }: TxnRequest): TxnRequest {
+  #prefixTxn({ compare, success, failure }: TxnRequest): TxnRequest {
     return {
-      compare: compare.map((condition): Compare => this.prefixRange(condition)),
-      success: success.map((op) => this.#request(op)),
-      failure: failure.map((op) => this.#request(op)),
+      compare: compare.map((condition) => this.prefixRange(condition)),
+      success: success.map((op) => this.#prefixOperation(op)),
+      failure: failure.map((op) => this.#prefixOperation(op)),
     }
   }
 
-  #request({ request }: RequestOp): RequestOp {
-    switch (request?.case) {
-      case 'requestRange':
-        return { request: { case: request.case, value: this.prefixRange(request.value) } }
-      case 'requestPut': {
-        const { key } = request.value
-        return { request: { case: request.case, value: { ...request.value, key: key === '' ? '' : this.#key(key) } } }
-      }
-      case 'requestDeleteRange':
-        return { request: { case: request.case, value: this.prefixRange(request.value) } }
-      case 'requestTxn':
-        return { request: { case: request.case, value: this.#txn(request.value) } }
-      case undefined:
-        return { request }
-    }
-  }
-
-  #txnResponse(response: TxnResponse): TxnResponse {
-    return { ...response, responses: response.responses.map((op) => this.#response(op)) }
-  }
-
-  #response({ response }: ResponseOp): ResponseOp {
-    switch (response?.case) {
-      case 'responseRange':
-        return { response: { case: response.case, value: this.#range(response.value) } }
-      case 'responsePut': {
-        const { prevKv } = response.value
-        const value = { ...response.value, prevKv: prevKv && this.#pair(prevKv) }
-        return { response: { case: response.case, value } }
-      }
-      case 'responseDeleteRange': {
-        const value = { ...response.value, prevKvs: this.#pairs(response.value.prevKvs) }
-        return { response: { case: response.case, value } }
-      }
-      case 'responseTxn':
-        return { response: { case: response.case, value: this.#txnResponse(response.value) } }
-      case undefined:
-        return { response }
-    }
+  #prefixOperation({ request }: RequestOp): RequestOp {
+    if (request === undefined) return { request }
+    if (request.case === 'requestTxn') return { request: { ...request, value: this.#prefixTxn(request.value) } }
+    // The cast is safe because `prefixRange` returns the type of its argument.
+    return { request: { ...request, value: this.prefixRange(request.value) } as typeof request }
   }
 }

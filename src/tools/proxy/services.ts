@@ -1,5 +1,6 @@
 /** The gRPC services that the proxy offers, in the same hostable form as a member's. */
 
+import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import type { Transport } from '../../client/transport.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
@@ -13,14 +14,7 @@ import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { legacyReflectionService, reflectionHandlers } from '../../protocols/api/reflection.ts'
-import {
-  type CallInterceptor,
-  type Handlers,
-  type HostedService,
-  hostService,
-  type Observer,
-  type Timers,
-} from '../../protocols/api/service.ts'
+import { type CallInterceptor, type Handlers, type HostedService, hostService, type Observer, type Timers } from '../../protocols/api/service.ts'
 import { createForwardingHandlers } from './forward.ts'
 import { leaseHandlers } from './keep-alive-proxy.ts'
 import { Namespace } from './namespace.ts'
@@ -57,17 +51,14 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
   const reflection = reflectionHandlers(() =>
     hosted.map(({ name }) => name).filter((name) => !name.includes('.v1alpha.')),
   )
+  const forward = (service: ServiceDefinition): HostedService =>
+    hostService(service, createForwardingHandlers(service, transport, rewrites), interceptor)
   const hosted: readonly HostedService[] = [
     hostService(KvService, options.orderedReads === true ? orderedReads(kv) : kv, interceptor),
     hostService(WatchService, watchHandlers({ transport, ranges, namespace }), interceptor),
     hostService(LeaseService, leaseHandlers(transport, rewrites), interceptor),
     hostService(ClusterService, clusterHandlers(transport, proxies), interceptor),
-    hostService(MaintenanceService, createForwardingHandlers(MaintenanceService, transport, rewrites), interceptor),
-    hostService(AuthService, createForwardingHandlers(AuthService, transport, rewrites), interceptor),
-    hostService(LockService, createForwardingHandlers(LockService, transport, rewrites), interceptor),
-    hostService(ElectionService, createForwardingHandlers(ElectionService, transport, rewrites), interceptor),
-    hostService(ExplorerService, createForwardingHandlers(ExplorerService, transport, rewrites), interceptor),
-    hostService(HealthService, createForwardingHandlers(HealthService, transport, rewrites), interceptor),
+    ...[MaintenanceService, AuthService, LockService, ElectionService, ExplorerService, HealthService].map(forward),
     hostService(ServerReflectionService, reflection, interceptor),
     hostService(legacyReflectionService, reflection, interceptor),
   ]

@@ -131,8 +131,7 @@ export class SharedWatch {
     for (const watcher of this.#watchers) other.add(watcher)
     for (const [requester, notify] of this.#progressRequests) other.queryProgress(requester, notify)
     this.#progressRequests.clear()
-    this.#watchers.clear()
-    this.#end()
+    this.close()
   }
 
   /**
@@ -141,8 +140,7 @@ export class SharedWatch {
    */
   queryProgress(requester: object, notify: (revision: number) => void): void {
     this.#progressRequests.set(requester, notify)
-    this.#watch?.requestProgress()
-    this.#scheduleProgressRetry()
+    this.#requestProgress()
   }
 
   close(): void {
@@ -188,10 +186,7 @@ export class SharedWatch {
 
   #onCreated(revision: number): void {
     this.#live = this.#next > revision
-    if (!this.#live || this.#progressRequests.size > 0) {
-      this.#watch?.requestProgress()
-      this.#scheduleProgressRetry()
-    }
+    if (!this.#live || this.#progressRequests.size > 0) this.#requestProgress()
   }
 
   #onBatch(header: Header, events: readonly Event[]): void {
@@ -218,13 +213,13 @@ export class SharedWatch {
     return converted.map((event) => ({ ...event, encoded: Event.encode(event) }))
   }
 
-  #scheduleProgressRetry(): void {
+  /** Requests a progress notification from the member, and repeats the request until one arrives. */
+  #requestProgress(): void {
+    this.#watch?.requestProgress()
     if (this.#ended) return
     this.#timer ??= this.#ports.timers.after(progressRetryMs, () => {
       this.#timer = undefined
-      if (this.#live && this.#progressRequests.size === 0) return
-      this.#watch?.requestProgress()
-      this.#scheduleProgressRetry()
+      if (!this.#live || this.#progressRequests.size > 0) this.#requestProgress()
     })
   }
 

@@ -11,13 +11,7 @@ import { codeNames, errorTable, RequestError } from '../../../base/errors.ts'
 import { callError, WatchCanceled } from '../../../client/errors.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
-import {
-  FilterType,
-  type WatchCreateRequest,
-  type WatchRequest,
-  type WatchResponseInit,
-  type WatchService,
-} from '../../../generated/etcdserverpb/watch.ts'
+import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponseInit, type WatchService } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
 import type { BidiStream, Handlers } from '../../../protocols/api/service.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
@@ -38,11 +32,7 @@ const noWatchId = -1
 const maxQueuedResponses = 1_000
 
 export function watchHandlers(ports: WatchPorts): Handlers<typeof WatchService> {
-  return {
-    watch(stream) {
-      new WatchCall(ports, stream).start()
-    },
-  }
+  return { watch: (stream) => new WatchCall(ports, stream).start() }
 }
 
 type Stream = BidiStream<WatchRequest, WatchResponseInit>
@@ -242,10 +232,10 @@ class ClientWatcher implements Watcher {
   readonly token: string | undefined
   /** The requested start revision. */
   readonly start: number
+  next: number
   readonly #call: WatchCall
   readonly #progressNotify: boolean
   readonly #excludedTypes: ReadonlySet<number>
-  #next: number
 
   constructor(call: WatchCall, { id, range, next, request, token }: ClientWatcherOptions) {
     this.#call = call
@@ -253,26 +243,22 @@ class ClientWatcher implements Watcher {
     this.range = range
     this.token = token
     this.start = request.startRevision
-    this.#next = next
+    this.next = next
     this.#progressNotify = request.progressNotify
     this.#excludedTypes = new Set(
       request.filters.map((filter) => (filter === FilterType.NOPUT ? EventType.PUT : EventType.DELETE)),
     )
   }
 
-  get next(): number {
-    return this.#next
-  }
-
   onBatch({ header, events, next }: EventBatch): void {
-    const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.#next
+    const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.next
     const wanted = isAll
       ? events
       : events.filter(
-          ({ type = EventType.PUT, kv }) => (kv?.modRevision ?? 0) >= this.#next && !this.#excludedTypes.has(type),
+          ({ type = EventType.PUT, kv }) => (kv?.modRevision ?? 0) >= this.next && !this.#excludedTypes.has(type),
         )
-    const isNew = next > this.#next
-    this.#next = Math.max(this.#next, next)
+    const isNew = next > this.next
+    this.next = Math.max(this.next, next)
     if (wanted.length > 0 || (events.length === 0 && this.#progressNotify && isNew)) {
       this.#call.send({ header, watchId: this.id, events: wanted })
     }

@@ -1,15 +1,6 @@
 /** All upstream watches, indexed by range. Another watcher of an already watched range adds no load on the members. */
 
-import type { Transport } from '../../../client/transport.ts'
-import type { Event } from '../../../generated/mvccpb/kv.ts'
-import type { Timers } from '../../../protocols/api/service.ts'
 import { SharedWatch, type SharedWatchPorts, type WatchedRange, type Watcher } from './shared-watch.ts'
-
-export interface WatchedRangesOptions {
-  readonly transport: Transport
-  readonly timers: Timers
-  readonly toClientEvent: (event: Event) => Event
-}
 
 export class WatchedRanges {
   readonly #ports: SharedWatchPorts
@@ -17,7 +8,7 @@ export class WatchedRanges {
   /** Number of batches that members did not have to send because watchers shared them. */
   batchesShared = 0
 
-  constructor(options: WatchedRangesOptions) {
+  constructor(options: Pick<SharedWatchPorts, 'transport' | 'timers' | 'toClientEvent'>) {
     this.#ports = {
       ...options,
       onMoved: (watch) => this.#tryMerge(watch),
@@ -39,13 +30,9 @@ export class WatchedRanges {
     const name = rangeId(watcher.range)
     const watches = this.#watches.get(name) ?? new Set()
     this.#watches.set(name, watches)
-    for (const watch of watches) {
-      if (watch.canJoin(watcher.next)) {
-        watch.add(watcher)
-        return
-      }
-    }
-    watches.add(new SharedWatch(watcher, this.#ports))
+    const joinable = [...watches].find((watch) => watch.canJoin(watcher.next))
+    if (joinable === undefined) watches.add(new SharedWatch(watcher, this.#ports))
+    else joinable.add(watcher)
   }
 
   remove(watcher: Watcher): void {
