@@ -4,18 +4,19 @@
  * sets.
  */
 import '../platform/process/process-defaults.ts'
-import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { readIfExists } from '../platform/io/text-file.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
 import { createLogger } from '../platform/telemetry/log.ts'
 import { parseControllerArgs } from '../server/config/controller-config.ts'
 
 requireUtf8Arguments([], 2)
+/** Exists only inside a pod. */
 const namespaceFile = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'
 
 const parsed = parseControllerArgs(process.argv.slice(2), {
   env: process.env,
-  podNamespace: readIfExists(namespaceFile),
+  podNamespace: readIfExists(namespaceFile)?.trim() ?? '',
   hostName: hostname(),
   pid: process.pid,
 })
@@ -29,14 +30,4 @@ if ('output' in parsed) {
   process.exitCode = await runController(parsed.config, logger)
   logger.close()
   process.exit()
-}
-
-/** Returns '' if the file does not exist, as is the case outside a pod. */
-function readIfExists(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return ''
-    throw error
-  }
 }

@@ -25,8 +25,7 @@ export function checkArgumentEncoding(
   readRaw: (name: 'cmdline' | 'environ') => Buffer | undefined = readProcSelf,
 ): string | undefined {
   const advice = 'is not UTF-8: the terminal or script probably uses another encoding, such as Latin-1'
-  const at = words.findIndex((word) => word.includes(replacement))
-  if (at >= 0) {
+  if (words.some((word) => word.includes(replacement))) {
     const raw = split(readRaw('cmdline'))?.slice(-words.length)
     const broken = words.findIndex((word, i) => isBroken(word, raw?.[i]))
     if (broken >= 0) return `argument ${broken + 1}, ${JSON.stringify(words[broken])}, ${advice}`
@@ -50,9 +49,8 @@ function isBroken(word: string, raw: Buffer | undefined): boolean {
 
 /** Splits NUL-terminated strings. */
 function split(bytes: Buffer | undefined): Buffer[] | undefined {
-  if (bytes === undefined) return undefined
   return bytes
-    .toString('latin1')
+    ?.toString('latin1')
     .split('\0')
     .slice(0, -1)
     .map((word) => Buffer.from(word, 'latin1'))

@@ -98,7 +98,10 @@ async function releaseKernelLock(kernel: FileLock | FileLocksUnsupported): Promi
 async function acquirePidFile(files: Files, directory: string, processes: Processes): Promise<string> {
   const own = lockName(processes.self)
   const ownPath = join(directory, own)
-  await createPidFile(files, ownPath, new DirectoryLocked(directory, processes.self.pid))
+  const file = await files.open(ownPath, { mode: 'create' }).catch((error: unknown) => {
+    throw errorCode(error) === 'EEXIST' ? new DirectoryLocked(directory, processes.self.pid) : error
+  })
+  await file.close()
   for (const name of await files.list(directory)) {
     const holder = parseLockName(name)
     if (holder === undefined || name === own) continue
@@ -109,15 +112,6 @@ async function acquirePidFile(files: Files, directory: string, processes: Proces
     await removeIfExists(files, join(directory, name))
   }
   return ownPath
-}
-
-async function createPidFile(files: Files, path: string, locked: DirectoryLocked): Promise<void> {
-  try {
-    const file = await files.open(path, { mode: 'create' })
-    await file.close()
-  } catch (error) {
-    throw errorCode(error) === 'EEXIST' ? locked : error
-  }
 }
 
 async function removeIfExists(files: Files, path: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Identifies processes precisely enough to tell whether the one that created a PID file is still running. */
-import fs from 'node:fs'
+import { readIfExists } from './text-file.ts'
 import { errorCode } from './files.ts'
 
 /** PIDs are reused, but the combination of PID, start time and boot ID is unique. */
@@ -42,16 +42,6 @@ function readStat(pid: number): { state: string; startTicks: number } | undefine
 
 function readBoot(): string {
   return readIfExists('/proc/sys/kernel/random/boot_id')?.trim() ?? 'none'
-}
-
-function readIfExists(path: string): string | undefined {
-  try {
-    return fs.readFileSync(path, 'utf8')
-  } catch (error) {
-    // ESRCH means that the process exited between open and read.
-    if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ESRCH') return undefined
-    throw error
-  }
 }
 
 function pidExists(pid: number): boolean {

@@ -3,6 +3,7 @@
  * UTF-16 with a BOM. Other encodings are rejected, because a misread character would silently change a path, name or
  * password.
  */
+import { errorCode } from './files.ts'
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 
@@ -66,4 +67,14 @@ function badLine(bytes: Buffer): number {
     from = end + 1
   }
   return line
+}
+
+export function readIfExists(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    // A file in /proc fails with ESRCH if its process exited between open and read.
+    if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ESRCH') return undefined
+    throw error
+  }
 }

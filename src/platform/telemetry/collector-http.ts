@@ -15,10 +15,8 @@ const maxResponseBytes = 64 * 1024
 
 export function createHttpCollectorClient(options: ReturnType<typeof convertLegacyHttpOptions>): CollectorClient {
   const url = new URL(options.url)
-  const [request, agent] = [
-    url.protocol === 'https:' ? requestHttps : requestHttp,
-    Promise.resolve(options.agentFactory(url.protocol)),
-  ]
+  const request = url.protocol === 'https:' ? requestHttps : requestHttp
+  const agent = Promise.resolve(options.agentFactory(url.protocol))
   const compressed = options.compression === 'gzip'
   return {
     send: async (spans) => {

@@ -44,7 +44,7 @@ export class GrpcMethodCells {
 
   constructor(
     families: GrpcFamilies,
-    handling: Family<Histogram, readonly string[]> | null,
+    handling: Family<Histogram, readonly [string, string, string]> | null,
     method: GrpcMethodName & { readonly eager: boolean },
   ) {
     const labels = [method.type, method.service, method.method] as const

@@ -106,17 +106,8 @@ export class Logger {
     const wallMs = target.wallMs()
     if (level !== 'fatal' && !passesSampling(target, level, msg, wallMs)) return
     const all = this.#fields === undefined ? fields : { ...this.#fields, ...fields }
-    target.sink.write(
-      target.format({
-        level,
-        wallMs,
-        caller: this.#caller,
-        name: this.#name,
-        msg,
-        fields: all,
-        stack: rank[level] >= 3,
-      }),
-    )
+    const stack = rank[level] >= rank.error
+    target.sink.write(target.format({ level, wallMs, caller: this.#caller, name: this.#name, msg, fields: all, stack }))
   }
 }
 

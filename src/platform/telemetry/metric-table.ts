@@ -19,7 +19,7 @@ interface Row<Kind extends 'counter' | 'gauge' | 'histogram', Labels extends rea
 export type MetricRow = Row<'counter' | 'gauge' | 'histogram', readonly string[]>
 export type CounterRow<Labels extends readonly string[]> = Row<'counter', Labels>
 export type GaugeRow<Labels extends readonly string[]> = Row<'gauge', Labels>
-export type HistogramRow<Labels extends readonly string[]> = Row<'histogram', Labels>
+type HistogramRow<Labels extends readonly string[]> = Row<'histogram', Labels>
 
 export function counter(name: string, help: string): CounterRow<readonly []>
 export function counter<const L extends readonly string[]>(name: string, help: string, labels: L): CounterRow<L>

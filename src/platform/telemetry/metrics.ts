@@ -58,60 +58,48 @@ export interface MetricsOptions {
   readonly process?: boolean
 }
 
-/**
- * Creates metrics for a program that has its own table. Returns the cells to update and a function that renders them.
- */
+/** Creates metrics for a program that has its own table. Returns the cells and a function that renders them. */
 export function createMetricSet<const T extends Readonly<Record<string, MetricRow>>>(
   table: T,
 ): { readonly cells: CellsOf<T>; readonly render: () => Promise<string> } {
   const registry = new prom.Registry()
+  const cells = registerTable(registry, table)
+  registerProcessMetrics(registry)
+  return { cells, render: () => registry.metrics() }
+}
+
+function registerTable<T extends Readonly<Record<string, MetricRow>>>(registry: prom.Registry, table: T): CellsOf<T> {
   const cells = Object.entries(table).map(([name, row]) => {
     const exported = new ExportedMetric(row)
+    // The registry's types require one of its own classes, but it only uses the metric's name and get().
     registry.registerMetric(exported as unknown as prom.Metric)
     return [name, exported.cell] as const
   })
-  registerProcessMetrics(registry)
   // Object.fromEntries loses the per-name types. The cast is safe because the cells come from the same table.
-  return { cells: Object.fromEntries(cells) as unknown as CellsOf<T>, render: () => registry.metrics() }
+  return Object.fromEntries(cells) as unknown as CellsOf<T>
 }
 
 export function createMetrics(options: MetricsOptions = {}): Metrics {
   const registry = new prom.Registry()
-  const exports = new Map<string, ExportedMetric>()
-  const cellOf = (name: string, row: MetricRow): AnyCell => {
-    const exported = new ExportedMetric(row)
-    exports.set(name, exported)
-    // The registry's types require one of its own classes, but it only uses the metric's name and get().
-    registry.registerMetric(exported as unknown as prom.Metric)
-    return exported.cell
-  }
-
-  const cells: Record<string, AnyCell> = {}
-  for (const [name, row] of Object.entries(metricTable)) cells[name] = cellOf(name, row)
-  const handling = options.extensive === true ? (cellOf('grpcHandling', extensiveTable.grpcHandling) as Handling) : null
+  const cells = registerTable(registry, metricTable)
+  const handling = options.extensive === true ? registerTable(registry, extensiveTable).grpcHandling : null
   if (options.process !== false) registerProcessMetrics(registry)
-
-  // Object.entries loses the per-name types. The cast is safe because the cells come from the same table.
-  const typed = cells as unknown as Cells
-  typed.serverGoVersion.with(`node ${process.version}`).value = 1
-  typed.compactRevision.value = -1
+  cells.serverGoVersion.with(`node ${process.version}`).value = 1
+  cells.compactRevision.value = -1
 
   const control: MetricsControl = {
     connect: (readers) => {
       for (const [name, read] of Object.entries(readers)) {
-        const exported = exports.get(name)
-        assert(exported !== undefined, 'a connected metric is defined in the table', name)
+        const exported = registry.getSingleMetric(metricTable[name as ScalarName]?.name)
+        assert(exported instanceof ExportedMetric, 'a connected metric is defined in the table', name)
         exported.read = read
       }
     },
-    grpcMethod: (method) => new GrpcMethodCells(typed, handling, method),
+    grpcMethod: (method) => new GrpcMethodCells(cells, handling, method),
     render: (format) => (format === 'openMetrics' ? renderOpenMetrics(registry) : registry.metrics()),
   }
-  return { ...typed, ...control }
+  return { ...cells, ...control }
 }
-
-type Handling = Family<Histogram, readonly string[]>
-type AnyCell = Counter | Gauge | Histogram | Family<Counter | Gauge | Histogram>
 
 interface Sample {
   readonly metricName: string
@@ -126,7 +114,7 @@ class ExportedMetric {
   readonly name: string
   readonly help: string
   readonly type: MetricRow['kind']
-  readonly cell: AnyCell
+  readonly cell: Counter | Gauge | Histogram | Family<Counter | Gauge | Histogram>
   /** Set by `connect`. Supplies the value in place of the cell. */
   read: (() => number) | undefined
   /**

@@ -5,13 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client'
 
-interface ProcessRow {
-  readonly name: string
-  readonly help: string
-  readonly read: () => number
-}
-
-const rows: readonly ProcessRow[] = [
+const rows = [
   {
     name: 'process_virtual_memory_max_bytes',
     help: 'Maximum virtual memory of the process, in bytes; -1 if unlimited.',

@@ -100,14 +100,14 @@ export class SpanDelivery {
         return
       }
       error = result.error
+      if (result.kind === 'permanent') return this.#listener.lost(error)
       const nowMs = performance.now()
       // Add jitter so that members do not retry in lockstep.
       const delayMs = backOffMs(retries, this.#limits.initialBackoffMs, this.#limits.maxBackoffMs, Math.random())
-      const waitMs = Math.max(result.kind === 'retryable' ? (result.waitMs ?? 0) : 0, delayMs)
-      if (result.kind === 'retryable' && result.waitMs)
-        this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + result.waitMs)
+      const waitMs = Math.max(result.waitMs ?? 0, delayMs)
+      if (result.waitMs) this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + result.waitMs)
       const isLast = this.#closing.signal.aborted || nowMs + waitMs - sinceMs > this.#limits.maxAgeMs
-      if (result.kind === 'permanent' || isLast) return this.#listener.lost(error)
+      if (isLast) return this.#listener.lost(error)
       this.#listener.delayed(error)
       await this.#pause(waitMs)
     }

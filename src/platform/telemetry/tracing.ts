@@ -7,6 +7,7 @@
  * A span is encoded when it ends (`otlp.ts`) and sent by `span-delivery.ts`. The exporter is loaded only by
  * `startTracing`.
  */
+import { realClock, sleep } from '../io/clock.ts'
 import { randomFillSync } from 'node:crypto'
 import type { Logger, LogLineFields } from './log.ts'
 import { type EndedSpan, SpanBuffer, type SpanEvent } from './otlp.ts'
@@ -135,12 +136,9 @@ class SpanBatcher {
   /** Resolves when all spans are sent or dropped, or after a short timeout if the collector does not respond. */
   async close(): Promise<void> {
     this.#send()
-    let timer: NodeJS.Timeout | undefined
-    const timeout = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, closeMs)
-    })
-    await Promise.race([this.#delivery.close(), timeout])
-    clearTimeout(timer)
+    const closed = new AbortController()
+    await Promise.race([this.#delivery.close(), sleep(realClock, closeMs, closed.signal)])
+    closed.abort()
   }
 
   #send(): void {
