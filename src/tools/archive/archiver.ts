@@ -4,13 +4,14 @@
  * It resumes the newest generation if that is possible, and otherwise saves a base. Failures of the cluster and of the
  * store are retried without limit once the first requests have succeeded.
  */
+import { type StoredSegment, ArchiveInUse, ChainWriter, storeSegment } from './chain-writer.ts'
+import { Scope } from '../../client/background.ts'
 import { backOffMs } from '../../base/back-off.ts'
 import type { Client } from '../../client/index.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { saveBase } from './base.ts'
-import { ArchiveInUse, ChainWriter, storeSegment } from './chain-writer.ts'
 import { Follower, HistoryBroken } from './follower.ts'
 import { applyRetention, type Retention } from './retention.ts'
 import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'
@@ -130,7 +131,7 @@ export class Archiver {
     return this.#open({ header, digest }, header)
   }
 
-  #open(last: { readonly header: SegmentHeader; readonly digest: string }, first: SegmentHeader): OpenGeneration {
+  #open(last: StoredSegment, first: SegmentHeader): OpenGeneration {
     this.#writer = new ChainWriter(this.#options.archive, last)
     return { writer: this.#writer, baseTimeMs: first.timeMs }
   }
@@ -140,10 +141,7 @@ export class Archiver {
     const { client, logger, signal } = this.#options
     const { writer } = generation
     const follower = new Follower(client, writer.position, writer)
-    const stop = new AbortController()
-    const abort = (): void => stop.abort()
-    signal.addEventListener('abort', abort)
-    if (signal.aborted) abort()
+    const stop = new Scope(signal)
     const tasks = [
       this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
       this.#storeSegments(writer, stop.signal),
@@ -157,8 +155,7 @@ export class Archiver {
       logger.warn('the archive has a gap; saving a new base', { reason: error.message })
       return undefined
     } finally {
-      abort()
-      signal.removeEventListener('abort', abort)
+      stop.abort()
       await Promise.allSettled(tasks)
     }
   }

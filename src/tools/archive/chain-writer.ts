@@ -5,17 +5,10 @@
  * archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the archiver
  * stops receiving changes.
  */
+import { type Segment, type ArchiveRecord, compressRecords, encodeRecord, encodeSegment, type Position, type SegmentHeader } from './segment.ts'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
 import type { ChangeSink } from './follower.ts'
-import {
-  type ArchiveRecord,
-  compressRecords,
-  encodeRecord,
-  encodeSegment,
-  type Position,
-  type SegmentHeader,
-} from './segment.ts'
 
 /** Another archiver has taken over the archive. */
 export class ArchiveInUse extends Error {
@@ -31,6 +24,8 @@ const segmentBytes = 8 << 20
 const queueBytesMax = 48 << 20
 const pollMs = 20
 
+export type StoredSegment = Pick<Segment, 'header' | 'digest'>
+
 interface QueuedSegment {
   readonly position: Position
   readonly sealed: boolean
@@ -42,13 +37,13 @@ interface QueuedSegment {
 export class ChainWriter implements ChangeSink {
   readonly #archive: Archive
   /** The last segment in the store. */
-  #stored: { readonly header: SegmentHeader; readonly digest: string }
+  #stored: StoredSegment
   #position: Position
   #records: Buffer[] = []
   #recordBytes = 0
   readonly #queue: QueuedSegment[] = []
 
-  constructor(archive: Archive, last: { readonly header: SegmentHeader; readonly digest: string }) {
+  constructor(archive: Archive, last: StoredSegment) {
     this.#archive = archive
     this.#stored = { header: last.header, digest: last.digest }
     this.#position = last.header
@@ -119,14 +114,8 @@ export class ChainWriter implements ChangeSink {
 }
 
 /** Copies only the fields of `Position`, because the argument may be a whole segment header. */
-function pickPosition({
-  clusterId,
-  revision,
-  lastRowDigest,
-  compactRevision,
-  authVersion,
-  timeMs,
-}: Position): Position {
+function pickPosition(position: Position): Position {
+  const { clusterId, revision, lastRowDigest, compactRevision, authVersion, timeMs } = position
   return { clusterId, revision, lastRowDigest, compactRevision, authVersion, timeMs }
 }
 

@@ -2,7 +2,7 @@
 
 /** Quotes a string like Go's `%q`, escaping invalid UTF-8 and non-printing characters. */
 export function quote(text: string | Uint8Array): string {
-  const bytes = typeof text === 'string' ? Buffer.from(text) : Buffer.from(text)
+  const bytes = Buffer.from(text)
   let quoted = ''
   for (let at = 0; at < bytes.length; ) {
     const length = runeLength(bytes, at)

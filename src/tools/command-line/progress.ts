@@ -87,13 +87,8 @@ class ProgressLine implements Progress {
 }
 
 /** Formats the progress line after `ms` milliseconds. */
-export function progressText({
-  label,
-  unit = 'bytes',
-  total,
-  count,
-  ms,
-}: ProgressOptions & { readonly count: number; readonly ms: number }): string {
+export function progressText(state: ProgressOptions & { readonly count: number; readonly ms: number }): string {
+  const { label, unit = 'bytes', total, count, ms } = state
   const seconds = Math.floor(ms / 1000)
   if (unit === 'seconds' && total === undefined) return `${label}  ${timeText(seconds)}`
   const amount = (value: number) =>
