@@ -1,6 +1,7 @@
 /** Identifies processes precisely enough to tell whether the one that created a PID file is still running. */
-import { readIfExists } from './text-file.ts'
+
 import { errorCode } from './files.ts'
+import { readIfExists } from './text-file.ts'
 
 /** PIDs are reused, but the combination of PID, start time and boot ID is unique. */
 export interface ProcessIdentity {

@@ -3,9 +3,10 @@
  * UTF-16 with a BOM. Other encodings are rejected, because a misread character would silently change a path, name or
  * password.
  */
-import { errorCode } from './files.ts'
+
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
+import { errorCode } from './files.ts'
 
 /** @throws Error naming the encoding or the first line that is not UTF-8 */
 export function readText(path: string): string {

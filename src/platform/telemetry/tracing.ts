@@ -7,8 +7,9 @@
  * A span is encoded when it ends (`otlp.ts`) and sent by `span-delivery.ts`. The exporter is loaded only by
  * `startTracing`.
  */
-import { realClock, sleep } from '../io/clock.ts'
+
 import { randomFillSync } from 'node:crypto'
+import { realClock, sleep } from '../io/clock.ts'
 import type { Logger, LogLineFields } from './log.ts'
 import { type EndedSpan, SpanBuffer, type SpanEvent } from './otlp.ts'
 import { type DeliveryListener, SpanDelivery } from './span-delivery.ts'

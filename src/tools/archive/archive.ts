@@ -18,7 +18,14 @@ import { fileURLToPath } from 'node:url'
 import { errorMessage } from '../../base/error-message.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { isS3, type LocalCopy, localCopy, openSnapshotStore, type SnapshotStore, type StoreFlags } from '../backup/snapshot-store.ts'
+import {
+  isS3,
+  type LocalCopy,
+  localCopy,
+  openSnapshotStore,
+  type SnapshotStore,
+  type StoreFlags,
+} from '../backup/snapshot-store.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { decodeSegment, type Segment } from './segment.ts'
 

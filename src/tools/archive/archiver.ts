@@ -4,14 +4,15 @@
  * It resumes the newest generation if that is possible, and otherwise saves a base. Failures of the cluster and of the
  * store are retried without limit once the first requests have succeeded.
  */
-import { type StoredSegment, ArchiveInUse, ChainWriter, storeSegment } from './chain-writer.ts'
-import { Scope } from '../../client/background.ts'
+
 import { backOffMs } from '../../base/back-off.ts'
+import { Scope } from '../../client/background.ts'
 import type { Client } from '../../client/index.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { saveBase } from './base.ts'
+import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
 import { Follower, HistoryBroken } from './follower.ts'
 import { applyRetention, type Retention } from './retention.ts'
 import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'

@@ -5,10 +5,19 @@
  * archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the archiver
  * stops receiving changes.
  */
-import { type Segment, type ArchiveRecord, compressRecords, encodeRecord, encodeSegment, type Position, type SegmentHeader } from './segment.ts'
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
 import type { ChangeSink } from './follower.ts'
+import {
+  type ArchiveRecord,
+  compressRecords,
+  encodeRecord,
+  encodeSegment,
+  type Position,
+  type Segment,
+  type SegmentHeader,
+} from './segment.ts'
 
 /** Another archiver has taken over the archive. */
 export class ArchiveInUse extends Error {

@@ -1,6 +1,7 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
-import { hashSnapshot } from '../backup/snapshot-store.ts'
+
 import { digestBytes } from '../../client/snapshot.ts'
+import { hashSnapshot } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged, type Generation, parseFileName, segmentName } from './archive.ts'
 import { type Extent, readChain, withLastRestorablePoint } from './chain.ts'

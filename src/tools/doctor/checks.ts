@@ -3,14 +3,14 @@
  * guide where it gives any.
  */
 
-import type { Member } from '../../generated/etcdserverpb/cluster.ts'
-import { clusterFinding, type Finding, type Severity } from './finding.ts'
 import { errorTable } from '../../base/errors.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
+import { clusterFinding, type Finding, type Severity } from './finding.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
 
@@ -73,8 +73,13 @@ function memberQuorum(members: readonly MemberView[]): Finding {
   const needed = majoritySize(voters.length)
   const responding = `${reachable} of ${voters.length} voting members respond`
   if (reachable < needed) {
-    return clusterFinding(check, 'critical', `${responding}, ${needed} are needed: writes are unavailable`, 'start the members that are down, or repair the network to them; if they are permanently lost, restore a ' +
-        'snapshot, or start one survivor with --force-new-cluster')
+    return clusterFinding(
+      check,
+      'critical',
+      `${responding}, ${needed} are needed: writes are unavailable`,
+      'start the members that are down, or repair the network to them; if they are permanently lost, restore a ' +
+        'snapshot, or start one survivor with --force-new-cluster',
+    )
   }
   if (reachable === needed && voters.length > 1) {
     const advice = 'restart or replace the unreachable members before doing anything else'
@@ -231,16 +236,11 @@ function lag({ view: { members } }: Evidence): readonly Finding[] {
 function replica({ replica: { status, trouble } = {} }: Evidence): readonly Finding[] {
   const check = 'replica'
   if (status === undefined) {
-    return trouble === undefined
-      ? []
-      : [clusterFinding(check, 'note', `cannot read the replica status: ${trouble}`)]
+    return trouble === undefined ? [] : [clusterFinding(check, 'note', `cannot read the replica status: ${trouble}`)]
   }
   if (trouble === undefined) return assessReplica(status)
   const finding = `cannot compare hashes with the remote cluster: ${trouble}`
-  return [
-    ...assessReplica(status),
-    clusterFinding(check, 'warning', finding, 'run keelsonctl replica status --verify'),
-  ]
+  return [...assessReplica(status), clusterFinding(check, 'warning', finding, 'run keelsonctl replica status --verify')]
 }
 
 function quota({ view: { members } }: Evidence): readonly Finding[] {
@@ -254,9 +254,7 @@ function quota({ view: { members } }: Evidence): readonly Finding[] {
     const finding = `uses ${formatByteSize(status.dbSizeInUse)} of its quota of ${formatByteSize(status.dbSizeQuota)}`
     const advice =
       'compact more often (--auto-compaction-retention), delete unused keys, or raise --quota-backend-bytes'
-    return [
-      memberFinding(check, share >= 0.95 ? 'critical' : 'warning', member, finding, advice),
-    ]
+    return [memberFinding(check, share >= 0.95 ? 'critical' : 'warning', member, finding, advice)]
   })
   if (full.length > 0 || shares.length === 0) return full
   const most = Math.max(...shares.map(({ share }) => share))
@@ -274,9 +272,7 @@ function memory({ view: { members } }: Evidence): readonly Finding[] {
     const finding = `uses ${percent} % of its memory budget; at 100 % it raises NOSPACE`
     const advice =
       'compact more often (--auto-compaction-retention), delete unused keys, or give the members more memory'
-    return [
-      memberFinding(check, percent >= 95 ? 'critical' : 'warning', member, finding, advice),
-    ]
+    return [memberFinding(check, percent >= 95 ? 'critical' : 'warning', member, finding, advice)]
   })
   if (high.length > 0 || usages.length === 0) return high
   const highest = Math.max(...usages.map(({ percent }) => percent))
@@ -338,7 +334,15 @@ function diskLatency(members: readonly MemberView[]): readonly Finding[] {
     return [{ member: view.member, ms: seconds * 1000, syncs, isNew: (hoursUp(view) ?? 1) < 1 }]
   })
   const withoutMetrics = members.filter(({ status, metrics }) => status !== undefined && metrics === undefined)
-  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) => (memberFinding(check, 'note', member, `has no metrics page at ${endpoint}: disk latency and other metrics cannot be checked`, 'use an endpoint that also serves HTTP (see the server flag --listen-client-http-urls)')))
+  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) =>
+    memberFinding(
+      check,
+      'note',
+      member,
+      `has no metrics page at ${endpoint}: disk latency and other metrics cannot be checked`,
+      'use an endpoint that also serves HTTP (see the server flag --listen-client-http-urls)',
+    ),
+  )
   const slow = times.flatMap(({ member, ms, syncs, isNew }): Finding[] => {
     if (ms <= fsyncWarnMs) return []
     const common = { check, member: getMemberDisplayName(member) }
@@ -371,9 +375,7 @@ function versions({ view: { members } }: Evidence): readonly Finding[] {
     const advice = 'finish the upgrade: the cluster uses only the features of its oldest member'
     return [clusterFinding(check, 'warning', finding, advice), ...downgrading]
   }
-  return found.length === 0
-    ? downgrading
-    : [clusterFinding(check, 'ok', `all members run ${found[0]}`), ...downgrading]
+  return found.length === 0 ? downgrading : [clusterFinding(check, 'ok', `all members run ${found[0]}`), ...downgrading]
 }
 
 /**
@@ -398,9 +400,7 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
     const off = Math.abs(ms - median)
     if (off < clockWarnMs) return []
     const finding = `its clock is ${(off / 1000).toFixed(0)} s ${ms > median ? 'ahead' : 'behind'}, compared with the others`
-    return [
-      memberFinding(check, off >= clockCriticalMs ? 'critical' : 'warning', member, finding, advice),
-    ]
+    return [memberFinding(check, off >= clockCriticalMs ? 'critical' : 'warning', member, finding, advice)]
   })
   if (skewed.length > 0) return skewed
   if (Math.abs(median) >= clockWarnMs) {
@@ -425,9 +425,7 @@ function certificates({ certificates: presented, nowMs }: Evidence): readonly Fi
   })
   if (findings.length > 0 || presented.length === 0) return findings
   const soonest = Math.min(...presented.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
-  return [
-    clusterFinding(check, 'ok', `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days`),
-  ]
+  return [clusterFinding(check, 'ok', `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days`)]
 }
 
 function files({ view: { members } }: Evidence): readonly Finding[] {
@@ -483,7 +481,7 @@ function fastPath({ view }: Evidence): readonly Finding[] {
   if (withoutFastPath.length > 0) {
     const finding = 'runs without --enable-fast-path, unlike other members: all writes take the classic path'
     const advice = 'set the flag on all members or on none'
-    return withoutFastPath.map(({ member }) => (memberFinding(check, 'warning', member, finding, advice)))
+    return withoutFastPath.map(({ member }) => memberFinding(check, 'warning', member, finding, advice))
   }
   const leaderFastPath = reachable.find(({ member }) => member.id === findReportedLeader(view))?.status?.fastPath
   if (leaderFastPath === undefined) return []

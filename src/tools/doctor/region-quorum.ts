@@ -1,9 +1,9 @@
 /** A multi-region cluster has a quorum if a majority of its voting regions each have a majority of their own voters. */
 
-import { clusterFinding, type Finding } from './finding.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import type { MemberView } from './cluster-view.ts'
+import { clusterFinding, type Finding } from './finding.ts'
 
 export function votingRegions(regions: readonly Region[]): readonly Region[] {
   return regions.filter(({ role }) => role !== 'learner')

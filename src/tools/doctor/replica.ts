@@ -1,7 +1,14 @@
 /** Assesses a replica's status. `doctor`, the console and `keelsonctl replica status` all report these findings. */
-import { clusterFinding, type Finding, type Severity } from './finding.ts'
-import { countLostRevisions, getLag, getRemoteRole, isRemoteReachable, isWaitingForTarget } from '../../base/replica-status.ts'
+
+import {
+  countLostRevisions,
+  getLag,
+  getRemoteRole,
+  isRemoteReachable,
+  isWaitingForTarget,
+} from '../../base/replica-status.ts'
 import { ReplicaPhase, type ReplicaStatus, type SourceClients } from '../../generated/keelson/replica.ts'
+import { clusterFinding, type Finding, type Severity } from './finding.ts'
 
 /** Promotion and demotion need a lag under a second, but a busy cluster exceeds that briefly. */
 const lagWarningMs = 5_000

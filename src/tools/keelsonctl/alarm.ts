@@ -1,12 +1,13 @@
 /** The `alarm` commands. */
-import { type Group, command } from './shared/command.ts'
+
 import type { AlarmMember, Alarms } from '../../client/index.ts'
 import { AlarmResponse, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
+import { badArguments } from '../command-line/failure.ts'
+import { command, type Group } from './shared/command.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
 import type { Report } from './shared/session.ts'
-import { badArguments } from '../command-line/failure.ts'
 
 const disarm = command({
   name: 'disarm',

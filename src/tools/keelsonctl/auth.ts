@@ -1,10 +1,11 @@
 /** The `auth` commands: enable or disable authentication and show its status. */
-import { callAndPrint, messageReport } from './shared/message-report.ts'
+
 import { type Client, RequestError } from '../../client/index.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { omitZeroValues } from './shared/json.ts'
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 
 const { methods } = AuthService
 

@@ -1,10 +1,20 @@
 /** `check datascale`: measures a member's memory usage for a given amount of data. */
-import type { Client } from '../../client/index.ts'
+
 import { defined } from '../../base/assert.ts'
+import type { Client } from '../../client/index.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { MetricsText } from '../doctor/metrics-text.ts'
-import { checkFlags, compactAndReport, defragmentAndReport, deleteWritten, type Load, openClients, parseLoad, requireEmptyPrefix } from './shared/check.ts'
+import {
+  checkFlags,
+  compactAndReport,
+  defragmentAndReport,
+  deleteWritten,
+  type Load,
+  openClients,
+  parseLoad,
+  requireEmptyPrefix,
+} from './shared/check.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
@@ -54,12 +64,7 @@ export const checkDatascale = command({
   },
 })
 
-async function writePairs(
-  clients: readonly Client[],
-  prefix: string,
-  count: number,
-  signal: AbortSignal,
-) {
+async function writePairs(clients: readonly Client[], prefix: string, count: number, signal: AbortSignal) {
   using progress = showProgress({ label: 'writing', unit: 'keys', total: count })
   const half = pairBytes / 2
   return runPuts({ clients, prefix, keyBytes: half, valueBytes: half, count, signal, onPut: () => progress.add(1) })

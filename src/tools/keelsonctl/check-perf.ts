@@ -3,7 +3,16 @@
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { duration } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
-import { checkFlags, compactAndReport, defragmentAndReport, deleteWritten, type Load, openClients, parseLoad, requireEmptyPrefix } from './shared/check.ts'
+import {
+  checkFlags,
+  compactAndReport,
+  defragmentAndReport,
+  deleteWritten,
+  type Load,
+  openClients,
+  parseLoad,
+  requireEmptyPrefix,
+} from './shared/check.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { type LoadResult, runPuts } from './shared/put-load.ts'

@@ -1,10 +1,10 @@
 /** `compaction`: discards the history below a revision. */
 
-import { singleArgument } from './shared/arguments.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { parseInt64 } from '../command-line/go-text.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 
 export const compaction = command({

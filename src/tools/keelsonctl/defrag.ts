@@ -1,4 +1,3 @@
-import { formatElapsed, clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { setTimeout as pause } from 'node:timers/promises'
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
@@ -8,6 +7,7 @@ import { showProgress } from '../command-line/progress.ts'
 import { nextStep } from './defrag/rolling.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
+import { clusterFlag, formatElapsed, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
 
@@ -54,7 +54,9 @@ async function defragment(session: Session, client: Client, endpoint: string): P
     return true
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    session.printStderr(`Failed to defragment etcd member[${endpoint}]. took ${formatElapsed(start)}. (${error.message})`)
+    session.printStderr(
+      `Failed to defragment etcd member[${endpoint}]. took ${formatElapsed(start)}. (${error.message})`,
+    )
     return false
   }
 }

@@ -1,9 +1,9 @@
 /** `elect`: campaigns in an election, or observes its leader. */
 
-import { whenAborted } from '../../platform/io/clock.ts'
 import type { Leader } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
+import { whenAborted } from '../../platform/io/clock.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'

@@ -1,8 +1,8 @@
-import { formatElapsed, clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { type Client, RequestError } from '../../client/index.ts'
 import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { command } from './shared/command.ts'
+import { clusterFlag, formatElapsed, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { field } from './shared/fields.ts'
 
 interface Health {

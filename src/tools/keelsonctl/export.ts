@@ -1,11 +1,12 @@
 /** `export`: writes keys and values in the console's file format. */
-import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
+
 import { bytesKey, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
 import { collectPages } from '../key-files/batches.ts'
 import type { Pair } from '../key-files/key-files.ts'
+import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { parseKeyArgument } from './shared/explorer.ts'
 import type { Session } from './shared/session.ts'

@@ -1,7 +1,8 @@
 /** The commands that describe `keelsonctl` itself: `help`, `options` and `version`. */
+
+import { keelsonVersion, serverVersion } from '../../server/config/version.ts'
 import { command } from './shared/command.ts'
 import { formatHelp, optionsHelp } from './shared/program.ts'
-import { keelsonVersion, serverVersion } from '../../server/config/version.ts'
 
 export const help = command({
   name: 'help',

@@ -1,7 +1,8 @@
 /** `history`: lists the revisions of one key. */
-import { singleArgument, checkFlagRange } from './shared/arguments.ts'
+
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
 import { integer } from '../command-line/flags.ts'
+import { checkFlagRange, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'

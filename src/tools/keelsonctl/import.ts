@@ -1,5 +1,5 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
-import { singleArgument, parseFlagChoice } from './shared/arguments.ts'
+
 import { readFile } from 'node:fs/promises'
 import { keyBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -8,6 +8,7 @@ import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { splitIntoBatches } from '../key-files/batches.ts'
 import type { Pair, ReadOptions } from '../key-files/key-files.ts'
+import { parseFlagChoice, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, changesJson, formatChanges, parseKeyArgument } from './shared/explorer.ts'
 import type { Report, Session } from './shared/session.ts'

@@ -1,16 +1,24 @@
 /** The `lease` commands. */
-import { singleArgument, parseArgument } from './shared/arguments.ts'
-import { parseLeaseId, formatLeaseId, parseInt64, quote } from '../command-line/go-text.ts'
-import { type Group, command } from './shared/command.ts'
-import { LeaseGrantResponse, LeaseService, LeaseKeepAliveResponse, LeaseLeasesResponse, LeaseRevokeResponse, LeaseTimeToLiveResponse } from '../../generated/etcdserverpb/lease.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import { field, headerFields, leaseField } from './shared/fields.ts'
-import { inlineHeaderJson, headerJson } from './shared/messages.ts'
-import { type Renewal, RequestError } from '../../client/index.ts'
-import { bool } from '../command-line/flags.ts'
-import type { Report, OutputChunk } from './shared/session.ts'
-import { omitZeroValues } from './shared/json.ts'
+
 import { keyBytes } from '../../base/bytes.ts'
+import { type Renewal, RequestError } from '../../client/index.ts'
+import {
+  LeaseGrantResponse,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseRevokeResponse,
+  LeaseService,
+  LeaseTimeToLiveResponse,
+} from '../../generated/etcdserverpb/lease.ts'
+import { ExitCode, Failure } from '../command-line/failure.ts'
+import { bool } from '../command-line/flags.ts'
+import { formatLeaseId, parseInt64, parseLeaseId, quote } from '../command-line/go-text.ts'
+import { parseArgument, singleArgument } from './shared/arguments.ts'
+import { command, type Group } from './shared/command.ts'
+import { field, headerFields, leaseField } from './shared/fields.ts'
+import { omitZeroValues } from './shared/json.ts'
+import { headerJson, inlineHeaderJson } from './shared/messages.ts'
+import type { OutputChunk, Report } from './shared/session.ts'
 
 const { methods } = LeaseService
 
@@ -23,10 +31,9 @@ const grant = command({
     const given = singleArgument(args, 'lease grant command needs TTL argument')
     const client = await session.client()
     const request = { ttl: Number(parseArgument(given, parseInt64, (reason) => `bad TTL (${reason})`)) }
-    const response = await client.call(methods.leaseGrant, request)
-      .catch((cause: Error) => {
-        throw new Failure(ExitCode.Error, `failed to grant lease (${cause.message})`, { cause })
-      })
+    const response = await client.call(methods.leaseGrant, request).catch((cause: Error) => {
+      throw new Failure(ExitCode.Error, `failed to grant lease (${cause.message})`, { cause })
+    })
     const { header, id, ttl, error } = response
     await session.print({
       simple: () => [`lease ${formatLeaseId(id)} granted with TTL(${ttl}s)\n`],
@@ -89,11 +96,9 @@ const revoke = command({
     session.rejectFormats('table')
     const given = singleArgument(args, 'lease revoke command needs 1 argument')
     const id = readLeaseId(given)
-    const response = await (await session.client())
-      .call(methods.leaseRevoke, { id })
-      .catch((cause: Error) => {
-        throw new Failure(ExitCode.Error, `failed to revoke lease (${cause.message})`, { cause })
-      })
+    const response = await (await session.client()).call(methods.leaseRevoke, { id }).catch((cause: Error) => {
+      throw new Failure(ExitCode.Error, `failed to revoke lease (${cause.message})`, { cause })
+    })
     await session.print({
       simple: () => [`lease ${formatLeaseId(id)} revoked\n`],
       json: () => omitZeroValues({ header: headerJson(response.header) }),
@@ -112,9 +117,7 @@ const timeToLive = command({
     session.rejectFormats('table')
     const given = singleArgument(args, 'lease timetolive command needs lease ID as argument')
     const request = { id: readLeaseId(given), keys: flags.keys }
-    const response = await (await session.client())
-      .call(methods.leaseTimeToLive, request)
-      .catch(failAsBadConnection)
+    const response = await (await session.client()).call(methods.leaseTimeToLive, request).catch(failAsBadConnection)
     const { header, id, ttl, grantedTtl } = response
     const keys = response.keys.map(keyBytes)
     await session.print({

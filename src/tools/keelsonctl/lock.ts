@@ -1,8 +1,9 @@
 /** `lock`: holds a named lock until interrupted, or while a program runs. */
-import { whenAborted } from '../../platform/io/clock.ts'
+
 import type { Session as LeaseSession, Lock } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
+import { whenAborted } from '../../platform/io/clock.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { startProgram } from './shared/child.ts'

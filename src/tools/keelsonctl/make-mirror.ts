@@ -1,9 +1,10 @@
 /** `make-mirror`: continuously replicates one cluster's keys to another. */
-import { singleArgument } from './shared/arguments.ts'
+
 import { Client, mirror } from '../../client/index.ts'
 import { badArguments, Failure } from '../command-line/failure.ts'
 import { bool, type FlagValues, integer, text } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { readTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
@@ -46,7 +47,12 @@ Keys that exist only in the destination are kept. Leases and revision numbers ar
   },
 })
 
-async function mirrorUntilInterrupted(session: Session, flags: MirrorFlags, target: Client, destination: string): Promise<void> {
+async function mirrorUntilInterrupted(
+  session: Session,
+  flags: MirrorFlags,
+  target: Client,
+  destination: string,
+): Promise<void> {
   const { prefix } = flags
   const destinationPrefix = flags['no-dest-prefix'] ? '' : flags['dest-prefix'] || prefix
   let total = 0

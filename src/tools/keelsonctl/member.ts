@@ -1,19 +1,28 @@
 /** The `member` commands. */
-import { singleArgument, parseArgument } from './shared/arguments.ts'
-import type { Session } from './shared/session.ts'
-import { headerJson } from './shared/messages.ts'
-import { type Json, omitZeroValues } from './shared/json.ts'
-import { parseMemberId, escapeForTerminal } from '../command-line/go-text.ts'
-import { ExitCode, Failure, badArguments } from '../command-line/failure.ts'
-import { parseUrl } from '../../server/config/urls.ts'
-import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
-import { errorMessage } from '../../base/error-message.ts'
-import { getFlags, isSerializable } from './get.ts'
-import { type Group, command } from './shared/command.ts'
-import { ClusterService, MemberAddResponse, type Member, MemberListResponse, MemberPromoteResponse, MemberRemoveResponse, MemberUpdateResponse } from '../../generated/etcdserverpb/cluster.ts'
-import { bool, text } from '../command-line/flags.ts'
+
 import { hexId } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import {
+  ClusterService,
+  type Member,
+  MemberAddResponse,
+  MemberListResponse,
+  MemberPromoteResponse,
+  MemberRemoveResponse,
+  MemberUpdateResponse,
+} from '../../generated/etcdserverpb/cluster.ts'
+import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
+import { parseUrl } from '../../server/config/urls.ts'
+import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
+import { bool, text } from '../command-line/flags.ts'
+import { escapeForTerminal, parseMemberId } from '../command-line/go-text.ts'
+import { getFlags, isSerializable } from './get.ts'
+import { parseArgument, singleArgument } from './shared/arguments.ts'
+import { command, type Group } from './shared/command.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
+import { type Json, omitZeroValues } from './shared/json.ts'
+import { headerJson } from './shared/messages.ts'
+import type { Session } from './shared/session.ts'
 
 const { methods } = ClusterService
 

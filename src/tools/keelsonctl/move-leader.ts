@@ -1,8 +1,8 @@
-import { singleArgument, parseArgument } from './shared/arguments.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { parseMemberId } from '../command-line/go-text.ts'
+import { parseArgument, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 
 export const moveLeader = command({

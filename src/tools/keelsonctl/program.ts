@@ -1,14 +1,11 @@
 /** All `keelsonctl` commands, in the order shown by help. */
 
-import { archiveRun } from './archive/run.ts'
-import { archiveRevert } from './archive/revert.ts'
-import { archiveRestore } from './archive/restore.ts'
-import { archiveList, archiveVerify } from './archive/inspect.ts'
-import { archiveDiff } from './archive/diff.ts'
-import { options, version, help } from './help.ts'
-import { member } from './member.ts'
-import { lease } from './lease.ts'
 import { alarm } from './alarm.ts'
+import { archiveDiff } from './archive/diff.ts'
+import { archiveList, archiveVerify } from './archive/inspect.ts'
+import { archiveRestore } from './archive/restore.ts'
+import { archiveRevert } from './archive/revert.ts'
+import { archiveRun } from './archive/run.ts'
 import { auth } from './auth.ts'
 import { checkDatascale } from './check-datascale.ts'
 import { checkPerf } from './check-perf.ts'
@@ -24,11 +21,14 @@ import { endpointHealth } from './endpoint-health.ts'
 import { endpointStatus } from './endpoint-status.ts'
 import { exportKeys } from './export.ts'
 import { get } from './get.ts'
+import { help, options, version } from './help.ts'
 import { history } from './history.ts'
 import { importKeys } from './import.ts'
 import { k8sStatus } from './k8s-status.ts'
+import { lease } from './lease.ts'
 import { lock } from './lock.ts'
 import { makeMirror } from './make-mirror.ts'
+import { member } from './member.ts'
 import { moveLeader } from './move-leader.ts'
 import { put } from './put.ts'
 import { regionCommands } from './region.ts'
@@ -53,21 +53,7 @@ export const program: Program = {
   sections: [
     {
       title: 'Key-value commands',
-      entries: [
-        compaction,
-        del,
-        exportKeys,
-        get,
-        history,
-        importKeys,
-        lease,
-        put,
-        revert,
-        search,
-        txn,
-        watch,
-        weigh,
-      ],
+      entries: [compaction, del, exportKeys, get, history, importKeys, lease, put, revert, search, txn, watch, weigh],
     },
     {
       title: 'Cluster maintenance commands',

@@ -6,8 +6,8 @@ import { type Region, type RegionsResponse, RegionsService } from '../../generat
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { text } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
-import { command } from './shared/command.ts'
 import { readPeerUrl } from './member.ts'
+import { command } from './shared/command.ts'
 import { getRegionLag, getRegionLeaderName, memberName } from './shared/regions.ts'
 import type { Session } from './shared/session.ts'
 

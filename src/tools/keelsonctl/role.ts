@@ -1,6 +1,5 @@
 /** The `role` commands. Each makes a single RPC. */
-import { singleArgument } from './shared/arguments.ts'
-import { callAndPrint, messageReport } from './shared/message-report.ts'
+
 import { keyBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { permissionTypes } from '../../client/auth.ts'
 import { wireRange } from '../../client/keys.ts'
@@ -10,9 +9,11 @@ import { badArguments } from '../command-line/failure.ts'
 import { bool } from '../command-line/flags.ts'
 import { quote } from '../command-line/go-text.ts'
 import { parseRangeFlags } from './get.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 import type { OutputChunk } from './shared/session.ts'
 
 const { methods } = AuthService
@@ -115,7 +116,12 @@ const revokePermission = command({
     const range = wireRange(key, parseRangeFlags(flags, rangeEnd))
     const end = range.rangeEnd === openEnd ? '<open ended>' : `${keyBytes(range.rangeEnd)})`
     const what = range.rangeEnd === '' ? `key ${key}` : `range [${key}, ${end}`
-    await callAndPrint(session, methods.roleRevokePermission, { role, ...range }, `Permission of ${what} is revoked from role ${role}`)
+    await callAndPrint(
+      session,
+      methods.roleRevokePermission,
+      { role, ...range },
+      `Permission of ${what} is revoked from role ${role}`,
+    )
   },
 })
 

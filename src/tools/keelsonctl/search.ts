@@ -1,9 +1,10 @@
 /** `search`: searches keys and values for text on the server. */
-import { singleArgument, checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
+
 import { keyBytes } from '../../base/bytes.ts'
 import { ExplorerService, type SearchMatch, SearchTarget } from '../../generated/keelson/explorer.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
+import { checkFlagRange, parseFlagChoice, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument, rethrowExplorerError } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'

@@ -1,7 +1,7 @@
-import { singleArgument } from './shared/arguments.ts'
 import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { withSnapshotFile } from './shared/snapshot-file.ts'
 

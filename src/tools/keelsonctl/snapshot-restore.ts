@@ -1,4 +1,3 @@
-import { singleArgument } from './shared/arguments.ts'
 import { hexId } from '../../base/bytes.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -9,6 +8,7 @@ import { type LocalCopy, localCopy, storeFlags, storeHelp } from '../backup/snap
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, type FlagSpec, integer, text } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 
 const defaultName = 'default'

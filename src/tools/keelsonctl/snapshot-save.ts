@@ -1,10 +1,18 @@
-import { singleArgument } from './shared/arguments.ts'
-import { hashSnapshot, isS3, openSnapshotStore, type SnapshotStore, snapshotFileChunks, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import type { Snapshot } from '../../client/index.ts'
 import { digestBytes } from '../../client/snapshot.ts'
+import {
+  hashSnapshot,
+  isS3,
+  openSnapshotStore,
+  type SnapshotStore,
+  snapshotFileChunks,
+  storeFlags,
+  storeHelp,
+} from '../backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 

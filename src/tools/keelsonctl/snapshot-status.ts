@@ -1,6 +1,6 @@
-import { singleArgument } from './shared/arguments.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { field } from './shared/fields.ts'
 import type { Report } from './shared/session.ts'

@@ -1,4 +1,4 @@
-import { whenAborted, realClock, sleep } from '../../platform/io/clock.ts'
+import { realClock, sleep, whenAborted } from '../../platform/io/clock.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, duration } from '../command-line/flags.ts'
 import type { ClusterView } from '../doctor/cluster-view.ts'

@@ -1,11 +1,12 @@
 /** The `user` commands. */
-import { singleArgument } from './shared/arguments.ts'
-import { callAndPrint, messageReport } from './shared/message-report.ts'
+
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { formatPermissions } from './role.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
+import { callAndPrint, messageReport } from './shared/message-report.ts'
 import type { Session } from './shared/session.ts'
 
 const { methods } = AuthService

@@ -1,10 +1,11 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
-import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
+
 import { keyBytes } from '../../base/bytes.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { duration, integer, text } from '../command-line/flags.ts'
+import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import type { Json } from './shared/json.ts'

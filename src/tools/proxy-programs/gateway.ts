@@ -1,16 +1,16 @@
 /** `keelson gateway start`: a TCP proxy in front of the members, for clients that know only one address. */
 
-import type { Logger } from '../../platform/telemetry/log.ts'
-import { parseHostPort, startupFailure, proxyCommand, timers } from './proxy-command.ts'
 import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { everyInterface, formatHostPort, isWildcardHost, thisMachine } from '../../base/address.ts'
 import { normalizePem } from '../../base/pem.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
 import { duration, text } from '../command-line/flags.ts'
 import type { Target } from '../proxy/gateway/targets.ts'
 import { TcpGateway } from '../proxy/gateway/tcp-gateway.ts'
 import { type MemberFlags, memberFlags, membersFromDns } from './members.ts'
+import { parseHostPort, proxyCommand, startupFailure, timers } from './proxy-command.ts'
 
 export const gateway = proxyCommand({
   summary: 'start the gateway',
@@ -35,11 +35,7 @@ export const gateway = proxyCommand({
   },
 })
 
-async function resolveTargets(
-  flags: MemberFlags,
-  ca: Buffer | undefined,
-  logger: Logger,
-): Promise<readonly Target[]> {
+async function resolveTargets(flags: MemberFlags, ca: Buffer | undefined, logger: Logger): Promise<readonly Target[]> {
   const discovered = await membersFromDns(flags, ca, logger)
   if (discovered !== undefined) return discovered
   if (flags.endpoints.length === 0) throw startupFailure('no endpoints found')

@@ -1,10 +1,10 @@
 /** The etcd-compatible flags of `keelson grpc-proxy start`, and their validation. */
 
-import { startupFailure } from './proxy-command.ts'
 import { ConfigError } from '../../server/config/config-error.ts'
 import { type SharedTlsSettings, tlsLimits } from '../../server/config/tls.ts'
 import { bool, duration, type FlagValues, integer, list, text } from '../command-line/flags.ts'
 import { memberFlags } from './members.ts'
+import { startupFailure } from './proxy-command.ts'
 
 const isFile = { isFile: true } as const
 const int32Max = 2 ** 31 - 1

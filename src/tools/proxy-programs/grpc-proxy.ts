@@ -1,6 +1,5 @@
 /** `keelson grpc-proxy start`: serves the etcd API to clients and forwards their requests to a cluster. */
 
-import { parseHostPort, startupFailure, proxyCommand, timers } from './proxy-command.ts'
 import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -26,6 +25,7 @@ import { ProxyRegistry } from '../proxy/registry.ts'
 import { createProxyServices } from '../proxy/services.ts'
 import { checkFlags, type GrpcProxyFlags, grpcProxyFlags } from './grpc-proxy-flags.ts'
 import { membersFromDns } from './members.ts'
+import { parseHostPort, proxyCommand, startupFailure, timers } from './proxy-command.ts'
 import { createProxyMetrics } from './proxy-metrics.ts'
 
 /** How long shutdown waits for calls in flight. */

@@ -9,7 +9,12 @@ import { Code, RequestError } from '../../base/errors.ts'
 import { callError, codeOf } from '../../client/errors.ts'
 import { retryDelayMs } from '../../client/retry.ts'
 import type { Link, Transport } from '../../client/transport.ts'
-import { type LeaseKeepAliveRequest, type LeaseKeepAliveResponse, type LeaseKeepAliveResponseInit, LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import {
+  type LeaseKeepAliveRequest,
+  type LeaseKeepAliveResponse,
+  type LeaseKeepAliveResponseInit,
+  LeaseService,
+} from '../../generated/etcdserverpb/lease.ts'
 import type { BidiStream, Handlers } from '../../protocols/api/service.ts'
 import { createForwardingHandlers, type Rewrites, toClientError } from './forward.ts'
 

@@ -82,7 +82,11 @@ export class Namespace {
         request: prefixName,
         response: ({ header, leader: leaderKey }) => ({
           header,
-          leader: leaderKey && { ...leaderKey, name: this.#stripKey(leaderKey.name), key: this.#stripKey(leaderKey.key) },
+          leader: leaderKey && {
+            ...leaderKey,
+            name: this.#stripKey(leaderKey.name),
+            key: this.#stripKey(leaderKey.key),
+          },
         }),
       }),
       rewriteEntry(proclaim, { request: prefixLeader }),

@@ -1,5 +1,5 @@
-import { whenAborted, realClock, sleep } from '../../platform/io/clock.ts'
 import type { Client } from '../../client/client.ts'
+import { realClock, sleep, whenAborted } from '../../platform/io/clock.ts'
 import type { Log } from '../../protocols/api/service.ts'
 
 export interface ProxyRegistryOptions {

@@ -1,6 +1,5 @@
 /** The gRPC services that the proxy offers, in the same hostable form as a member's. */
 
-import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import type { Transport } from '../../client/transport.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
@@ -11,10 +10,18 @@ import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../../generated/grpc/reflection/v1/reflection.ts'
 import { ExplorerService } from '../../generated/keelson/explorer.ts'
+import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { legacyReflectionService, reflectionHandlers } from '../../protocols/api/reflection.ts'
-import { type CallInterceptor, type Handlers, type HostedService, hostService, type Observer, type Timers } from '../../protocols/api/service.ts'
+import {
+  type CallInterceptor,
+  type Handlers,
+  type HostedService,
+  hostService,
+  type Observer,
+  type Timers,
+} from '../../protocols/api/service.ts'
 import { createForwardingHandlers } from './forward.ts'
 import { leaseHandlers } from './keep-alive-proxy.ts'
 import { Namespace } from './namespace.ts'

@@ -1,11 +1,12 @@
 /** Flags and arguments that the `archive` commands share. */
-import { parseArgument } from '../shared/arguments.ts'
+
 import { parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
 import type { Point, Replay } from '../../archive/replay.ts'
 import type { StoreFlags } from '../../backup/snapshot-store.ts'
 import { badArguments, Failure } from '../../command-line/failure.ts'
 import { integer, text } from '../../command-line/flags.ts'
+import { parseArgument } from '../shared/arguments.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
 

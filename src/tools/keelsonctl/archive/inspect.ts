@@ -1,10 +1,10 @@
 /** `archive list` and `archive verify`. */
 
-import { singleArgument } from '../shared/arguments.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Extent } from '../../archive/chain.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
+import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
 import { writeColumns } from '../shared/table.ts'

@@ -6,7 +6,17 @@ import { readFileSync } from 'node:fs'
 import { normalizePem, type PemKind, pemProblem } from '../../../base/pem.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
-import { bool, duration, type FlagSpecs, type FlagValues, integer, list, type ParsedFlags, parseValue, text } from '../../command-line/flags.ts'
+import {
+  bool,
+  duration,
+  type FlagSpecs,
+  type FlagValues,
+  integer,
+  list,
+  type ParsedFlags,
+  parseValue,
+  text,
+} from '../../command-line/flags.ts'
 
 export const globalFlags = {
   endpoints: {

@@ -1,6 +1,12 @@
 /** Output formats for KV responses, standalone and inside a transaction. */
 import { keyBytes } from '../../../base/bytes.ts'
-import { DeleteRangeResponse, PutResponse, RangeResponse, type ResponseOp, TxnResponse } from '../../../generated/etcdserverpb/kv.ts'
+import {
+  DeleteRangeResponse,
+  PutResponse,
+  RangeResponse,
+  type ResponseOp,
+  TxnResponse,
+} from '../../../generated/etcdserverpb/kv.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { escapedHex } from '../../command-line/go-text.ts'
 import { field, headerFields, kvFields } from './fields.ts'

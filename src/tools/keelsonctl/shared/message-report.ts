@@ -1,10 +1,11 @@
 /** A report that prints a sentence in the simple format, and the response message in other formats. */
-import type { Session, OutputChunk, Report } from './session.ts'
-import type { RequestInitOf, MethodDefinition, ResponseOf } from '../../../generated/runtime/service.ts'
+
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { headerFields } from './fields.ts'
 import { type Json, omitZeroValues } from './json.ts'
 import { headerJson } from './messages.ts'
+import type { OutputChunk, Report, Session } from './session.ts'
 
 type ResponseWithHeader<M extends MethodDefinition> = ResponseOf<M> & { readonly header: ResponseHeader | undefined }
 

@@ -1,11 +1,12 @@
 /** A command's context: the client, the output format and the standard streams. */
-import type { CallOptions } from '../../../client/transport.ts'
-import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
+
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Client, type ClientOptions } from '../../../client/index.ts'
+import type { CallOptions } from '../../../client/transport.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { textLines } from '../../../platform/io/text-file.ts'
 import { discoverEndpoints } from '../../command-line/discovery.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
@@ -47,11 +48,7 @@ export class Session implements AsyncDisposable {
   readonly #promptedPasswords = new Map<string, string>()
   #secrets: AsyncIterator<string> | undefined
 
-  constructor(
-    globals: GlobalValues,
-    environment: NodeJS.ProcessEnv,
-    streams: Streams,
-  ) {
+  constructor(globals: GlobalValues, environment: NodeJS.ProcessEnv, streams: Streams) {
     const format = formats.find((name) => name === globals['write-out'])
     if (format === undefined) throw new Failure(ExitCode.BadFeature, 'unsupported output format')
     this.globals = globals
@@ -91,7 +88,11 @@ export class Session implements AsyncDisposable {
   }
 
   /** Sends one request with the shared client. */
-  async call<M extends MethodDefinition>(method: M, request: RequestInitOf<M>, options?: CallOptions): Promise<ResponseOf<M>> {
+  async call<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    options?: CallOptions,
+  ): Promise<ResponseOf<M>> {
     return (await this.client()).call(method, request, options)
   }
 

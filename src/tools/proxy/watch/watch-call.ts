@@ -11,7 +11,13 @@ import { codeNames, errorTable, RequestError } from '../../../base/errors.ts'
 import { callError, WatchCanceled } from '../../../client/errors.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
-import { FilterType, type WatchCreateRequest, type WatchRequest, type WatchResponseInit, type WatchService } from '../../../generated/etcdserverpb/watch.ts'
+import {
+  FilterType,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponseInit,
+  type WatchService,
+} from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
 import type { BidiStream, Handlers } from '../../../protocols/api/service.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
