@@ -124,10 +124,7 @@ export class PasswordThreads implements Passwords {
 
   #enqueue(job: PasswordJob, wanted: () => boolean): Promise<string | boolean> {
     return new Promise((resolve, reject) => {
-      if (this.#waiting.length >= this.#options.waitingMax) {
-        reject(new RequestError('TooManyRequests'))
-        return
-      }
+      if (this.#waiting.length >= this.#options.waitingMax) throw new RequestError('TooManyRequests')
       this.#waiting.push({ job, wanted, resolve, reject })
       this.#dispatch()
     })

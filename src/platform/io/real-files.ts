@@ -29,9 +29,7 @@ export const realFiles: Files = {
 
   readFile: (path) => promisify(fs.readFile)(path),
 
-  async list(directory) {
-    return (await promisify(fs.readdir)(directory)).sort()
-  },
+  list: async (directory) => (await promisify(fs.readdir)(directory)).sort(),
 
   async stat(path): Promise<FileStat | undefined> {
     try {

@@ -20,16 +20,14 @@ Metrics that etcd also has use the same names, labels and buckets. A metric with
 
 /** The Markdown source of the page. */
 export function metricsPage(): string {
-  const own = (row: MetricRow): boolean => row.name.startsWith('keelson_')
+  const isOwn = (row: MetricRow): boolean => row.name.startsWith('keelson_')
+  const isShared = (row: MetricRow): boolean => !isOwn(row)
   const rows: MetricRow[] = Object.values(metricTable)
   return [
     intro,
-    table(
-      'Metrics shared with etcd',
-      rows.filter((row) => !own(row)),
-    ),
+    table('Metrics shared with etcd', rows.filter(isShared)),
     table('With `--metrics=extensive`', Object.values(extensiveTable)),
-    table('Keelson metrics', rows.filter(own)),
+    table('Keelson metrics', rows.filter(isOwn)),
     table('Controller metrics', Object.values(controllerTable)),
     table('Archiver metrics', Object.values(archiveTable)),
   ].join('\n')

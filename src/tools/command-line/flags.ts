@@ -135,17 +135,20 @@ export function parseValue(spec: FlagSpec<unknown>, shown: string, value: string
   }
 }
 
+/** `inline` is the value given within the same argument, and `shown` is the flag's name in error messages. */
+type FlagUse = { name: string; inline: string | undefined; shown: string }
+
 /** Returns the flags in one argument: a single flag, or several short booleans (`-ih`). */
 function splitFlagArgument(
   word: string,
   specs: FlagSpecs,
-): { name: string; inline: string | undefined; shown: string }[] {
+): FlagUse[] {
   if (word.startsWith('--')) {
     const equals = word.indexOf('=')
     const name = resolveAlias(equals < 0 ? word.slice(2) : word.slice(2, equals), specs)
     return [{ name, inline: equals < 0 ? undefined : word.slice(equals + 1), shown: withShort(name, specs) }]
   }
-  const names: { name: string; inline: string | undefined; shown: string }[] = []
+  const names: FlagUse[] = []
   for (let at = 1; at < word.length; at++) {
     const letter = word[at] ?? ''
     const found = Object.entries(specs).find(([, { short }]) => short === letter)

@@ -1,6 +1,5 @@
 /** `elect`: campaigns in an election, or observes its leader. */
 
-import type { Leader } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { whenAborted } from '../../platform/io/clock.ts'
@@ -37,8 +36,8 @@ interrupted. With -l, prints the current leader and every change of leader.`,
 async function observe(session: Session, name: string): Promise<void> {
   using interrupt = new Interrupt()
   const election = (await session.client()).election(name)
-  for await (const leader of election.observe({ signal: interrupt.signal })) {
-    await session.print(rangeReport(toRangeResponse(leader), { hex: session.globals.hex }))
+  for await (const { header, kv } of election.observe({ signal: interrupt.signal })) {
+    await session.print(rangeReport({ header, kvs: [wireKv(kv)], more: false, count: 0 }, session.globals))
   }
 }
 
@@ -51,8 +50,4 @@ async function campaign(session: Session, name: string, proposal: string): Promi
   await session.print(rangeReport(response, { hex: session.globals.hex }))
   await Promise.race([whenAborted(interrupt.signal), whenAborted(owner.lost)])
   if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'elect: session expired', { cause: owner.lost.reason })
-}
-
-function toRangeResponse({ header, kv }: Leader) {
-  return { header, kvs: [wireKv(kv)], more: false, count: 0 }
 }

@@ -54,11 +54,8 @@ In a multi-region cluster, all formats add the region, its speaker (the region l
     for (const endpoint of await resolveTargetEndpoints(session, flags.cluster)) {
       try {
         const status = await client.maintenance.status({ endpoint })
-        found.push({
-          endpoint,
-          status,
-          region: await fetchRegionSummary(client, endpoint, status.header?.memberId ?? 0n),
-        })
+        const region = await fetchRegionSummary(client, endpoint, status.header?.memberId ?? 0n)
+        found.push({ endpoint, status, region })
       } catch (error) {
         if (!(error instanceof Error)) throw error
         failed = true
@@ -138,10 +135,7 @@ function statusJson({ endpoint, status, region }: EndpointStatus): Json {
     isLearner: status.isLearner,
     storageVersion: status.storageVersion,
     dbSizeQuota: status.dbSizeQuota,
-    downgradeInfo:
-      downgradeInfo === undefined
-        ? undefined
-        : omitZeroValues({ enabled: downgradeInfo.enabled, targetVersion: downgradeInfo.targetVersion }),
+    downgradeInfo:downgradeInfo && omitZeroValues({ enabled: downgradeInfo.enabled, targetVersion: downgradeInfo.targetVersion }),
     fastPath: fastPath && { open: fastPath.open, reason: fastPath.reason },
   })
   return { Endpoint: endpoint, Status: fields, ...(region && { Region: { ...region } }) }

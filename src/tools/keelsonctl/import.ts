@@ -47,15 +47,13 @@ file is validated before anything is written. Existing keys are overwritten and 
     const previews: EditResponse[] = []
     for (const edit of edits) previews.push(await callExplorer(session, ExplorerService.methods.preview, { edit }))
     for (const [i, edit] of flags['dry-run'] ? [] : edits.entries()) {
-      await callExplorer(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' }).catch(
-        (error: unknown) => {
-          if (i > 0)
-            session.printStderr(
-              `${i} of ${edits.length} transactions were applied. Import the file again to apply the rest.`,
-            )
-          throw error
-        },
-      )
+      try {
+        await callExplorer(session, ExplorerService.methods.apply, { edit, digest: previews[i]?.digest ?? '' })
+      } catch (error) {
+        const advice = 'Import the file again to apply the rest.'
+        if (i > 0) session.printStderr(`${i} of ${edits.length} transactions were applied. ${advice}`)
+        throw error
+      }
     }
     await session.print(importReport(session, previews, flags['dry-run']))
   },

@@ -43,14 +43,14 @@ export async function readPut(
   readValue: (() => Promise<Buffer>) | undefined,
 ) {
   const [key, value] = args
-  if (key === undefined) throw badArguments('put command needs 1 argument and input from stdin or 2 arguments')
+  const needsStdin = value === undefined && !flags['ignore-value']
+  if (key === undefined || (needsStdin && readValue === undefined)) {
+    throw badArguments('put command needs 1 argument and input from stdin or 2 arguments')
+  }
   if (flags['ignore-value'] && value !== undefined) {
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set")
   }
-  if (value === undefined && !flags['ignore-value'] && readValue === undefined) {
-    throw badArguments('put command needs 1 argument and input from stdin or 2 arguments')
-  }
-  const bytes = value ?? (flags['ignore-value'] ? '' : await readValue?.())
+  const bytes = needsStdin ? await readValue?.() : value
   return putRequest(key, bytes ?? '', {
     leaseId: parseArgument(flags.lease, parseLeaseId, (reason) => `bad lease ID (${reason}), expecting ID in Hex`),
     prevKv: flags['prev-kv'],

@@ -1,3 +1,4 @@
+import { RequestError } from '../../base/errors.ts'
 import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
@@ -18,7 +19,6 @@ ${storeHelp}`,
   async run({ session, args, flags }) {
     session.rejectFormats('fields', 'protobuf')
     const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')
-    const { RequestError } = await import('../../base/errors.ts')
     const { hashStoredRows } = await import('../../state/mvcc/hash-kv.ts')
     const { hash, hashRevision, compactRevision } = await withSnapshotFile(path, flags, session, async (file) => {
       await file.verify()

@@ -88,7 +88,6 @@ async function printFrames(
   }
 }
 
-/** Unknown values are omitted. */
 function frameJson({ members, ...frame }: Frame) {
   return { ...frame, members: members.map((member) => ({ ...member })) }
 }

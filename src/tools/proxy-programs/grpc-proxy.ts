@@ -38,11 +38,8 @@ export const grpcProxy = proxyCommand({
   async start(flags, logger) {
     const limits = checkFlags(flags)
     const listenAddress = flags['listen-addr']
-    const { scheme, ...listen } = parseHostPort(
-      listenAddress,
-      everyInterface,
-      `invalid listen-addr ${JSON.stringify(listenAddress)}`,
-    )
+    const problem = `invalid listen-addr ${JSON.stringify(listenAddress)}`
+    const { scheme, ...listen } = parseHostPort(listenAddress, everyInterface, problem)
     const tls = await portTls(flags, limits, listen.host, logger)
     if (scheme === 'https' && tls === undefined)
       throw startupFailure(`${listenAddress} needs --cert-file and --key-file`)

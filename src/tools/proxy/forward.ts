@@ -4,13 +4,7 @@ import { Code, RequestError } from '../../base/errors.ts'
 import { callError, RpcError } from '../../client/errors.ts'
 import type { CallOptions, Transport } from '../../client/transport.ts'
 import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../../generated/runtime/service.ts'
-import {
-  type CallContext,
-  failure,
-  type Handlers,
-  type ResponseStream,
-  type UnaryCall,
-} from '../../protocols/api/service.ts'
+import { type CallContext, failure, type Handlers, type ResponseStream, type UnaryCall } from '../../protocols/api/service.ts'
 
 /** Transforms the requests and responses of one method. */
 export interface Rewrite {
@@ -47,19 +41,13 @@ export function createForwardingHandlers<S extends ServiceDefinition>(
     const rewriteResponse = (message: unknown): unknown =>
       response === undefined ? message : response(message as never)
     if (method.requestStream) return [key, rejectClientStream] as const
-    if (method.responseStream) {
-      return [
-        key,
-        (message: unknown, stream: ResponseStream<unknown>) =>
-          // `forwardStream` handles its own errors.
-          void forwardStream(transport, method, rewriteRequest(message), rewriteResponse, stream),
-      ] as const
-    }
-    return [
-      key,
-      (message: unknown, call: UnaryCall<unknown>) =>
-        void forwardCall(transport, method, rewriteRequest(message), rewriteResponse, call), // handles its own errors
-    ] as const
+    // `forwardStream` and `forwardCall` handle their own errors.
+    const handler = method.responseStream
+      ? (message: unknown, stream: ResponseStream<unknown>) =>
+          void forwardStream(transport, method, rewriteRequest(message), rewriteResponse, stream)
+      : (message: unknown, call: UnaryCall<unknown>) =>
+          void forwardCall(transport, method, rewriteRequest(message), rewriteResponse, call)
+    return [key, handler] as const
   })
   // The cast is safe because the handlers were built from this service definition.
   return Object.fromEntries(handlers) as unknown as Handlers<S>

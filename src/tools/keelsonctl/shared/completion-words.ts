@@ -1,6 +1,6 @@
 /** Describes the commands for shell completion: what may follow at each position of a command line. */
 
-import type { FlagSpecs } from '../../command-line/flags.ts'
+import { bool, type FlagSpecs } from '../../command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { globalFlags } from './global-flags.ts'
 import type { Program } from './program.ts'
@@ -32,19 +32,10 @@ export interface CompletionWords {
   readonly globals: readonly FlagWord[]
 }
 
-const helpWord: FlagWord = {
-  name: 'help',
-  short: 'h',
-  help: 'show help',
-  takesValue: false,
-  choices: [],
-  isFile: false,
-}
-
 export function collectCompletionWords(program: Program): CompletionWords {
   const entries = program.sections.flatMap((section) => section.entries)
   const paths = [groupWords('', entries), ...entries.flatMap((entry) => entryWords(entry))]
-  return { paths, globals: [...flagWords(globalFlags), helpWord] }
+  return { paths, globals: flagWords({ ...globalFlags, help: bool('show help', false, 'h') }) }
 }
 
 function entryWords(entry: Command | Group): PathCompletions[] {

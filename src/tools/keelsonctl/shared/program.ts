@@ -3,14 +3,7 @@ import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
 import { suggestName } from '../../../server/config/nearest.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
-import {
-  bool,
-  describeFlags,
-  type FlagSpecs,
-  parseFlags,
-  resolveAlias,
-  UsageFailure,
-} from '../../command-line/flags.ts'
+import { bool, describeFlags, type FlagSpecs, parseFlags, resolveAlias, UsageFailure } from '../../command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { checkTlsFlags, type GlobalValues, globalFlags, withEnvironment } from './global-flags.ts'
 import { Session, type Streams } from './session.ts'
@@ -62,14 +55,8 @@ export async function runProgram(
     debug = globals.debug
     checkTlsFlags(globals, parsed.given)
     await using session = new Session(globals, environment, streams)
-    await found.run({
-      program,
-      session,
-      flags: parsed.values as never,
-      args: parsed.args,
-      dashAt: parsed.dashAt,
-      given: parsed.given,
-    })
+    const { values, args, dashAt, given } = parsed
+    await found.run({ program, session, flags: values as never, args, dashAt, given })
     return 0
   } catch (error) {
     return reportFailure(program, found, error, { debug, stderr: streams.stderr })

@@ -56,12 +56,6 @@ export function editReport(
     : `${written} changed, ${rest}; now at revision ${header?.revision}`
   return {
     simple: () => [formatChanges(session, changes), `${summary}\n`],
-    json: () => ({
-      header: headerJson(header),
-      dry_run: dryRun,
-      changes: changesJson(changes),
-      unchanged,
-      digest,
-    }),
+    json: () => ({ header: headerJson(header), dry_run: dryRun, changes: changesJson(changes), unchanged, digest }),
   }
 }
