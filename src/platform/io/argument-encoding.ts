@@ -26,29 +26,29 @@ export function checkArgumentEncoding(
 ): string | undefined {
   const advice = 'is not UTF-8: the terminal or script probably uses another encoding, such as Latin-1'
   if (words.some((word) => word.includes(replacement))) {
-    const raw = split(readRaw('cmdline'))?.slice(-words.length)
-    const broken = words.findIndex((word, i) => isBroken(word, raw?.[i]))
+    const raw = splitAtNul(readRaw('cmdline'))?.slice(-words.length)
+    const broken = words.findIndex((word, i) => isMisdecoded(word, raw?.[i]))
     if (broken >= 0) return `argument ${broken + 1}, ${JSON.stringify(words[broken])}, ${advice}`
   }
   const suspects = Object.keys(environment).filter(
     (name) => environment[name]?.includes(replacement) && prefixes.some((prefix) => name.startsWith(prefix)),
   )
   if (suspects.length === 0) return undefined
-  const raw = split(readRaw('environ'))
+  const raw = splitAtNul(readRaw('environ'))
   const broken = suspects.find((name) => {
     const row = raw?.find((bytes) => bytes.subarray(0, name.length + 1).equals(Buffer.from(`${name}=`)))
-    return isBroken(replacement, row)
+    return isMisdecoded(replacement, row)
   })
   return broken === undefined ? undefined : `the value of ${broken} ${advice}`
 }
 
 /** U+FFFD may be intentional. Without the raw bytes, assume that it is a decoding error, which is far more common. */
-function isBroken(word: string, raw: Buffer | undefined): boolean {
+function isMisdecoded(word: string, raw: Buffer | undefined): boolean {
   return raw === undefined ? word.includes(replacement) : !isUtf8(raw)
 }
 
 /** Splits NUL-terminated strings. */
-function split(bytes: Buffer | undefined): Buffer[] | undefined {
+function splitAtNul(bytes: Buffer | undefined): Buffer[] | undefined {
   return bytes
     ?.toString('latin1')
     .split('\0')

@@ -16,15 +16,15 @@ export interface Passwords {
   /** The number of jobs waiting for a thread. */
   readonly waiting: number
   /**
-   * Returns a salted hash. `wanted` is called when the job is dequeued; if it returns false, the job is canceled.
+   * Returns a salted hash. `isWanted` is called when the job is dequeued; if it returns false, the job is canceled.
    * @throws RequestError `PasswordTooLong`, or `TooManyRequests` if the queue is full
    */
-  hash(password: string, wanted: () => boolean): Promise<string>
+  hash(password: string, isWanted: () => boolean): Promise<string>
   /**
    * True if `hash` is a hash of `password`.
    * @throws RequestError `TooManyRequests` if the queue is full
    */
-  matches(password: string, hash: string, wanted: () => boolean): Promise<boolean>
+  matches(password: string, hash: string, isWanted: () => boolean): Promise<boolean>
   close(): Promise<void>
 }
 
@@ -50,7 +50,7 @@ const threadsMax = 4
 
 interface QueuedJob {
   readonly job: PasswordJob
-  readonly wanted: () => boolean
+  readonly isWanted: () => boolean
   readonly resolve: (result: string | boolean) => void
   readonly reject: (error: Error) => void
 }
@@ -81,12 +81,12 @@ export class PasswordThreads implements Passwords {
     return this.#waiting.length
   }
 
-  async hash(password: string, wanted: () => boolean): Promise<string> {
+  async hash(password: string, isWanted: () => boolean): Promise<string> {
     if (Buffer.byteLength(password) > passwordBytesMax) throw new RequestError('PasswordTooLong')
-    return String(await this.#enqueue({ kind: 'hash', password, cost: this.#options.cost }, wanted))
+    return String(await this.#enqueue({ kind: 'hash', password, cost: this.#options.cost }, isWanted))
   }
 
-  async matches(password: string, hash: string, wanted: () => boolean): Promise<boolean> {
+  async matches(password: string, hash: string, isWanted: () => boolean): Promise<boolean> {
     const digest = createHmac('sha256', this.#key).update(`${hash}\0${password}`).digest()
     const known = this.#verified.get(hash)
     if (known !== undefined && timingSafeEqual(known, digest)) {
@@ -96,11 +96,11 @@ export class PasswordThreads implements Passwords {
     const name = digest.toString('latin1')
     const inFlight = this.#comparing.get(name)
     if (inFlight !== undefined) {
-      inFlight.wantedBy.push(wanted)
+      inFlight.wantedBy.push(isWanted)
       return inFlight.matches
     }
-    const wantedBy = [wanted]
-    const matches = this.#enqueue({ kind: 'matches', password, hash }, () => wantedBy.some((wanted) => wanted()))
+    const wantedBy = [isWanted]
+    const matches = this.#enqueue({ kind: 'matches', password, hash }, () => wantedBy.some((isWanted) => isWanted()))
       .then((matches) => {
         if (matches === true) this.#remember(hash, digest)
         return matches === true
@@ -122,10 +122,10 @@ export class PasswordThreads implements Passwords {
     await Promise.all([...this.#threads].map((thread) => thread.terminate()))
   }
 
-  #enqueue(job: PasswordJob, wanted: () => boolean): Promise<string | boolean> {
+  #enqueue(job: PasswordJob, isWanted: () => boolean): Promise<string | boolean> {
     return new Promise((resolve, reject) => {
       if (this.#waiting.length >= this.#options.waitingMax) throw new RequestError('TooManyRequests')
-      this.#waiting.push({ job, wanted, resolve, reject })
+      this.#waiting.push({ job, isWanted, resolve, reject })
       this.#dispatch()
     })
   }
@@ -136,7 +136,7 @@ export class PasswordThreads implements Passwords {
       if (thread === undefined) return
       const waiting = this.#waiting.shift()
       if (waiting === undefined) return
-      if (waiting.wanted()) this.#runJob(thread, waiting)
+      if (waiting.isWanted()) this.#runJob(thread, waiting)
       else {
         waiting.reject(new RequestError('Canceled'))
         this.#idle.push(thread)

@@ -14,14 +14,14 @@ export function readText(path: string): string {
 }
 
 export function decodeTextFile(bytes: Buffer): string {
-  if (isUtf16(bytes)) return utf16(bytes)
+  if (isUtf16(bytes)) return decodeUtf16(bytes)
   if (!isUtf8(bytes))
-    throw new Error(`line ${badLine(bytes)} is not UTF-8: save the file as UTF-8, not as Latin-1 or a similar encoding`)
+    throw new Error(`line ${findInvalidLine(bytes)} is not UTF-8: save the file as UTF-8, not as Latin-1 or a similar encoding`)
   return bytes.toString('utf8').replace(/^\ufeff/, '')
 }
 
 /** The BOM gives the byte order. */
-function utf16(bytes: Buffer): string {
+function decodeUtf16(bytes: Buffer): string {
   try {
     return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-16be', { fatal: true }).decode(bytes)
   } catch (cause) {
@@ -59,7 +59,7 @@ export async function* textLines(input: AsyncIterable<Buffer | string>): AsyncGe
   if (rest.length > 0) yield take(rest)
 }
 
-function badLine(bytes: Buffer): number {
+function findInvalidLine(bytes: Buffer): number {
   let line = 1
   for (let from = 0; from < bytes.length; line++) {
     const newline = bytes.indexOf(10, from)

@@ -22,7 +22,7 @@ const rank: { readonly [level in Level]: number } = { debug: 0, info: 1, warn: 2
 export type LogLineFields = { readonly [name: string]: unknown }
 
 /** As in etcd, this many identical lines (same level and message) per second are written, and then every hundredth. */
-const equalLinesMax = 100
+const identicalLinesMax = 100
 
 /** Shared by a logger and its children. */
 interface Target {
@@ -124,7 +124,7 @@ function passesSampling(target: Target, level: Level, msg: string, wallMs: numbe
   const key = level + msg
   const seen = (target.sampled.get(key) ?? 0) + 1
   target.sampled.set(key, seen)
-  return seen <= equalLinesMax || seen % equalLinesMax === 0
+  return seen <= identicalLinesMax || seen % identicalLinesMax === 0
 }
 
 /** Wall time with the microsecond precision of etcd's `ts`. */

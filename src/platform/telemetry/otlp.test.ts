@@ -9,7 +9,7 @@ const trace = '4bf92f3577b34da6a3ce929d0e0e4736'
 const originMs = 1_797_465_600_000
 const resource = { 'service.name': 'keelson', 'service.instance.id': 'member-1' }
 
-function span(more: Partial<EndedSpan> = {}): EndedSpan {
+function span(laterAttributes: Partial<EndedSpan> = {}): EndedSpan {
   return {
     name: 'put',
     kind: 'internal',
@@ -19,11 +19,11 @@ function span(more: Partial<EndedSpan> = {}): EndedSpan {
     startMs: 123.5,
     endMs: 125.25,
     attributes: {},
-    more: undefined,
+    laterAttributes: undefined,
     events: undefined,
     links: undefined,
     error: undefined,
-    ...more,
+    ...laterAttributes,
   }
 }
 
@@ -53,7 +53,7 @@ function writtenBySdk({
       endTime: hrTime(times.endMs),
       duration: [0, (times.endMs - times.startMs) * 1e6],
       status: error === undefined ? { code: 0 } : { code: 2, message: error },
-      attributes: { ...attributes, ...more },
+      attributes: { ...attributes, ...laterAttributes },
       events: (events ?? []).map((event) => ({
         name: event.name,
         attributes: { ...event.attributes },
@@ -92,7 +92,7 @@ const rows: readonly { readonly name: string; readonly span: EndedSpan }[] = [
   },
   {
     name: 'a later attribute value overrides an earlier one',
-    span: span({ attributes: { a: 1, b: 2 }, more: { b: 3, c: 4 } }),
+    span: span({ attributes: { a: 1, b: 2 }, laterAttributes: { b: 3, c: 4 } }),
   },
   { name: 'non-ASCII strings', span: span({ name: 'größe', attributes: { ключ: '値', emoji: 'a🚢' } }) },
   {

@@ -25,7 +25,7 @@ export interface EndedSpan {
    * Attributes set after the span started. They are kept separately because `attributes` is often shared between spans,
    * and copying it would add 10% to a span's cost.
    */
-  readonly more: Attributes | undefined
+  readonly laterAttributes: Attributes | undefined
   readonly events: readonly SpanEvent[] | undefined
   /** The `traceparent` of each linked span. */
   readonly links: readonly string[] | undefined
@@ -116,8 +116,8 @@ function writeSpan(buffer: Buffer, from: number, span: EndedSpan, originMs: numb
   at = writeUint32(buffer, writeTag(buffer, at, 6, varint), kinds[span.kind])
   at = writeTime(buffer, at, 7, originMs + span.startMs)
   at = writeTime(buffer, at, 8, originMs + span.endMs)
-  at = writeAttributes(buffer, at, 9, span.attributes, span.more)
-  if (span.more !== undefined) at = writeAttributes(buffer, at, 9, span.more)
+  at = writeAttributes(buffer, at, 9, span.attributes, span.laterAttributes)
+  if (span.laterAttributes !== undefined) at = writeAttributes(buffer, at, 9, span.laterAttributes)
   for (const event of span.events ?? none) at = writeEvent(buffer, at, event, originMs)
   for (const link of span.links ?? none) at = writeLink(buffer, at, link)
   if (span.error !== undefined) at = writeStatus(buffer, at, span.error)

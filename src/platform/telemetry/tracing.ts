@@ -200,7 +200,7 @@ class RecordedSpan implements Span, EndedSpan {
   readonly startMs: number
   endMs = 0
   readonly attributes: Attributes
-  more: Record<string, string | number | boolean> | undefined = undefined
+  laterAttributes: Record<string, string | number | boolean> | undefined = undefined
   events: SpanEvent[] | undefined = undefined
   links: string[] | undefined = undefined
   error: string | undefined = undefined
@@ -232,8 +232,8 @@ class RecordedSpan implements Span, EndedSpan {
 
   set(key: string, value: string | number | boolean): void {
     if (this.ended) return
-    this.more ??= {}
-    this.more[key] = value
+    this.laterAttributes ??= {}
+    this.laterAttributes[key] = value
   }
 
   event(name: string, attributes: Attributes = noAttributes): void {

@@ -77,7 +77,7 @@ class PathSearch {
     const ordered = (candidates: readonly Certificate[]) => candidates.toSorted((a, b) => rank(a) - rank(b))
     for (const anchor of ordered(this.#options.anchors.withSubject(last.issuer))) {
       if (!this.#canAppend(path, last, anchor, true)) continue
-      const error = errorOf(() => checkPath([...path, anchor], this.#options))
+      const error = catchCertificateError(() => checkPath([...path, anchor], this.#options))
       if (error === undefined) return true
       this.#pathError ??= error
     }
@@ -91,19 +91,19 @@ class PathSearch {
       throw new CertificateError('x509: signature check attempts limit reached while verifying certificate chain')
     }
     if (path.some((other) => isSameEntity(other, issuer))) return false
-    const unsigned = errorOf(() => checkSignedBy(last, issuer))
+    const unsigned = catchCertificateError(() => checkSignedBy(last, issuer))
     if (unsigned !== undefined) {
       const [why, name] = [unsigned.message, issuer.commonName].map((text) => JSON.stringify(text))
       this.#signatureHint ||= ` (possibly because of ${why} while trying to verify candidate authority certificate ${name})`
       return false
     }
-    const invalid = errorOf(() => checkIssuer(issuer, isAnchor, path.length - 1, this.#options.nowMs))
+    const invalid = catchCertificateError(() => checkIssuer(issuer, isAnchor, path.length - 1, this.#options.nowMs))
     this.#issuerError ??= invalid
     return invalid === undefined
   }
 }
 
-function errorOf(check: () => void): CertificateError | undefined {
+function catchCertificateError(check: () => void): CertificateError | undefined {
   try {
     check()
     return undefined

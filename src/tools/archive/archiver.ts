@@ -86,7 +86,7 @@ export class Archiver {
     } catch (error) {
       if (!signal.aborted || error instanceof ArchiveInUse) throw error
     }
-    await this.#storeRest()
+    await this.#storeRemaining()
     await deletion
   }
 
@@ -216,7 +216,7 @@ export class Archiver {
     }
   }
 
-  async #storeRest(): Promise<void> {
+  async #storeRemaining(): Promise<void> {
     const writer = this.#writer
     if (writer === undefined || writer.stored.sealed) return
     if (writer.hasRecords || (!writer.hasQueuedSegments && writer.position.timeMs > writer.stored.timeMs)) writer.cut()

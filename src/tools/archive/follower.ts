@@ -72,7 +72,7 @@ export class Follower {
     }
     this.#isVerified = this.#position.lastRowDigest === ''
     const stop = new Scope(signal)
-    const tasks = [this.#watch(stop.signal), this.#surveyForever(stop.signal)] as const
+    const tasks = [this.#watch(stop.signal), this.#surveyPeriodically(stop.signal)] as const
     try {
       return await Promise.race(tasks)
     } finally {
@@ -132,7 +132,7 @@ export class Follower {
     const named = new Set(events.map((event) => eventKeyValue(event).lease))
     named.delete(0n)
     // Check again after each wait, because a survey may have reported a lease with the same id as revoked.
-    for (let unknown = this.#unknown(named); unknown.length > 0; unknown = this.#unknown(named)) {
+    for (let unknown = this.#unreportedLeases(named); unknown.length > 0; unknown = this.#unreportedLeases(named)) {
       const granted = await this.#readTtls(unknown, signal)
       for (const id of unknown) this.#leases.add(id)
       const ttlUnknown = unknown.filter((id) => !granted.has(id)).map(String)
@@ -142,7 +142,7 @@ export class Follower {
     this.#report({ events }, { revision, lastRowDigest: digestRow(encodeEventRow(last)) })
   }
 
-  async #surveyForever(signal: AbortSignal): Promise<never> {
+  async #surveyPeriodically(signal: AbortSignal): Promise<never> {
     for (;;) {
       await this.#survey(signal)
       await delay(surveyMs, undefined, { signal })
@@ -159,7 +159,7 @@ export class Follower {
     const { memberId } = await this.#readSourceStatus(signal)
     const { header, ids } = await client.leases.list({ signal })
     if (header.memberId !== memberId) return
-    const granted = await this.#readTtls(this.#unknown(ids), signal)
+    const granted = await this.#readTtls(this.#unreportedLeases(ids), signal)
     const compactRevision = await readCompactRevision(client, known.compactRevision, signal)
     const authVersion = await readAuthVersion(client, signal)
     const auth = authVersion === known.authVersion ? undefined : await readAuthBuckets(client, signal)
@@ -189,7 +189,7 @@ export class Follower {
     }
   }
 
-  #unknown(leases: Iterable<bigint>): bigint[] {
+  #unreportedLeases(leases: Iterable<bigint>): bigint[] {
     return [...leases].filter((id) => !this.#leases.has(id))
   }
 

@@ -55,7 +55,7 @@ export class Replay implements AsyncDisposable {
   /** @throws Error that lists the restorable spans if the archive does not cover the point; ArchiveDamaged */
   static async open(archive: Archive, point: ReplayOptions): Promise<Replay> {
     const { extents, damage, listing } = await listExtents(archive)
-    const extent = await avoidStepBack(archive, extents, chooseExtent(extents, point), point)
+    const extent = await preferCaughtUpExtent(archive, extents, chooseExtent(extents, point), point)
     // A generation without a readable start may be the one that holds the point.
     const isUncertain = listing.generations.at(-1)?.id !== extents.at(-1)?.generation.id
     if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
@@ -184,7 +184,7 @@ function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefi
  * A new generation starts at an earlier revision than its predecessor's last. Returns the predecessor if the chosen
  * generation had not caught up by the requested time.
  */
-async function avoidStepBack(
+async function preferCaughtUpExtent(
   archive: Archive,
   extents: readonly Extent[],
   chosen: Extent | undefined,

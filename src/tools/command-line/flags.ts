@@ -12,7 +12,7 @@ import { parseInt64, quote } from './go-text.ts'
 
 export interface FlagSpec<T> {
   /** The type shown in help. Empty for a boolean, which takes no argument. */
-  readonly word: '' | 'string' | 'int' | 'duration' | 'strings'
+  readonly typeName: '' | 'string' | 'int' | 'duration' | 'strings'
   readonly fallback: T
   readonly help: string
   readonly short?: string
@@ -42,7 +42,7 @@ export interface ParsedFlags {
 
 export function bool(help: string, fallback = false, short?: string): FlagSpec<boolean> {
   return {
-    word: '',
+    typeName: '',
     fallback,
     help,
     ...(fallback ? { shownFallback: 'true' } : {}),
@@ -63,12 +63,12 @@ export function text(
   more: Pick<FlagSpec<string>, 'short' | 'choices' | 'isFile'> = {},
 ): FlagSpec<string> {
   const shown = fallback === '' ? {} : { shownFallback: quote(fallback) }
-  return { word: 'string', fallback, help, ...shown, ...more, parse: (given) => given }
+  return { typeName: 'string', fallback, help, ...shown, ...more, parse: (given) => given }
 }
 
 export function integer(help: string, fallback = 0): FlagSpec<number> {
   return {
-    word: 'int',
+    typeName: 'int',
     fallback,
     help,
     ...(fallback === 0 ? {} : { shownFallback: String(fallback) }),
@@ -82,13 +82,13 @@ export function integer(help: string, fallback = 0): FlagSpec<number> {
 
 /** A duration flag, in milliseconds. */
 export function duration(help: string, fallback: number): FlagSpec<number> {
-  return { word: 'duration', fallback, help, shownFallback: formatGoDuration(fallback), parse: parseDuration }
+  return { typeName: 'duration', fallback, help, shownFallback: formatGoDuration(fallback), parse: parseDuration }
 }
 
 /** A comma-separated list flag. Repeating the flag appends to the list. */
 export function list(help: string, fallback: readonly string[]): FlagSpec<readonly string[]> {
   return {
-    word: 'strings',
+    typeName: 'strings',
     fallback,
     help,
     shownFallback: `[${fallback.join(',')}]`,
@@ -116,7 +116,7 @@ export function parseFlags(words: readonly string[], specs: FlagSpecs): ParsedFl
     for (const { name, inline, shown } of splitFlagArgument(word, specs)) {
       const spec = specs[name]
       if (spec === undefined) throw unknownFlag(name, specs)
-      const value = inline ?? (spec.word === '' ? 'true' : rest.shift())
+      const value = inline ?? (spec.typeName === '' ? 'true' : rest.shift())
       if (value === undefined) throw usageFailure(`flag needs an argument: ${shown}`)
       values[name] = parseValue(spec, shown, value, values[name])
       given.add(name)
@@ -156,7 +156,7 @@ function splitFlagArgument(
     const [name, spec] = found
     const after = word.slice(at + 1)
     const shown = withShort(name, specs)
-    if (spec.word !== '' || after.startsWith('=')) {
+    if (spec.typeName !== '' || after.startsWith('=')) {
       names.push({ name, inline: after === '' ? undefined : after.replace(/^=/, ''), shown })
       break
     }
@@ -191,8 +191,8 @@ function usageFailure(message: string, options?: ErrorOptions): UsageFailure {
 export function describeFlags(specs: FlagSpecs): string {
   const lines = Object.entries(specs)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, { short, word, help, shownFallback }]) => {
-      const left = `${short === undefined ? '    ' : `-${short}, `}--${name}${word === '' ? '' : ` ${word}`}`
+    .map(([name, { short, typeName, help, shownFallback }]) => {
+      const left = `${short === undefined ? '    ' : `-${short}, `}--${name}${typeName === '' ? '' : ` ${typeName}`}`
       return { left, right: `${help}${shownFallback === undefined ? '' : ` (default ${shownFallback})`}` }
     })
   const columns = Math.max(...lines.map(({ left }) => left.length))

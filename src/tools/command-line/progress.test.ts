@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { progressText, showProgress, timeText } from './progress.ts'
+import { progressText, showProgress, formatSeconds } from './progress.ts'
 
 const label = 'saving x'
 
@@ -36,7 +36,7 @@ for (const { name, state, want } of rows) {
 }
 
 test('progress: times', () => {
-  assert.deepEqual([0, 59, 60, 3599, 3600, 7830].map(timeText), ['0s', '59s', '1m00s', '59m59s', '1h00m', '2h10m'])
+  assert.deepEqual([0, 59, 60, 3599, 3600, 7830].map(formatSeconds), ['0s', '59s', '1m00s', '59m59s', '1h00m', '2h10m'])
 })
 
 function output(isTTY: boolean, columns: number) {

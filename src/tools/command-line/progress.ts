@@ -90,9 +90,9 @@ class ProgressLine implements Progress {
 export function progressText(state: ProgressOptions & { readonly count: number; readonly ms: number }): string {
   const { label, unit = 'bytes', total, count, ms } = state
   const seconds = Math.floor(ms / 1000)
-  if (unit === 'seconds' && total === undefined) return `${label}  ${timeText(seconds)}`
+  if (unit === 'seconds' && total === undefined) return `${label}  ${formatSeconds(seconds)}`
   const amount = (value: number) =>
-    unit === 'bytes' ? formatByteSize(value) : unit === 'seconds' ? timeText(value) : `${value} ${unit}`
+    unit === 'bytes' ? formatByteSize(value) : unit === 'seconds' ? formatSeconds(value) : `${value} ${unit}`
   const perSecond = ms > 0 ? (count * 1000) / ms : 0
   const rate = unit === 'seconds' ? [] : [`${amount(Math.round(perSecond))}/s`]
   if (total === undefined || total <= 0) return [label, amount(count), ...rate].join('  ')
@@ -100,12 +100,12 @@ export function progressText(state: ProgressOptions & { readonly count: number; 
   const full = Math.floor(fraction * barCells)
   const bar = `[${'#'.repeat(full)}${'-'.repeat(barCells - full)}]`
   const percent = `${String(Math.floor(fraction * 100)).padStart(3)} %`
-  const left = perSecond > 0 && fraction < 1 ? [`${timeText(Math.ceil((total - count) / perSecond))} left`] : []
+  const left = perSecond > 0 && fraction < 1 ? [`${formatSeconds(Math.ceil((total - count) / perSecond))} left`] : []
   return [label, bar, percent, `${amount(count)} of ${amount(total)}`, ...rate, ...left].join('  ')
 }
 
 /** Formats a duration as `7s`, `3m05s` or `2h10m`. */
-export function timeText(seconds: number): string {
+export function formatSeconds(seconds: number): string {
   const two = (value: number) => String(value).padStart(2, '0')
   if (seconds < 60) return `${seconds}s`
   if (seconds < 3600) return `${Math.floor(seconds / 60)}m${two(seconds % 60)}s`

@@ -20,14 +20,14 @@ const enable = command({
     const client = await session.client()
     const response = await client.call(methods.authEnable, {}).catch(async (error: unknown) => {
       if (!(error instanceof RequestError) || error.reason !== 'RootRoleNotExist') throw error
-      await makeRoot(client)
+      await grantRootRole(client)
       return client.call(methods.authEnable, {})
     })
     await session.print(messageReport(methods.authEnable, response, ['Authentication Enabled\n']))
   },
 })
 
-async function makeRoot(client: Client): Promise<void> {
+async function grantRootRole(client: Client): Promise<void> {
   try {
     await client.auth.addRole('root')
   } catch (error) {

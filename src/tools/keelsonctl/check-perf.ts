@@ -50,7 +50,7 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
     const deadline = new AbortController()
     setTimeout(() => deadline.abort(), flags.duration).unref()
     const signal = AbortSignal.any([interrupt.signal, deadline.signal])
-    const result = await withBar(flags.duration / 1000, () =>
+    const result = await withProgressBar(flags.duration / 1000, () =>
       runPuts({ clients: clients.all, prefix, keyBytes, valueBytes, perSecond: load.perSecond, signal }),
     )
     try {
@@ -66,7 +66,7 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
 })
 
 /** Runs `work` with a progress bar of the elapsed time. */
-async function withBar<T>(seconds: number, work: () => Promise<T>): Promise<T> {
+async function withProgressBar<T>(seconds: number, work: () => Promise<T>): Promise<T> {
   using progress = showProgress({ label: 'writing', unit: 'seconds', total: seconds })
   const timer = setInterval(() => progress.add(1), 1000)
   try {

@@ -25,7 +25,7 @@ export const del = command({
   flags: delFlags,
   async run({ session, flags, args }) {
     session.rejectFormats('table')
-    const request = readDel({ flags, args })
+    const request = parseDelRequest({ flags, args })
     const [key = '', rangeEnd] = args
     if (rangeEnd !== undefined && !flags.range) {
       session.printStderr(
@@ -43,7 +43,7 @@ export const del = command({
  * Builds the request from arguments and flags.
  * @throws Failure if they are invalid
  */
-export function readDel({ flags, args }: Pick<Invocation<typeof delFlags>, 'flags' | 'args'>) {
+export function parseDelRequest({ flags, args }: Pick<Invocation<typeof delFlags>, 'flags' | 'args'>) {
   const [key, rangeEnd] = args
   if (key === undefined) {
     throw badArguments('del command needs one argument as key and an optional argument as range_end')

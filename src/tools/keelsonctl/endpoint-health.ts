@@ -26,9 +26,9 @@ export const endpointHealth = command({
     const check = async (endpoint: string) => checked.push(await checkHealth(client, endpoint))
     await Promise.all((await resolveTargetEndpoints(session, flags.cluster)).map(check))
     if (session.format === 'simple')
-      for (const each of checked.filter(({ health }) => !health)) session.printStderr(sentence(each))
+      for (const each of checked.filter(({ health }) => !health)) session.printStderr(describeHealth(each))
     await session.print({
-      simple: () => checked.filter(({ health }) => health).map((each) => `${sentence(each)}\n`),
+      simple: () => checked.filter(({ health }) => health).map((each) => `${describeHealth(each)}\n`),
       json: () => checked.map(({ error, ...each }) => (error === '' ? each : { ...each, error })),
       fields: () => checked.map(healthFields).join(''),
       table: () => ({
@@ -68,7 +68,7 @@ async function probeLinearizableRead(client: Client, endpoint: string): Promise<
   }
 }
 
-function sentence({ endpoint, health, took, error }: Health): string {
+function describeHealth({ endpoint, health, took, error }: Health): string {
   if (health) return `${endpoint} is healthy: successfully committed proposal: took = ${took}`
   return `${endpoint} is unhealthy: failed to commit proposal: ${error}`
 }

@@ -40,7 +40,7 @@ export const get = command({
   flags: getFlags,
   async run({ session, flags, args }) {
     session.rejectFormats('table')
-    const { key, options } = readGet({ flags, args })
+    const { key, options } = parseGetRequest({ flags, args })
     checkOutputFormat(flags, session.format)
     const response = flags.stream
       ? await readStreamedRange(session, key, options)
@@ -54,7 +54,7 @@ export const get = command({
  * Builds the key and options from arguments and flags.
  * @throws Failure if they are invalid
  */
-export function readGet({ flags, args }: Pick<Invocation<typeof getFlags>, 'flags' | 'args'>): {
+export function parseGetRequest({ flags, args }: Pick<Invocation<typeof getFlags>, 'flags' | 'args'>): {
   readonly key: string
   readonly options: GetOptions
 } {

@@ -64,7 +64,7 @@ async function readPairs(session: Session, path: string, { format, flatten }: Re
   const { readKeyFile } = await import('../key-files/key-files.ts')
   const { findFormat } = await import('../key-files/documents.ts')
   try {
-    const file = path === '-' ? await session.readAll() : await readFile(path)
+    const file = path === '-' ? await session.readStdin() : await readFile(path)
     return readKeyFile(file, { format: format ?? findFormat(path), flatten })
   } catch (error) {
     throw new Failure(ExitCode.InvalidInput, `cannot import ${path === '-' ? 'stdin' : path}: ${errorMessage(error)}`)

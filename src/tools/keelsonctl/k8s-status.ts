@@ -3,9 +3,9 @@ import { errorMessage } from '../../base/error-message.ts'
 import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { text } from '../command-line/flags.ts'
-import { timeText } from '../command-line/progress.ts'
+import { formatSeconds } from '../command-line/progress.ts'
 import { command } from './shared/command.ts'
-import { writeColumns } from './shared/table.ts'
+import { formatColumns } from './shared/table.ts'
 
 interface StatefulSetReport extends MembershipStatus {
   readonly namespace: string
@@ -99,7 +99,7 @@ async function fetchStatuses(
     maps.map(async ({ set, status }) => {
       const lease = coordination.readNamespacedLease({ namespace, name: `${set}${leaseSuffix}` })
       const controller = await lease.then(
-        (read) => holderText(read, Date.now()),
+        (read) => describeLeaseHolder(read, Date.now()),
         (error: unknown) => {
           if (error instanceof kubernetes.ApiException) return `not known: ${getApiErrorMessage(error)}`
           throw error
@@ -116,11 +116,11 @@ function getApiErrorMessage({ body, code }: ApiException<unknown>): string {
   return message ?? `code ${code}`
 }
 
-function holderText({ spec }: V1Lease, nowMs: number): string {
+function describeLeaseHolder({ spec }: V1Lease, nowMs: number): string {
   const { holderIdentity = '', renewTime, leaseDurationSeconds = 0 } = spec ?? {}
   const secondsSinceRenewal = Math.floor((nowMs - new Date(renewTime ?? 0).getTime()) / 1000)
   if (holderIdentity !== '' && secondsSinceRenewal <= leaseDurationSeconds) return holderIdentity
-  const since = renewTime === undefined ? '' : `, for ${timeText(secondsSinceRenewal)}`
+  const since = renewTime === undefined ? '' : `, for ${formatSeconds(secondsSinceRenewal)}`
   return `NOT RUNNING${since}: the status below may be stale`
 }
 
@@ -138,5 +138,5 @@ function formatStatus(report: StatefulSetReport): string {
     }),
   }
   const head = `${namespace}/${name}: ${summary}\ncontroller: ${controller}\n`
-  return `${head}\n${writeColumns(members)}\n${writeColumns(states)}`
+  return `${head}\n${formatColumns(members)}\n${formatColumns(states)}`
 }

@@ -28,7 +28,7 @@ A <value> that begins with '-' would be read as a flag; '--' ends the flags:
   flags: putFlags,
   async run({ session, flags, args }) {
     session.rejectFormats('table')
-    const request = await readPut({ flags, args }, () => session.readAll())
+    const request = await parsePutRequest({ flags, args }, () => session.readStdin())
     const response = await session.call(KvService.methods.put, request)
     await session.print(putReport(response, { hex: session.globals.hex }))
   },
@@ -38,7 +38,7 @@ A <value> that begins with '-' would be read as a flag; '--' ends the flags:
  * Builds the request from arguments and flags.
  * @throws Failure for invalid arguments
  */
-export async function readPut(
+export async function parsePutRequest(
   { flags, args }: Pick<Invocation<typeof putFlags>, 'flags' | 'args'>,
   readValue: (() => Promise<Buffer>) | undefined,
 ) {

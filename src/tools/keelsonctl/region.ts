@@ -53,7 +53,7 @@ const add = command({
     const peers = regions
       .flatMap((region) => region.members)
       .flatMap((member) => member.peerUrls.map((url) => `${memberName(member)}=${url}`))
-    await report(session, regions, [
+    await printChange(session, regions, [
       `Region ${name} added as a learner. Start its members with these settings, then run: keelsonctl region promote ${name}`,
       '',
       'ETCD_ENABLE_C_RAFT="true"',
@@ -72,7 +72,7 @@ const promote = command({
   async run({ session, args }) {
     const name = parseRegionName(session, args)
     const regions = await awaitRegions(session.call(methods.regionPromote, { name }))
-    await report(session, regions, [`Region ${name} promoted`])
+    await printChange(session, regions, [`Region ${name} promoted`])
   },
 })
 
@@ -85,7 +85,7 @@ const remove = command({
   async run({ session, args }) {
     const name = parseRegionName(session, args)
     const regions = await awaitRegions(session.call(methods.regionRemove, { name }))
-    await report(session, regions, [`Region ${name} removed`])
+    await printChange(session, regions, [`Region ${name} removed`])
   },
 })
 
@@ -121,7 +121,7 @@ async function awaitRegions(response: Promise<RegionsResponse>): Promise<readonl
   }
 }
 
-function report(session: Session, regions: readonly Region[], lines: readonly string[]): Promise<void> {
+function printChange(session: Session, regions: readonly Region[], lines: readonly string[]): Promise<void> {
   return session.print({
     simple: () => lines.map((line) => `${escapeForTerminal(line)}\n`),
     json: () => regionsJson(regions),

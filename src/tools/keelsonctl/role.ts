@@ -151,11 +151,11 @@ export function formatPermissions(role: string, permissions: readonly Permission
   const section = (type: PermissionType) =>
     permissions
       .filter(({ permType }) => permType === type || permType === PermissionType.READWRITE)
-      .flatMap(({ key, rangeEnd }) => ['\t', ...rangePieces(key, rangeEnd), '\n'])
+      .flatMap(({ key, rangeEnd }) => ['\t', ...formatRange(key, rangeEnd), '\n'])
   return [`Role ${role}\nKV Read:\n`, ...section(PermissionType.READ), 'KV Write:\n', ...section(PermissionType.WRITE)]
 }
 
-function rangePieces(key: string, rangeEnd: string): OutputChunk[] {
+function formatRange(key: string, rangeEnd: string): OutputChunk[] {
   if (rangeEnd === '') return [keyBytes(key)]
   if (rangeEnd === openEnd) return ['[', keyBytes(key), ', <open ended>']
   const range = ['[', keyBytes(key), ', ', keyBytes(rangeEnd), ')']

@@ -15,7 +15,7 @@ const defaultName = 'default'
 const defaultPeerUrl = 'http://localhost:2380'
 
 const engine: FlagSpec<'rocksdb' | 'memory'> = {
-  word: 'string',
+  typeName: 'string',
   fallback: 'rocksdb',
   shownFallback: '"rocksdb"',
   help: "Storage engine of the new data directory, as in the server's --storage-engine: rocksdb or memory",

@@ -50,43 +50,43 @@ and then the oldest snapshots whose names differ only in the time are deleted:
     const endpoints = await session.endpoints()
     if (endpoints.length > 1) {
       const all = endpoints.join(' ')
-      throw interrupted(`snapshot must be requested to one selected node, not multiple [${all}]`)
+      throw saveFailure(`snapshot must be requested to one selected node, not multiple [${all}]`)
     }
     const store = await openSnapshotStore(pattern, flags, session.environment)
-    const name = pattern.replace(timePlaceholder, timeText(new Date()))
+    const name = pattern.replace(timePlaceholder, formatTimestamp(new Date()))
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
     using interrupt = new Interrupt()
     const { signal } = interrupt
     const snapshot = (await session.client()).maintenance.snapshot({ timeoutMs, signal })
     /** Adds a description of the current step to any error. */
-    const step = <T>(text: string, done: Promise<T>): Promise<T> =>
+    const runStep = <T>(text: string, done: Promise<T>): Promise<T> =>
       done.catch((cause: Error) => {
         if (signal.aborted) throw new Failure(interrupt.exitCode, `could not ${text}: interrupted`)
-        throw interrupted(`could not ${text}: ${cause.message}`, { cause })
+        throw saveFailure(`could not ${text}: ${cause.message}`, { cause })
       })
 
-    await step(`save ${name}`, write(snapshot, store, name))
+    await runStep(`save ${name}`, storeSnapshot(snapshot, store, name))
     await session.out(`Snapshot saved at ${name}\n`)
     if (snapshot.version !== '') await session.out(`Server version ${snapshot.version}\n`)
     if (!isS3(name) && keep === 0) return
-    const found = await step(`read ${name} back`, readBack(snapshot, store, name, signal))
+    const found = await runStep(`read ${name} back`, readBack(snapshot, store, name, signal))
     await session.out(`Read back: ${found}\n`)
     if (keep === 0) return
-    const deleted = await step('delete older snapshots', deleteOldest(store, before, after ?? '', keep))
+    const deleted = await runStep('delete older snapshots', deleteOldest(store, before, after ?? '', keep))
     await session.out(...deleted.map((old) => `Deleted ${old}\n`))
   },
 })
 
-function interrupted(text: string, options?: ErrorOptions): Failure {
+function saveFailure(text: string, options?: ErrorOptions): Failure {
   return new Failure(ExitCode.Interrupted, text, options)
 }
 
 /** Formats a timestamp that sorts chronologically. */
-function timeText(date: Date): string {
+function formatTimestamp(date: Date): string {
   return date.toISOString().replace(/[-:]|\.\d+/g, '')
 }
 
-async function write(snapshot: Snapshot, store: SnapshotStore, name: string): Promise<void> {
+async function storeSnapshot(snapshot: Snapshot, store: SnapshotStore, name: string): Promise<void> {
   using progress = showProgress({ label: `saving ${name}` })
   await store.write(name, snapshotFileChunks(snapshot, progress))
 }

@@ -6,7 +6,7 @@ import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
-import { writeJson } from './shared/json.ts'
+import { formatJson } from './shared/json.ts'
 import type { Session } from './shared/session.ts'
 import { buildFrame, type Frame } from './top/frame.ts'
 import { renderFrame } from './top/lines.ts'
@@ -78,7 +78,7 @@ async function printFrames(
     if (interrupt.signal.aborted) return
     const view = await observer.observe()
     const frame = buildFrame(view, before)
-    if (session.format === 'json') await session.out(`${writeJson(frameJson(frame))}\n`)
+    if (session.format === 'json') await session.out(`${formatJson(frameJson(frame))}\n`)
     else
       await session.out(
         `${renderFrame(frame, timeOfDay(), { columns, colour: false }).join('\n')}\n${once ? '' : '\n'}`,

@@ -6,9 +6,9 @@ import { type CompareInit, KvService, type RequestOpInit } from '../../generated
 import { ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, type FlagSpecs, type FlagValues, parseFlags, UsageFailure } from '../command-line/flags.ts'
 import { parseInt64, parseLeaseId, unquote } from '../command-line/go-text.ts'
-import { delFlags, readDel } from './del.ts'
-import { getFlags, readGet } from './get.ts'
-import { putFlags, readPut } from './put.ts'
+import { delFlags, parseDelRequest } from './del.ts'
+import { getFlags, parseGetRequest } from './get.ts'
+import { putFlags, parsePutRequest } from './put.ts'
 import { command, type Invocation } from './shared/command.ts'
 import { txnReport } from './shared/kv-report.ts'
 import { splitWords } from './shared/words.ts'
@@ -33,7 +33,7 @@ A comparison is <target>("<key>") <operator> "<value>", with mod, create, versio
   flags: { interactive: bool('prompt on stdout for each section', false, 'i') },
   async run({ session, flags }) {
     session.rejectFormats('table')
-    const lines = session.lines()[Symbol.asyncIterator]()
+    const lines = session.stdinLines()[Symbol.asyncIterator]()
     const prompt = async (words: string) => {
       if (flags.interactive) await session.out(`${words}\n`)
     }
@@ -115,13 +115,13 @@ async function parseOp(line: string): Promise<RequestOpInit> {
   const [name, ...words] = readOpWords(line)
   switch (name) {
     case 'put':
-      return { request: { case: 'requestPut', value: await readPut(parsed(line, words, putFlags), undefined) } }
+      return { request: { case: 'requestPut', value: await parsePutRequest(parseOpFlags(line, words, putFlags), undefined) } }
     case 'get': {
-      const { key, options } = readGet(parsed(line, words, getFlags))
+      const { key, options } = parseGetRequest(parseOpFlags(line, words, getFlags))
       return { request: { case: 'requestRange', value: getRequest(key, options) } }
     }
     case 'del':
-      return { request: { case: 'requestDeleteRange', value: readDel(parsed(line, words, delFlags)) } }
+      return { request: { case: 'requestDeleteRange', value: parseDelRequest(parseOpFlags(line, words, delFlags)) } }
     default:
       throw badInput(`invalid txn request: ${line}`)
   }
@@ -135,7 +135,7 @@ function readOpWords(line: string): string[] {
   }
 }
 
-function parsed<F extends FlagSpecs>(
+function parseOpFlags<F extends FlagSpecs>(
   line: string,
   words: readonly string[],
   specs: F,

@@ -38,13 +38,13 @@ progress notification. KEELSONCTL_WATCH_KEY and KEELSONCTL_WATCH_RANGE_END (or E
   async run({ session, flags, args, dashAt }) {
     session.rejectFormats('table')
     if (flags.interactive) return runInteractive(session)
-    const spec = readWatch(session, { flags, args, dashAt })
+    const spec = parseWatch(session, { flags, args, dashAt })
     const client = await session.client()
     await printEvents(session, client.watch(spec.key, spec.options), spec.program)
   },
 })
 
-function readWatch(
+function parseWatch(
   session: Session,
   { flags, args, dashAt }: Pick<Invocation<typeof watchFlags>, 'flags' | 'args' | 'dashAt'>,
 ): WatchSpec {
@@ -116,7 +116,7 @@ async function runProgram(
 async function runInteractive(session: Session): Promise<void> {
   const client = await session.client()
   const watches: Watch[] = []
-  const lines = session.lines()[Symbol.asyncIterator]()
+  const lines = session.stdinLines()[Symbol.asyncIterator]()
   let fail: (error: unknown) => void = () => {}
   const failed = new Promise<never>((_, reject) => {
     fail = reject
@@ -130,7 +130,7 @@ async function runInteractive(session: Session): Promise<void> {
     if (line === 'progress') for (const each of watches) each.requestProgress()
     else if (!/^watch(\s|$)/.test(line)) session.printStderr(`Invalid command ${line} (only support watch)`)
     else {
-      const spec = tryReadLine(session, line)
+      const spec = tryParseLine(session, line)
       if (spec === undefined) continue
       const watching = client.watch(spec.key, spec.options)
       watches.push(watching)
@@ -141,10 +141,10 @@ async function runInteractive(session: Session): Promise<void> {
 }
 
 /** Parses a watch line. For an invalid line, prints an error to stderr and returns undefined. */
-function tryReadLine(session: Session, line: string): WatchSpec | undefined {
+function tryParseLine(session: Session, line: string): WatchSpec | undefined {
   try {
     const { values, args, dashAt } = parseFlags(splitWords(line).slice(1), watchFlags)
-    return readWatch(session, { flags: values as FlagValues<typeof watchFlags>, args, dashAt })
+    return parseWatch(session, { flags: values as FlagValues<typeof watchFlags>, args, dashAt })
   } catch (error) {
     if (!(error instanceof Error)) throw error
     session.printStderr(`Invalid command ${line} (${error.message})`)

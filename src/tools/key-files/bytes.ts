@@ -13,7 +13,7 @@ const beyondAscii =
   /(?:[\xc2-\xdf]|\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf]|[\x80-\xff]/g
 const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffe\uffff]/gu
 /** The zero-width joiners are needed by emoji and by Persian and Indic scripts. */
-const ordinaryInText = '\n\t\u200c\u200d'
+const allowedInText = '\n\t\u200c\u200d'
 
 export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes.length).map((_, i) => bytes.charCodeAt(i))
@@ -32,7 +32,7 @@ function escapeAll(bytes: Bytes): string {
   return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`)
 }
 
-function readable(bytes: Bytes, kept: string): string {
+function escapeUnprintable(bytes: Bytes, kept: string): string {
   return bytes
     .replace(beyondAscii, (run) => (run.length === 1 ? escapeAll(run) : decoder.decode(toArray(run))))
     .replace(invisible, (character) => (kept.includes(character) ? character : escapeAll(encodeText(character))))
@@ -40,7 +40,7 @@ function readable(bytes: Bytes, kept: string): string {
 
 /** Escapes bytes so that `parseEscaped` restores them. The result is a single line unless `multiline` is set. */
 export function escapeBytes(bytes: Bytes, { multiline = false } = {}): string {
-  return readable(bytes.replace(/\\(?=x[0-9a-fA-F]{2})/g, escapeAll), multiline ? ordinaryInText : '')
+  return escapeUnprintable(bytes.replace(/\\(?=x[0-9a-fA-F]{2})/g, escapeAll), multiline ? allowedInText : '')
 }
 
 /** Escapes a string that is already text, such as a user name. */
@@ -54,7 +54,7 @@ export function parseEscaped(text: string): Bytes {
 
 /** Formats a value for display only. Backslashes are not escaped, so the result may not round-trip. */
 export function displayText(bytes: Bytes): string {
-  return readable(bytes, ordinaryInText)
+  return escapeUnprintable(bytes, allowedInText)
 }
 
 /** Returns the text if the bytes are valid UTF-8 with no invisible characters. */

@@ -1,7 +1,7 @@
 /** Health checks of the cluster through this proxy, and scraping of a member's metrics. */
 
-import { type IncomingMessage, request as requestPlainly } from 'node:http'
-import { request as requestSecurely } from 'node:https'
+import { type IncomingMessage, request as requestHttp } from 'node:http'
+import { request as requestHttps } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { errorMessage } from '../../base/error-message.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
@@ -78,12 +78,12 @@ export async function scrapeMetrics(endpoint: string, tls: TlsOptions | undefine
   const host = target.startsWith('unix:') ? 'localhost' : target
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = secure
-      ? requestSecurely(
+      ? requestHttps(
           `https://${host}`,
           { ...options, ...socketPath, ...dialTlsOptions(tls), agent: new TlsAgent() },
           resolve,
         )
-      : requestPlainly(`http://${host}`, { ...options, ...socketPath }, resolve)
+      : requestHttp(`http://${host}`, { ...options, ...socketPath }, resolve)
     request.on('timeout', () =>
       request.destroy(new Error(`timed out fetching metrics from ${endpoint} after ${scrapeTimeoutMs} ms`)),
     )

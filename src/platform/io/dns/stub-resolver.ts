@@ -47,7 +47,7 @@ export class StubResolver implements NameService {
     }
     // The C library would query the same servers, so it is skipped while they are unresponsive.
     if (this.#config.hasOtherSources() && !failures.some(isTimeout)) return this.#queryLibc(host)
-    throw summarize(host, failures)
+    throw toLookupError(host, failures)
   }
 
   async namesOf(address: string): Promise<readonly string[]> {
@@ -55,7 +55,7 @@ export class StubResolver implements NameService {
     if (listed !== undefined) return listed
     return queryServers(this.#config.resolvConf(), (channel) => channel.resolvePtr(reverseName(address))).catch(
       (error: unknown) => {
-        throw summarize(address, [error])
+        throw toLookupError(address, [error])
       },
     )
   }
@@ -151,7 +151,7 @@ function isTimeout(error: unknown): boolean {
   return errorCode(error) === 'ETIMEOUT'
 }
 
-function summarize(name: string, failures: readonly unknown[]): Error {
+function toLookupError(name: string, failures: readonly unknown[]): Error {
   const temporary = failures.find((error) => !isNegative(error))
   if (temporary === undefined) return lookupError(name, 'ENOTFOUND')
   const reason = isTimeout(temporary) ? 'no response from DNS' : `DNS query failed with ${errorCode(temporary)}`

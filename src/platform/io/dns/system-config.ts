@@ -30,9 +30,9 @@ export interface SystemConfig {
 /** Each file is parsed again when it changes. A missing file counts as empty. */
 export function readSystemConfig(directory = '/etc'): SystemConfig {
   return {
-    hosts: parsedFile(join(directory, 'hosts'), parseHosts),
-    resolvConf: parsedFile(join(directory, 'resolv.conf'), (text) => parseResolvConf(text, hostname())),
-    hasOtherSources: parsedFile(join(directory, 'nsswitch.conf'), listsOtherSources),
+    hosts: cachedFileParser(join(directory, 'hosts'), parseHosts),
+    resolvConf: cachedFileParser(join(directory, 'resolv.conf'), (text) => parseResolvConf(text, hostname())),
+    hasOtherSources: cachedFileParser(join(directory, 'nsswitch.conf'), listsOtherSources),
   }
 }
 
@@ -99,7 +99,7 @@ function append(lists: Map<string, string[]>, key: string, value: string): void 
 }
 
 /** Reads synchronously: the files are small and local, and an asynchronous read would wait behind disk writes. */
-function parsedFile<T>(path: string, parse: (text: string) => T): () => T {
+function cachedFileParser<T>(path: string, parse: (text: string) => T): () => T {
   let cached: { readonly version: string; readonly value: T } | undefined
   return () => {
     try {

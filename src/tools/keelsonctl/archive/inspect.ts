@@ -7,7 +7,7 @@ import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
-import { writeColumns } from '../shared/table.ts'
+import { formatColumns } from '../shared/table.ts'
 import { archiveHelp, openArchive } from './flags.ts'
 
 export const archiveList = command({
@@ -20,7 +20,7 @@ ${archiveHelp}`,
   flags: storeFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('list', session, args), flags, session)
-    await report(session, await (await import('../../archive/chain.ts')).listExtents(archive))
+    await printExtents(session, await (await import('../../archive/chain.ts')).listExtents(archive))
   },
 })
 
@@ -38,7 +38,7 @@ ${archiveHelp}`,
     const result = await (await import('../../archive/verify.ts')).verifyArchive(archive)
     if (result.extents.length + result.damage.length === 0)
       throw new Failure(ExitCode.Error, `${archive.location} holds no archive`)
-    await report(session, result)
+    await printExtents(session, result)
     if (session.format === 'simple') await session.out('The archive is intact.\n')
   },
 })
@@ -48,7 +48,7 @@ function readLocation(name: string, session: Session, args: readonly string[]): 
   return singleArgument(args, `archive ${name} expects one argument, the archive`)
 }
 
-async function report(
+async function printExtents(
   session: Session,
   { extents, damage }: { readonly extents: readonly Extent[]; readonly damage: readonly Error[] },
 ): Promise<void> {
@@ -65,7 +65,7 @@ async function report(
   const table = { headers, rows: spans.map((span) => Object.values(span).map(String)) }
   const problems = damage.map(({ message }) => message)
   await session.print({
-    simple: () => [writeColumns(table)],
+    simple: () => [formatColumns(table)],
     table: () => table,
     json: () => ({ generations: spans, problems }),
   })

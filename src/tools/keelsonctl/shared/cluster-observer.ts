@@ -20,11 +20,11 @@ interface StatusProbe {
 
 export class ClusterObserver {
   readonly #client: Client
-  readonly #given: readonly string[]
+  readonly #endpoints: readonly string[]
   readonly #tls: TlsOptions | undefined
   readonly #timeoutMs: number
   /** The last member list, used when the endpoint that served it becomes unreachable. */
-  #known: Members | undefined
+  #lastMembers: Members | undefined
 
   constructor(
     client: Client,
@@ -32,7 +32,7 @@ export class ClusterObserver {
     options: { tls: TlsOptions | undefined; timeoutMs: number },
   ) {
     this.#client = client
-    this.#given = endpoints
+    this.#endpoints = endpoints
     this.#tls = options.tls
     this.#timeoutMs = options.timeoutMs
   }
@@ -40,32 +40,32 @@ export class ClusterObserver {
   /** @throws the member list error, if that request has never succeeded */
   async observe(): Promise<ClusterView> {
     const atMs = performance.now()
-    const { header, members } = await this.#list()
-    const given = await Promise.all(this.#given.map((endpoint) => this.#probe(endpoint)))
-    const views = await Promise.all(members.map((member) => this.#view(member, given.filter(isSuccessfulProbe))))
+    const { header, members } = await this.#listMembers()
+    const given = await Promise.all(this.#endpoints.map((endpoint) => this.#probe(endpoint)))
+    const views = await Promise.all(members.map((member) => this.#observeMember(member, given.filter(isSuccessfulProbe))))
     const byName = views.toSorted((a, b) => (getMemberDisplayName(a.member) < getMemberDisplayName(b.member) ? -1 : 1))
-    const [alarms, regions] = await Promise.all([this.#alarms(byName), this.#regions(byName)])
+    const [alarms, regions] = await Promise.all([this.#fetchAlarms(byName), this.#fetchRegions(byName)])
     return { atMs, clusterId: header.clusterId, members: byName, alarms, regions }
   }
 
   /** Prefers a member that has a leader, because a partitioned member cannot reach the other regions. */
-  async #regions(views: readonly MemberView[]): Promise<ClusterView['regions']> {
+  async #fetchRegions(views: readonly MemberView[]): Promise<ClusterView['regions']> {
     const reachable = views.filter(({ status }) => status !== undefined)
     const source = reachable.find(({ status }) => status?.leader !== 0n) ?? reachable[0]
     return source && fetchRegions(this.#client, { endpoint: source.endpoint, timeoutMs: this.#timeoutMs })
   }
 
-  async #list(): Promise<Members> {
+  async #listMembers(): Promise<Members> {
     try {
       // A serializable read is accurate enough here, and works without a quorum.
-      this.#known = await this.#client.cluster.list({ serializable: true, timeoutMs: this.#timeoutMs })
+      this.#lastMembers = await this.#client.cluster.list({ serializable: true, timeoutMs: this.#timeoutMs })
     } catch (error) {
-      if (this.#known === undefined) throw error
+      if (this.#lastMembers === undefined) throw error
     }
-    return this.#known
+    return this.#lastMembers
   }
 
-  async #view(member: Member, given: readonly StatusProbe[]): Promise<MemberView> {
+  async #observeMember(member: Member, given: readonly StatusProbe[]): Promise<MemberView> {
     const known = given.find(({ status }) => status.header?.memberId === member.id)
     const result = known ?? (await this.#probeAny(member.clientUrls))
     if (!isSuccessfulProbe(result)) {
@@ -73,7 +73,7 @@ export class ClusterObserver {
       const noStatus = { status: undefined, roundTripMs: 0, metrics: undefined, http: undefined }
       return { member, endpoint, trouble: result, ...noStatus }
     }
-    const http = await this.#metrics(result.endpoint)
+    const http = await this.#fetchMetrics(result.endpoint)
     const metrics = http?.status === 200 ? new MetricsText(http.body) : undefined
     return { member, ...result, trouble: '', metrics, http }
   }
@@ -100,7 +100,7 @@ export class ClusterObserver {
     }
   }
 
-  async #metrics(endpoint: string): Promise<MemberHttpResponse | undefined> {
+  async #fetchMetrics(endpoint: string): Promise<MemberHttpResponse | undefined> {
     try {
       return await httpGet(endpoint, '/metrics', this.#tls, this.#timeoutMs)
     } catch (error) {
@@ -110,7 +110,7 @@ export class ClusterObserver {
     }
   }
 
-  async #alarms(views: readonly MemberView[]): Promise<readonly AlarmMember[] | undefined> {
+  async #fetchAlarms(views: readonly MemberView[]): Promise<readonly AlarmMember[] | undefined> {
     const [reachable] = views.filter(({ status }) => status !== undefined)
     if (reachable === undefined) return undefined
     try {

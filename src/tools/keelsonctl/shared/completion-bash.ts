@@ -3,7 +3,7 @@
  *
  * bash splits words at `=`, so `--write-out=json` arrives as three words.
  */
-import { type CompletionWords, type FlagWord, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
+import { type CompletionWords, type FlagCompletion, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
 
 export function bashCompletion(name: string, { paths, globals }: CompletionWords): string {
   const prefix = `_${name.replaceAll('-', '_')}`
@@ -78,7 +78,7 @@ function cases(paths: readonly PathCompletions[], getText: (words: PathCompletio
   return lines.map(({ path, text }) => `    ${shellQuote(path)}) echo ${shellQuote(text)} ;;\n`).join('')
 }
 
-function valueCase(flag: FlagWord, before: string): string[] {
+function valueCase(flag: FlagCompletion, before: string): string[] {
   if (!flag.takesValue) return []
   const pattern = spellings(flag).map((each) => shellQuote(before + each))
   const text = flag.isFile ? '<file>' : flag.choices.join(' ')

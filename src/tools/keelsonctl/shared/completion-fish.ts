@@ -1,5 +1,5 @@
 /** Completion for fish: one `complete` call per word, conditional on the command path. */
-import { type CompletionWords, type FlagWord, type PathCompletions, spellings } from './completion-words.ts'
+import { type CompletionWords, type FlagCompletion, type PathCompletions, spellings } from './completion-words.ts'
 
 export function fishCompletion(name: string, { paths, globals }: CompletionWords): string {
   const prefix = `__${name.replaceAll('-', '_')}`
@@ -33,7 +33,7 @@ function ${prefix}_at
 end
 
 complete -c ${name} -f
-${globals.map((flag) => `complete -c ${name}${flagWords(flag)}\n`).join('')}${lines.join('')}`
+${globals.map((flag) => `complete -c ${name}${flagOptions(flag)}\n`).join('')}${lines.join('')}`
 }
 
 function pathLines(
@@ -46,11 +46,11 @@ function pathLines(
     ...commands.map((each) => `${here} -a ${quote(each.name)} -d ${quote(each.summary)}\n`),
     ...(choices.length > 0 ? [`${here} -a ${quote(choices.join(' '))}\n`] : []),
     ...(takesFile ? [`${here} -F\n`] : []),
-    ...flags.map((flag) => `${here}${flagWords(flag)}\n`),
+    ...flags.map((flag) => `${here}${flagOptions(flag)}\n`),
   ]
 }
 
-function flagWords({ name, short, help, takesValue, choices, isFile }: FlagWord): string {
+function flagOptions({ name, short, help, takesValue, choices, isFile }: FlagCompletion): string {
   const spelled = short === undefined ? ` -l ${name}` : ` -l ${name} -s ${short}`
   const values = choices.length > 0 ? ` -a ${quote(choices.join(' '))}` : ''
   return `${spelled}${takesValue ? ' -r' : ''}${isFile ? ' -F' : ''}${values} -d ${quote(help)}`

@@ -13,10 +13,10 @@ export interface PathCompletions {
   readonly choices: readonly string[]
   readonly takesFile: boolean
   /** The command's own flags, excluding global flags. */
-  readonly flags: readonly FlagWord[]
+  readonly flags: readonly FlagCompletion[]
 }
 
-export interface FlagWord {
+export interface FlagCompletion {
   /** Without dashes. */
   readonly name: string
   readonly short: string | undefined
@@ -29,13 +29,13 @@ export interface FlagWord {
 export interface CompletionWords {
   readonly paths: readonly PathCompletions[]
   /** Flags that every command has. */
-  readonly globals: readonly FlagWord[]
+  readonly globals: readonly FlagCompletion[]
 }
 
 export function collectCompletionWords(program: Program): CompletionWords {
   const entries = program.sections.flatMap((section) => section.entries)
   const paths = [groupWords('', entries), ...entries.flatMap((entry) => entryWords(entry))]
-  return { paths, globals: flagWords({ ...globalFlags, help: bool('show help', false, 'h') }) }
+  return { paths, globals: flagCompletions({ ...globalFlags, help: bool('show help', false, 'h') }) }
 }
 
 function entryWords(entry: Command | Group): PathCompletions[] {
@@ -50,17 +50,17 @@ function groupWords(path: string, entries: readonly (Command | Group)[]): PathCo
 }
 
 function commandWords(path: string, { flags, choices = [], takesFile = false }: Command): PathCompletions {
-  return { path, commands: [], choices, takesFile, flags: flagWords(flags) }
+  return { path, commands: [], choices, takesFile, flags: flagCompletions(flags) }
 }
 
-function flagWords(specs: FlagSpecs): FlagWord[] {
-  return Object.entries(specs).map(([name, { short, help, word, choices = [], isFile = false }]) => {
-    return { name, short, help, takesValue: word !== '', choices, isFile }
+function flagCompletions(specs: FlagSpecs): FlagCompletion[] {
+  return Object.entries(specs).map(([name, { short, help, typeName, choices = [], isFile = false }]) => {
+    return { name, short, help, takesValue: typeName !== '', choices, isFile }
   })
 }
 
 /** The spellings of a flag, such as `--write-out` and `-w`. */
-export function spellings({ name, short }: FlagWord): string[] {
+export function spellings({ name, short }: FlagCompletion): string[] {
   return short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]
 }
 

@@ -1,5 +1,5 @@
 /** Completion for zsh, with a description for each candidate. */
-import { type CompletionWords, type FlagWord, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
+import { type CompletionWords, type FlagCompletion, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
 
 export function zshCompletion(name: string, { paths, globals }: CompletionWords): string {
   const prefix = `_${name}`
@@ -106,11 +106,11 @@ function described(word: string, help: string): string {
   return shellQuote(`${word}:${help.replaceAll(':', '\\:')}`)
 }
 
-function describedFlag(flag: FlagWord): string[] {
+function describedFlag(flag: FlagCompletion): string[] {
   return spellings(flag).map((each) => described(each, flag.help))
 }
 
-function valueCase(flag: FlagWord, before: string): string[] {
+function valueCase(flag: FlagCompletion, before: string): string[] {
   if (!flag.takesValue) return []
   const pattern = spellings(flag).map((each) => shellQuote(before + each))
   const list = flag.isFile ? ['<file>'] : flag.choices

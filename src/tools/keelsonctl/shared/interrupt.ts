@@ -4,7 +4,7 @@ export type StopSignal = 'SIGINT' | 'SIGTERM'
 
 export class Interrupt implements Disposable {
   readonly #controller = new AbortController()
-  #by: StopSignal | undefined
+  #received: StopSignal | undefined
 
   /** @param options.once lets a second signal kill the process, in case the cleanup hangs */
   constructor({ once = false } = {}) {
@@ -20,12 +20,12 @@ export class Interrupt implements Disposable {
 
   /** The first signal received. */
   get receivedSignal(): StopSignal | undefined {
-    return this.#by
+    return this.#received
   }
 
   /** The shell's exit code for a process killed by that signal, such as 130 for Ctrl-C. */
   get exitCode(): number {
-    return this.#by === 'SIGTERM' ? 128 + 15 : 128 + 2
+    return this.#received === 'SIGTERM' ? 128 + 15 : 128 + 2
   }
 
   /** Restores the default signal handling. */
@@ -35,7 +35,7 @@ export class Interrupt implements Disposable {
   }
 
   readonly #onSignal = (name: StopSignal): void => {
-    this.#by ??= name
+    this.#received ??= name
     this.#controller.abort(new Error('context canceled'))
   }
 }

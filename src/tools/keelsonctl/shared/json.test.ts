@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { omitZeroValues, writeJson } from './json.ts'
+import { omitZeroValues, formatJson } from './json.ts'
 
 test('64-bit numbers are written exactly, bytes as base64, and undefined is omitted', () => {
   const value = { id: 2n ** 64n - 1n, key: Buffer.from('foo'), none: undefined, list: [1, null, true] }
-  assert.equal(writeJson(value), '{"id":18446744073709551615,"key":"Zm9v","list":[1,null,true]}')
+  assert.equal(formatJson(value), '{"id":18446744073709551615,"key":"Zm9v","list":[1,null,true]}')
 })
 
 test('strings are escaped as in Go', () => {
-  assert.equal(writeJson('<a&"b>'), '"\\u003ca\\u0026\\"b\\u003e"')
+  assert.equal(formatJson('<a&"b>'), '"\\u003ca\\u0026\\"b\\u003e"')
 })
 
 test('a message omits its zero values', () => {

@@ -11,15 +11,15 @@ export type Json =
   | readonly Json[]
   | { readonly [name: string]: Json | undefined }
 
-export function writeJson(value: Json): string {
+export function formatJson(value: Json): string {
   if (value === null || typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint') {
     return String(value)
   }
-  if (typeof value === 'string') return writeText(value)
-  if (value instanceof Uint8Array) return writeText(Buffer.from(value).toString('base64'))
-  if (isList(value)) return `[${value.map(writeJson).join(',')}]`
+  if (typeof value === 'string') return formatString(value)
+  if (value instanceof Uint8Array) return formatString(Buffer.from(value).toString('base64'))
+  if (isList(value)) return `[${value.map(formatJson).join(',')}]`
   const fields = Object.entries(value).flatMap(([name, inner]) =>
-    inner === undefined ? [] : [`${writeText(name)}:${writeJson(inner)}`],
+    inner === undefined ? [] : [`${formatString(name)}:${formatJson(inner)}`],
   )
   return `{${fields.join(',')}}`
 }
@@ -40,7 +40,7 @@ function isList(value: Json): value is readonly Json[] {
   return Array.isArray(value)
 }
 
-function writeText(text: string): string {
+function formatString(text: string): string {
   return JSON.stringify(text).replaceAll(/[<>&\u2028\u2029]/g, (rune) => {
     return `\\u${rune.charCodeAt(0).toString(16).padStart(4, '0')}`
   })

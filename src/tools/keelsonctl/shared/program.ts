@@ -139,7 +139,7 @@ function nextWord(words: readonly string[], from: number): number | undefined {
     const spec = Object.entries(globalFlags as FlagSpecs).find(
       ([long, { short }]) => long === name || short === name,
     )?.[1]
-    if (spec !== undefined && spec.word !== '') at++
+    if (spec !== undefined && spec.typeName !== '') at++
   }
   return undefined
 }

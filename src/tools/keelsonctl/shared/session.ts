@@ -11,8 +11,8 @@ import { textLines } from '../../../platform/io/text-file.ts'
 import { discoverEndpoints } from '../../command-line/discovery.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
-import { type Json, writeJson } from './json.ts'
-import { type Table, writeTable } from './table.ts'
+import { type Json, formatJson } from './json.ts'
+import { type Table, formatTable } from './table.ts'
 
 const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
 export type Format = (typeof formats)[number]
@@ -46,7 +46,7 @@ export class Session implements AsyncDisposable {
   #client: Client | undefined
   #endpoints: Promise<readonly string[]> | undefined
   readonly #promptedPasswords = new Map<string, string>()
-  #secrets: AsyncIterator<string> | undefined
+  #secretLines: AsyncIterator<string> | undefined
 
   constructor(globals: GlobalValues, environment: NodeJS.ProcessEnv, streams: Streams) {
     const format = formats.find((name) => name === globals['write-out'])
@@ -148,12 +148,12 @@ export class Session implements AsyncDisposable {
       case 'simple':
         return this.out(...report.simple())
       case 'json':
-        return this.out(`${writeJson(report.json())}\n`)
+        return this.out(`${formatJson(report.json())}\n`)
       case 'fields':
         if (report.fields !== undefined) return this.out(report.fields(this.globals.hex))
         break
       case 'table':
-        if (report.table !== undefined) return this.out(writeTable(report.table()))
+        if (report.table !== undefined) return this.out(formatTable(report.table()))
         break
       case 'protobuf':
         if (report.protobuf !== undefined) return this.out(report.protobuf())
@@ -175,14 +175,14 @@ export class Session implements AsyncDisposable {
   }
 
   /** Reads all of stdin. */
-  async readAll(): Promise<Buffer> {
+  async readStdin(): Promise<Buffer> {
     const chunks: Buffer[] = []
     for await (const chunk of this.#streams.stdin) chunks.push(Buffer.from(chunk))
     return Buffer.concat(chunks)
   }
 
   /** The lines of stdin. */
-  lines(): AsyncIterable<string> {
+  stdinLines(): AsyncIterable<string> {
     return readInputLines(this.#streams.stdin)
   }
 
@@ -190,9 +190,9 @@ export class Session implements AsyncDisposable {
   async promptSecret(prompt: string): Promise<string> {
     const { stdin, stderr } = this.#streams
     // Disable echo before printing the prompt.
-    this.#secrets ??= secretLines(stdin)
+    this.#secretLines ??= secretLines(stdin)
     stderr.write(prompt)
-    const { value, done } = await this.#secrets.next()
+    const { value, done } = await this.#secretLines.next()
     if (prompt !== '' && stdin.isTTY === true) stderr.write('\n')
     if (done === true) return ''
     if (value.includes('\ufffd')) throw new Error('the input is not valid UTF-8: set the terminal to UTF-8')

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { writeTable } from './table.ts'
+import { formatTable } from './table.ts'
 
 test('headers are centred, cells are right-aligned, and columns fit their widest cell', () => {
-  const table = writeTable({
+  const table = formatTable({
     headers: ['Id', 'Is Learner'],
     rows: [
       ['8e9e05c52164694d', 'false'],
@@ -25,16 +25,16 @@ test('headers are centred, cells are right-aligned, and columns fit their widest
 })
 
 test('a table without rows has only the bottom border below its headers', () => {
-  assert.equal(writeTable({ headers: ['Endpoint'], rows: [] }), '┌──────────┐\n│ ENDPOINT │\n└──────────┘\n')
+  assert.equal(formatTable({ headers: ['Endpoint'], rows: [] }), '┌──────────┐\n│ ENDPOINT │\n└──────────┘\n')
 })
 
 test('wide characters take two columns', () => {
-  const table = writeTable({ headers: ['Name'], rows: [['日本語']] })
+  const table = formatTable({ headers: ['Name'], rows: [['日本語']] })
   assert.match(table, /│ {2}NAME {2}│\n/)
   assert.match(table, /│ 日本語 │\n/)
 })
 
 test('control characters are escaped', () => {
-  const table = writeTable({ headers: ['name'], rows: [['a\u001b[2J\u009bb']] })
+  const table = formatTable({ headers: ['name'], rows: [['a\u001b[2J\u009bb']] })
   assert.match(table, /│ a\\x1b\[2J\\x9bb │/)
 })

@@ -6,7 +6,7 @@ export interface Table {
   readonly rows: readonly (readonly string[])[]
 }
 
-export function writeTable({ headers, rows: texts }: Table): string {
+export function formatTable({ headers, rows: texts }: Table): string {
   const rows = texts.map((row) => row.map(escapeForTerminal))
   const titles = headers.map((header) => header.toUpperCase())
   const widths = titles.map((title, column) => {
@@ -22,7 +22,7 @@ export function writeTable({ headers, rows: texts }: Table): string {
 }
 
 /** Formats a table without borders and with left-aligned cells, for printing several tables in a row. */
-export function writeColumns({ headers, rows }: Table): string {
+export function formatColumns({ headers, rows }: Table): string {
   const lines = [headers.map((header) => header.toUpperCase()), ...rows.map((row) => row.map(escapeForTerminal))]
   const widths = headers.map((_, column) => Math.max(...lines.map((cells) => width(cells[column] ?? ''))))
   const padded = (text: string, column: number) => text + ' '.repeat((widths[column] ?? 0) - width(text) + 2)

@@ -145,16 +145,16 @@ function highestRevision({ members }: ClusterView): number {
   return Math.max(0, ...members.map(({ status }) => status?.header?.revision ?? 0))
 }
 
-function known(values: readonly (number | undefined)[]): number[] {
+function definedValues(values: readonly (number | undefined)[]): number[] {
   return values.filter((value) => value !== undefined)
 }
 
 function sumOf(values: readonly (number | undefined)[]): number | undefined {
-  const all = known(values)
+  const all = definedValues(values)
   return all.length === 0 ? undefined : all.reduce((total, value) => total + value, 0)
 }
 
 function highestOf(values: readonly (number | undefined)[]): number | undefined {
-  const all = known(values)
+  const all = definedValues(values)
   return all.length === 0 ? undefined : Math.max(...all)
 }

@@ -75,7 +75,7 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
   const alarmLine = `alarms: ${alarms === undefined ? 'unknown' : alarms.length === 0 ? 'none' : alarms.join(', ')}`
   const shown = selectColumns(members, maxWidth)
   const widths = columnWidths(shown, members)
-  const titles = row(shown, widths, ({ title }) => title)
+  const titles = formatRow(shown, widths, ({ title }) => title)
   return [
     paint(leader === '' ? red : bold, truncate(head.join('  '), maxWidth)),
     truncate(load.join('  '), maxWidth),
@@ -84,7 +84,7 @@ export function renderFrame(frame: Frame, time: string, { columns: maxWidth, col
     paint(inverse, truncate(titles, maxWidth).padEnd(colour ? maxWidth : 0)),
     ...members.map((member) => {
       if (member.role === 'unreachable') return paint(red, truncate(unreachableRow(member, shown, widths), maxWidth))
-      const cells = row(shown, widths, ({ cell }) => cell(member))
+      const cells = formatRow(shown, widths, ({ cell }) => cell(member))
       return truncate(cells, maxWidth)
     }),
   ]
@@ -110,7 +110,7 @@ function columnWidths(shown: readonly Column[], members: readonly MemberStats[])
   })
 }
 
-function row(shown: readonly Column[], widths: readonly number[], text: (column: Column) => string): string {
+function formatRow(shown: readonly Column[], widths: readonly number[], text: (column: Column) => string): string {
   const cells = shown.map((column, i) => {
     const width = widths[i] ?? 0
     return column.left === true ? text(column).padEnd(width) : text(column).padStart(width)
@@ -120,7 +120,7 @@ function row(shown: readonly Column[], widths: readonly number[], text: (column:
 
 function unreachableRow(member: MemberStats, shown: readonly Column[], widths: readonly number[]): string {
   const upToRole = shown.slice(0, shown.findIndex(({ title }) => title === 'ROLE') + 1)
-  return `${row(upToRole, widths, ({ cell }) => cell(member))}  ${member.trouble}`
+  return `${formatRow(upToRole, widths, ({ cell }) => cell(member))}  ${member.trouble}`
 }
 
 function quotaText({ dbBytesInUse, quotaBytes }: MemberStats): string {

@@ -96,7 +96,7 @@ export class TcpGateway {
     const { address } = endpoint
     const socket = connect({ ...socketOptions, host: endpoint.host, port: endpoint.port })
     this.#track(socket)
-    const failure = await connected(socket)
+    const failure = await waitForConnect(socket)
     if (failure === undefined) {
       if (endpoint.failed) log.info('activated', { address })
       endpoint.failed = false
@@ -128,7 +128,7 @@ export class TcpGateway {
 }
 
 /** Resolves with undefined once the socket is connected, or with the error that prevented it. */
-function connected(socket: Socket): Promise<Error | undefined> {
+function waitForConnect(socket: Socket): Promise<Error | undefined> {
   return new Promise((resolve) => {
     socket.setTimeout(dialTimeoutMs, () => socket.destroy(new Error(`no response within ${dialTimeoutMs} ms`)))
     socket.once('error', resolve)

@@ -55,7 +55,7 @@ export interface SharedWatchPorts {
   /** Converts an event to the form that clients see. */
   readonly toClientEvent: (event: Event) => Event
   /** Called after each batch, and when the watch has caught up. */
-  readonly onMoved: (watch: SharedWatch) => void
+  readonly onAdvanced: (watch: SharedWatch) => void
   /** Called with the number of additional watchers that received a batch. */
   readonly onShared: (others: number) => void
   /** Called when the last watcher is gone. */
@@ -81,7 +81,7 @@ export class SharedWatch {
   #progressRequests = new Map<object, (revision: number) => void>()
   #next: number
   /** True once the watch has caught up with the member's current revision. */
-  #live = false
+  #isCaughtUp = false
   #watch: Watch | undefined
   #timer: Timer | undefined
   #ended = false
@@ -109,7 +109,7 @@ export class SharedWatch {
    * catch up.
    */
   canJoin(next: number): boolean {
-    return !this.#ended && (this.#live ? this.#next <= next : this.#next === next)
+    return !this.#ended && (this.#isCaughtUp ? this.#next <= next : this.#next === next)
   }
 
   has(watcher: Watcher): boolean {
@@ -185,29 +185,29 @@ export class SharedWatch {
   }
 
   #onCreated(revision: number): void {
-    this.#live = this.#next > revision
-    if (!this.#live || this.#progressRequests.size > 0) this.#requestProgress()
+    this.#isCaughtUp = this.#next > revision
+    if (!this.#isCaughtUp || this.#progressRequests.size > 0) this.#requestProgress()
   }
 
   #onBatch(header: Header, events: readonly Event[]): void {
     // A batch holds whole revisions, so the next revision follows that of the last event.
     this.#next = Math.max(this.#next, (events.at(-1)?.kv?.modRevision ?? header.revision) + 1)
-    const batch = { header, events: this.#encoded(events), next: this.#next }
+    const batch = { header, events: this.#prepareEvents(events), next: this.#next }
     if (events.length > 0) this.#ports.onShared(this.#watchers.size - 1)
     for (const watcher of [...this.#watchers]) watcher.onBatch(batch)
     if (events.length === 0) {
-      this.#live = true
+      this.#isCaughtUp = true
       this.#timer?.cancel()
       this.#timer = undefined
       const requests = this.#progressRequests
       this.#progressRequests = new Map()
       for (const notify of requests.values()) notify(header.revision)
     }
-    if (!this.#ended) this.#ports.onMoved(this)
+    if (!this.#ended) this.#ports.onAdvanced(this)
   }
 
   /** With several watchers, encodes each event once for all of them. */
-  #encoded(events: readonly Event[]): readonly EventInit[] {
+  #prepareEvents(events: readonly Event[]): readonly EventInit[] {
     const converted = events.map(this.#ports.toClientEvent)
     if (this.#watchers.size < 2) return converted
     return converted.map((event) => ({ ...event, encoded: Event.encode(event) }))
@@ -219,7 +219,7 @@ export class SharedWatch {
     if (this.#ended) return
     this.#timer ??= this.#ports.timers.after(progressRetryMs, () => {
       this.#timer = undefined
-      if (!this.#live || this.#progressRequests.size > 0) this.#requestProgress()
+      if (!this.#isCaughtUp || this.#progressRequests.size > 0) this.#requestProgress()
     })
   }
 

@@ -49,11 +49,11 @@ class WatchCall {
   readonly #watchers = new Map<number, ClientWatcher>()
   /** Processed sequentially, because clients match create responses to requests by order. */
   readonly #requests: WatchRequest[] = []
-  #busy = false
+  #isProcessing = false
   #nextId = 0
-  #full = false
+  #isStreamFull = false
   /** Responses queued while the stream was full. */
-  #waiting: WatchResponseInit[] = []
+  #queuedResponses: WatchResponseInit[] = []
   /** True if the queue overflowed and the watchers were detached from their shared watches. */
   #detached = false
 
@@ -71,7 +71,7 @@ class WatchCall {
     this.#stream.listen({
       onMessage: (request) => {
         this.#requests.push(request)
-        if (!this.#busy) void this.#processRequests() // reports errors on the stream
+        if (!this.#isProcessing) void this.#processRequests() // reports errors on the stream
       },
       // Watchers stay active until the client cancels the RPC.
       onHalfClose: () => undefined,
@@ -79,7 +79,7 @@ class WatchCall {
   }
 
   async #processRequests(): Promise<void> {
-    this.#busy = true
+    this.#isProcessing = true
     this.#stream.pause()
     try {
       for (let next = this.#requests.shift(); next !== undefined; next = this.#requests.shift()) {
@@ -89,8 +89,8 @@ class WatchCall {
     } catch (error) {
       this.#stream.end(toClientError(error, this.#stream))
     }
-    this.#busy = false
-    if (!this.#full) this.#stream.resume()
+    this.#isProcessing = false
+    if (!this.#isStreamFull) this.#stream.resume()
   }
 
   async #onRequest({ requestUnion: request }: WatchRequest): Promise<void> {
@@ -196,13 +196,13 @@ class WatchCall {
 
   send(response: WatchResponseInit): void {
     if (this.#stream.ended) return
-    if (!this.#full) {
-      this.#full = !this.#stream.write(response)
-      if (this.#full) this.#stream.pause()
+    if (!this.#isStreamFull) {
+      this.#isStreamFull = !this.#stream.write(response)
+      if (this.#isStreamFull) this.#stream.pause()
       return
     }
-    this.#waiting.push(response)
-    if (this.#waiting.length > maxQueuedResponses && !this.#detached) this.#detachWatchers()
+    this.#queuedResponses.push(response)
+    if (this.#queuedResponses.length > maxQueuedResponses && !this.#detached) this.#detachWatchers()
   }
 
   #detachWatchers(): void {
@@ -211,16 +211,16 @@ class WatchCall {
   }
 
   #onDrain(): void {
-    this.#full = false
-    const waiting = this.#waiting
-    this.#waiting = []
+    this.#isStreamFull = false
+    const waiting = this.#queuedResponses
+    this.#queuedResponses = []
     for (const response of waiting) this.send(response)
-    if (this.#full) return
+    if (this.#isStreamFull) return
     if (this.#detached) {
       this.#detached = false
       for (const watcher of this.#watchers.values()) this.#ports.ranges.add(watcher)
     }
-    if (!this.#busy) this.#stream.resume()
+    if (!this.#isProcessing) this.#stream.resume()
   }
 }
 

@@ -11,7 +11,7 @@ export class WatchedRanges {
   constructor(options: Pick<SharedWatchPorts, 'transport' | 'timers' | 'toClientEvent'>) {
     this.#ports = {
       ...options,
-      onMoved: (watch) => this.#tryMerge(watch),
+      onAdvanced: (watch) => this.#tryMerge(watch),
       onShared: (others) => {
         this.batchesShared += others
       },
