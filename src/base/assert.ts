@@ -1,7 +1,4 @@
-/**
- * Assertions stay enabled in production: a member that crashes does far less harm than one that continues with corrupt
- * state.
- */
+/** Assertions stay on in production, because a crash does far less harm than continuing with corrupt state. */
 
 /** A bug in Keelson: an impossible state was reached. It stops the member and must not be caught to continue. */
 export class BrokenInvariant extends Error {
@@ -24,10 +21,7 @@ export function defined<T>(value: T | undefined | null, claim: string, a?: unkno
   return value
 }
 
-/**
- * Rethrows a fatal error as an uncaught exception. Use it inside a promise, or in a `catch` block that must run to
- * completion.
- */
+/** Raises a fatal error as an uncaught exception, for code in which `throw` would be caught or skip cleanup. */
 export function throwToProcess(error: unknown): void {
   queueMicrotask(() => {
     throw error

@@ -37,9 +37,7 @@ export function inRange(range: KeyRange, key: string): boolean {
   return key >= range.from && (range.to === undefined || key < range.to)
 }
 
-/**
- * Returns the range end for all keys with `prefix`: increments the last byte below 0xff and drops the bytes after it.
- */
+/** The range end for all keys with `prefix`: increments the last byte below 0xff and drops the bytes after it. */
 export function prefixEnd(prefix: string): string {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const byte = prefix.charCodeAt(i)

@@ -218,9 +218,7 @@ export const errorTable = {
 /** A key of the error table. */
 export type Reason = keyof typeof errorTable
 
-/**
- * An expected failure of one request. `reason` is its key in the error table, which supplies the message and the code.
- */
+/** An expected failure of one request. `reason` selects the message and the code from the error table. */
 export class RequestError extends Error {
   override readonly name = 'RequestError'
   readonly reason: Reason

@@ -8,19 +8,14 @@
  * items it uses insertion sort, which is stable.
  */
 
-/**
- * Sorts in place.
- * @param less true if `a` must come before `b`
- */
+/** Sorts in place. `less` returns true if `a` must come before `b`. */
 export function goSort<T>(items: T[], less: (a: T, b: T) => boolean): void {
   new GoSort(items, less).advance(Number.POSITIVE_INFINITY)
 }
 
 /** Parts up to this length use insertion sort. */
 const shortPart = 12
-/**
- * Parts of at least this length use the median of nine as the pivot, and a few misplaced items are shifted into place.
- */
+/** Minimum length of a part for the median-of-nine pivot, and for shifting misplaced items into place. */
 const longPart = 50
 /** Maximum number of swaps needed to find the median of nine. */
 const medianSwapsMax = 12
@@ -196,10 +191,7 @@ export class GoSort<T> {
     }
   }
 
-  /**
-   * Shifts a few misplaced items into place.
-   * @returns true if the part is now sorted
-   */
+  /** Shifts a few misplaced items into place. Returns true if the part is now sorted. */
   #partialInsertionSort(start: number, end: number): boolean {
     let i = start + 1
     for (let shifts = 0; shifts < shiftsMax; shifts++) {

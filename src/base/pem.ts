@@ -1,6 +1,4 @@
-/**
- * Handles certificate and key files (PEM, RFC 7468) as users supply them: concatenated, misnamed, or in another format.
- */
+/** Normalizes and diagnoses certificate and key files (PEM, RFC 7468), which are often malformed or mixed up. */
 
 /** The expected content of a file. */
 export type PemKind = 'certificate' | 'private key'

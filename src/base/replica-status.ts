@@ -1,7 +1,7 @@
 /** Values derived from a replica's status. The metrics, the console, `doctor` and `keelsonctl replica` share them. */
 import { ReplicaPhase, ReplicaPhaseName, type ReplicaStatus } from '../generated/keelson/replica.ts'
 
-/** The part that the remote cluster plays for this cluster. */
+/** The role of the remote cluster, from this cluster's point of view. */
 export type RemoteRole = 'source' | 'target' | 'former source'
 
 export function getPhaseName({ phase }: Pick<ReplicaStatus, 'phase'>): string {
@@ -36,7 +36,7 @@ export function getLag(status: ReplicaStatus): { readonly ms: number; readonly r
   return { ms: lagMs, revisions: remoteRevision === 0 ? 0 : Math.max(0, difference) }
 }
 
-/** The number of revisions that the former source has beyond the promotion. This cluster lacks them. */
+/** The number of revisions that the former source wrote after the promotion, and that this cluster lacks. */
 export function countLostRevisions({ guarding, remoteRevision, promotedRevision }: ReplicaStatus): number {
   return guarding ? Math.max(0, remoteRevision - promotedRevision) : 0
 }

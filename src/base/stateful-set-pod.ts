@@ -18,9 +18,7 @@ export function parsePodName(name: string): StatefulSetPod | undefined {
   return set === undefined ? undefined : { set, ordinal: Number(ordinal) }
 }
 
-/**
- * Derives the pod from the first host label of a peer URL. Returns undefined for an IP address or any other host name.
- */
+/** Parses the first label of a peer URL's host as a pod name. Returns undefined for any other kind of host. */
 export function podFromPeerUrl(url: string): StatefulSetPod | undefined {
   const host = /^https?:\/\/([^:/[\]]+)/.exec(url)?.[1]
   return host === undefined || /^[\d.]+$/.test(host) ? undefined : parsePodName(host.split('.', 1)[0] ?? '')

@@ -1,9 +1,6 @@
 /** Links log lines and metrics to a trace, using OpenTelemetry's field names `trace_id` and `span_id`. */
 
-/**
- * @param span has a `traceparent` of the form `00-<trace>-<span>-01` (W3C Trace Context). If undefined, nothing is
- * traced and the result is empty.
- */
+/** Returns no fields without a span. `traceparent` has the form `00-<trace>-<span>-01` (W3C Trace Context). */
 export function traceIds(span: { readonly traceparent: string } | undefined): Readonly<Record<string, string>> {
   if (span === undefined) return {}
   const { traceparent } = span

@@ -1,8 +1,5 @@
 #!/usr/bin/env node
-/**
- * `keelson-controller`: keeps the cluster's membership in step with a StatefulSet's `spec.replicas`, which the operator
- * sets.
- */
+/** `keelson-controller`: reconciles the cluster's membership with `spec.replicas` of its StatefulSet. */
 import '../platform/process/process-defaults.ts'
 import { hostname } from 'node:os'
 import { readIfExists } from '../platform/io/text-file.ts'

@@ -1,8 +1,5 @@
 #!/usr/bin/env node
-/**
- * `keelsonctl`: the command-line client. Its commands, flags, output and exit codes match etcdctl's, so scripts work
- * with either.
- */
+/** `keelsonctl`: the command-line client. Its commands, flags, output and exit codes match etcdctl's. */
 import '../platform/process/process-defaults.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
 import { program } from '../tools/keelsonctl/program.ts'

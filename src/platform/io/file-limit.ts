@@ -13,9 +13,7 @@ export interface FileShares {
   readonly clientConnections: number
 }
 
-/**
- * Used if the system does not report the limit. On macOS, Node.js raises the soft limit to this value (OPEN_MAX).
- */
+/** Used if the system does not report the limit. On macOS, Node.js raises the soft limit to this value (OPEN_MAX). */
 const assumedLimit = 10_240
 
 /** The soft limit, which Node.js raises to the hard limit when it starts. */

@@ -20,9 +20,7 @@ export interface FileOpenOptions {
 export interface OpenFile {
   /** Reads from `position` until `buffer` is full or the file ends. Returns the number of bytes read. */
   read(buffer: Buffer, position: number): Promise<number>
-  /**
-   * Writes all buffers in order, starting at `position`. The caller must not modify them until the promise resolves.
-   */
+  /** Writes all buffers in order from `position`. The caller must not modify them until the promise resolves. */
   write(buffers: readonly Buffer[], position: number): Promise<void>
   /** Flushes the data and the file size to disk (fsync). */
   sync(): Promise<void>

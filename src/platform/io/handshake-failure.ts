@@ -1,7 +1,4 @@
-/**
- * Detects the start of a TLS handshake, and describes a failed one for the log with etcd's fields and mostly Go's
- * wording.
- */
+/** Describes failed TLS handshakes for the log, with etcd's fields and, where possible, Go's wording. */
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { formatHostPort } from '../../base/address.ts'
@@ -65,10 +62,7 @@ function formatRemoteAddress(socket: TLSSocket): string {
   return formatHostPort({ host: unmapIpv4(remoteAddress), port: remotePort ?? 0 })
 }
 
-/**
- * Returns the underlying TCP socket. The TLS socket's handle is closed by now, but the TCP socket has cached the
- * address.
- */
+/** The TCP socket still has the cached remote address after the TLS socket's handle is closed. */
 function underlyingSocket(socket: TLSSocket): Socket {
   return (socket as { _parent?: Socket })._parent ?? socket
 }

@@ -12,16 +12,12 @@ import { toDualStack } from './dual-stack.ts'
 /** Longer than the kernel keeps the port of a closed connection. */
 const timeoutMs = 75_000
 const retryMs = 250
-/**
- * Use the largest backlog that the kernel allows (`net.core.somaxconn`), as etcd does. Node's default of 511 drops
- * bursts.
- */
+/** The kernel caps this at `net.core.somaxconn`, which etcd also uses. Node's default of 511 drops bursts. */
 const backlog = 65_535
 
 export interface ListenRetryOptions {
   /** Called once, when `listen` starts waiting for a port that a connection is using. */
   readonly onWait: () => void
-  /** The maximum time to wait. */
   readonly timeoutMs?: number
 }
 

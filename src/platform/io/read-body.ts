@@ -11,10 +11,7 @@ export interface BodyChecks {
   readonly admit?: (chunkBytes: number) => Error | undefined
 }
 
-/**
- * Reads an HTTP body of at most `maxBytes` into one buffer. Also rejects if the connection closes before the body is
- * complete.
- */
+/** Reads an HTTP body into one buffer. Rejects if the body exceeds `maxBytes` or the connection closes early. */
 export function readBody(message: IncomingMessage, maxBytes: number, checks: BodyChecks = {}): Promise<Buffer> {
   const { admit, tooLarge = () => new BodyTooLarge(`a body has more than ${maxBytes} bytes`) } = checks
   return new Promise((resolve, reject) => {

@@ -9,8 +9,8 @@ import { realClock, sleep } from './clock.ts'
 import { lookupAll } from './dns/lookup.ts'
 
 /**
- * Total attempts across all hosts, matching etcd's wait. A member's DNS name may appear only once it starts, as in
- * Kubernetes.
+ * The limit on failed lookups over all hosts, which matches how long etcd waits. Lookups are retried because, in
+ * Kubernetes, a member's DNS name may appear only once the member starts.
  */
 const triesMax = 30
 const pauseMs = 1000

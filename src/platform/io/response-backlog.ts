@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 export interface ResponseBacklog {
   /** True if so many responses are waiting to be sent to this client that a large response must wait. */
   readonly isBehind: boolean
-  /** Calls `next` once the client has caught up, and never if it disconnects. */
+  /** Calls `next` once the client has caught up. If the client disconnects, `next` is never called. */
   whenDrained(next: () => void): void
   /** Counts bytes that the handler holds for this response, until they are written or the request is over. */
   reserve(bytes: number): void

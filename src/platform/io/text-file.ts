@@ -34,10 +34,7 @@ function isUtf16(bytes: Buffer): boolean {
   return ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2))
 }
 
-/**
- * Yields the lines of a stream as they arrive, without line endings.
- * @throws Error if the input is not UTF-8
- */
+/** Yields the lines of a stream as they arrive, without line endings. Throws if the input is not UTF-8. */
 export async function* textLines(input: AsyncIterable<Buffer | string>): AsyncGenerator<string> {
   let rest: Buffer = Buffer.alloc(0)
   let number = 0

@@ -32,10 +32,7 @@ export interface IssueOptions {
 
 const keyKind = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 
-/**
- * Generates a key and its certificate.
- * @throws Error if the issuer is unusable
- */
+/** Generates a key and its certificate. Throws if the issuer's certificate or key is unusable. */
 export async function issueKeyPair(options: IssueOptions): Promise<KeyPair> {
   const { subject, notBefore, notAfter, purposes, hosts = [], issuer } = options
   const x509 = await loadX509()

@@ -1,7 +1,4 @@
-/**
- * Reports this process's state to systemd, with etcd's log lines. A failure to notify is logged and never stops the
- * process.
- */
+/** Reports the process's state to systemd, with etcd's log lines. A failure is logged and is never fatal. */
 import { realClock } from '../io/clock.ts'
 import { notifySystemd } from '../io/systemd-notify.ts'
 import type { Logger } from '../telemetry/log.ts'

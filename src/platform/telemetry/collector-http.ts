@@ -10,7 +10,6 @@ import { type CollectorClient, type ExportResult, parseExportResponse, parseStat
 /** The retryable statuses from the OTLP specification. Every other error status is permanent. */
 const retryableStatuses: ReadonlySet<number> = new Set([429, 502, 503, 504])
 
-/** The maximum number of response bytes to read. */
 const maxResponseBytes = 64 * 1024
 
 export function createHttpCollectorClient(options: ReturnType<typeof convertLegacyHttpOptions>): CollectorClient {

@@ -10,8 +10,8 @@ import { Reader } from '../../generated/runtime/reader.ts'
 
 export type ExportResult =
   /**
-   * Accepted. `rejected` counts spans that the collector discarded, which are not resent. `remark` is its reason or a
-   * warning, or ''.
+   * `rejected` counts the spans that the collector discarded, which are not resent. `remark` is the collector's reason
+   * or warning, and may be empty.
    */
   | { readonly kind: 'accepted'; readonly rejected: number; readonly remark: string }
   /** A retryable failure. If the collector specified `waitMs`, no request may be sent for that long. */

@@ -58,7 +58,6 @@ export class GrpcMethodCells {
     if (method.eager) this.#series = this.#create()
   }
 
-  /** Records the start of a call. */
   start(): void {
     this.#cells().started.value++
   }

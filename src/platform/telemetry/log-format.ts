@@ -85,10 +85,7 @@ function serializeFields(record: LogRecord): [string, string][] {
   return serialized
 }
 
-/**
- * Serializes a value as JSON. An unserializable value, such as a cycle, becomes a placeholder, because logging must
- * never throw.
- */
+/** Logging must never throw, so a value that JSON cannot represent, such as a cycle, becomes a placeholder. */
 function serializeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
@@ -106,10 +103,7 @@ function serializeValue(value: unknown): string {
   }
 }
 
-/**
- * A JSON replacer. A Buffer can only be recognized through `this`, which holds the value from before `toJSON` was
- * called.
- */
+/** Detects a Buffer through `this[key]`, because `value` has already been converted by the Buffer's `toJSON`. */
 function jsonReplacer(this: unknown, key: string, value: unknown): unknown {
   const original = (this as Record<string, unknown>)[key]
   if (original instanceof Uint8Array) return Buffer.from(original).toString('base64')

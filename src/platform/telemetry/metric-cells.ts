@@ -18,7 +18,6 @@ export class Counter {
   }
 }
 
-/** A value that can go up and down. */
 export class Gauge {
   value = 0
 }
@@ -54,10 +53,7 @@ export class Histogram {
     this.sum += value
   }
 
-  /**
-   * Attaches a span to a value passed to `observe`. This is a separate call so that untraced observations cost nothing
-   * extra.
-   */
+  /** Attaches a span to an observed value. Separate from `observe`, so that untraced observations stay cheap. */
   addExemplar(value: number, span: SpanParent): void {
     this.exemplars ??= []
     this.exemplars[findBucket(this.bounds, value)] = { span, value, atMs: Date.now() }
@@ -109,7 +105,6 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     this.#cells.delete(values.join('\0'))
   }
 
-  /** Removes all series. */
   clear(): void {
     this.#cells.clear()
   }

@@ -51,10 +51,7 @@ export type Metrics = Cells & MetricsControl
 export interface MetricsOptions {
   /** Adds RPC latency histograms (`--metrics=extensive`). */
   readonly extensive?: boolean
-  /**
-   * Whether to export `process_*`, `nodejs_*` and `os_fd_*`. Tests that run several members in one process disable
-   * this.
-   */
+  /** Whether to export `process_*`, `nodejs_*` and `os_fd_*`. False in tests with several members per process. */
   readonly process?: boolean
 }
 
@@ -171,7 +168,6 @@ function formatBound(bound: number): string {
   return bound.toExponential().replace(/(?<=e[+-])\d$/, '0$&')
 }
 
-/** Converts an exemplar to the registry's format. */
 function toRegistryExemplar(exemplar: Exemplar | undefined) {
   return exemplar && { labelSet: traceIds(exemplar.span), value: exemplar.value, timestamp: exemplar.atMs / 1000 }
 }

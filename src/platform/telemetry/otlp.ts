@@ -93,9 +93,7 @@ function encodeToBuffer(write: Write): Buffer {
   return buffer
 }
 
-/**
- * Wraps the parts in a length-delimited field without concatenating them, so that they are copied only once at the end.
- */
+/** Prepends the header of a length-delimited field. The parts stay separate, so that they are copied only once. */
 function field(number: number, parts: readonly Buffer[]): readonly Buffer[] {
   const bytes = parts.reduce((sum, { length }) => sum + length, 0)
   const head = Buffer.alloc(1 + sizeUint32(bytes))

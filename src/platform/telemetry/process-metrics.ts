@@ -49,9 +49,7 @@ function softLimit(name: string): number {
   return limit === undefined || limit === 'unlimited' ? -1 : Number(limit)
 }
 
-/**
- * Sums a column of `/proc/self/net/dev` over all interfaces. Column 0 is bytes received, and column 8 is bytes sent.
- */
+/** Sums a column of `/proc/self/net/dev` over all interfaces: 0 is bytes received, and 8 is bytes sent. */
 function networkBytes(column: 0 | 8): number {
   let total = 0
   for (const line of readFileSync('/proc/self/net/dev', 'latin1').split('\n').slice(2)) {

@@ -23,7 +23,6 @@ const defaultLimits: DeliveryLimits = {
   maxBackoffMs: 30_000,
 }
 
-/** The maximum number of concurrent requests. */
 const maxConcurrentRequests = 4
 
 /** Receives delivery problems. */

@@ -46,10 +46,7 @@ export interface Span extends SpanParent {
   event(name: string, attributes?: Attributes): void
   /** Links to a span in another trace that this span's work is part of. */
   link(to: SpanParent): void
-  /**
-   * Ends the span. An error marks it as failed.
-   * @param atMs the end time on the monotonic clock; defaults to now
-   */
+  /** An error marks the span as failed. `atMs` is the end time on the monotonic clock, and defaults to now. */
   end(error?: Error, atMs?: number): void
 }
 
@@ -188,8 +185,8 @@ class DeliveryLog implements DeliveryListener {
 }
 
 /**
- * Passes itself to the batcher when it ends. Its fields are public because private fields and a copy for the encoder
- * would add a tenth to its cost.
+ * A span that adds itself to the batcher when it ends. The encoder reads its fields directly, because private fields
+ * and a copy for the encoder would make each span 10% more expensive.
  */
 class RecordedSpan implements Span, EndedSpan {
   readonly name: string
@@ -274,7 +271,7 @@ function newId(bytes: number): string {
   return digits.slice(usedDigits - 2 * bytes, usedDigits)
 }
 
-/** Ignores differences of up to 2 ms, which are noise from reading the two clocks. */
+/** Returns the offset from the monotonic clock to the wall clock. Ignores changes of up to 2 ms, which are noise. */
 function originMs(before: number): number {
   const nowMs = Date.now() - performance.now()
   return Math.abs(nowMs - before) > 2 ? nowMs : before

@@ -1,6 +1,4 @@
-/**
- * Shared by TLS clients and servers: OpenSSL's settings, and the check of the remote certificates.
- */
+/** Shared by TLS clients and servers: OpenSSL's settings, and the check of the remote certificates. */
 import { constants } from 'node:crypto'
 import { DEFAULT_CIPHERS, type SecureContextOptions } from 'node:tls'
 import { CertificateError } from './der.ts'

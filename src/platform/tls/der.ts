@@ -102,9 +102,7 @@ export class DerReader {
     return { bytes: content.subarray(1), isWholeBytes: unused === 0 }
   }
 
-  /**
-   * An object identifier in dotted form. Arcs beyond `arcBitsMax` are malformed; Go allows 31 bits except in policies.
-   */
+  /** Reads an OID in dotted form. An arc may have at most `arcBitsMax` bits: Go allows 31, except in policies. */
   oid(arcBitsMax = 31): string {
     const { content } = this.element(Tag.oid)
     const arcs: bigint[] = []

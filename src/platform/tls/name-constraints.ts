@@ -1,6 +1,4 @@
-/**
- * Name constraints (RFC 5280, 4.2.1.10) as Go applies them: to subject alternative names only, never to the subject.
- */
+/** Name constraints (RFC 5280, 4.2.1.10). As in Go, they apply to subject alternative names, not to the subject. */
 import { isIP } from 'node:net'
 import { stripPort } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
@@ -74,9 +72,7 @@ function networkMatcher(ip: Buffer): Matcher<Buffer> {
     ip.every((byte, i) => ((byte ^ network.readUInt8(i)) & network.readUInt8(ip.length + i)) === 0)
 }
 
-/**
- * `example.com` covers itself and its subdomains, `.example.com` only the subdomains, and the empty string everything.
- */
+/** `example.com` matches itself and its subdomains, `.example.com` only subdomains, and '' every name. */
 function domainMatcher(given: string): Matcher<string> {
   const name = given.toLowerCase()
   const parent = (domain: string): string => domain.replace(/^[^.]*/, '')

@@ -1,6 +1,4 @@
-/**
- * Trust anchors. As in Go, every certificate in a trust file is an anchor: it need not be self-signed, nor even a CA.
- */
+/** Trust anchors. As in Go, every certificate in a trust file is one, even if it is not self-signed or not a CA. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'

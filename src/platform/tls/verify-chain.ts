@@ -53,7 +53,7 @@ class PathSearch {
   readonly #intermediates: readonly Certificate[]
   readonly #options: VerifyOptions
   #signatureChecks = 0
-  /** Why the first complete path failed, why the first CA was invalid, and why the first signature was not accepted. */
+  /** The first error of each kind, from most to least specific: a rejected path, an invalid CA, a bad signature. */
   #pathError: CertificateError | undefined
   #issuerError: CertificateError | undefined
   #signatureHint = ''

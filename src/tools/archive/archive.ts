@@ -52,9 +52,7 @@ const pad = (number: number): string => String(number).padStart(8, '0')
 export const segmentName = (generation: number, number: number): string => `${pad(generation)}-${pad(number)}.seg`
 export const deletionMarkerName = (generation: number): string => `${pad(generation)}-deleting`
 
-/**
- * Unique for each attempt, because a base is written before the archiver knows whether it can commit that generation.
- */
+/** The name is random, because a base is written before the archiver knows if it can commit that generation. */
 export function newBaseName(generation: number): string {
   return `${pad(generation)}-base-${randomBytes(6).toString('hex')}.snap`
 }

@@ -116,8 +116,9 @@ export class Archiver {
   }
 
   /**
-   * @param previous the last segment of the previous generation. The new generation continues that history if the base
-   * ends at the same revision.
+   * Commits a new generation by storing its segment 0.
+   * @param previous the last segment of the previous generation. If `base` has the same cluster, revision and last row,
+   * the new generation continues the same history.
    */
   async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<OpenGeneration> {
     const continues = (['clusterId', 'revision', 'lastRowDigest'] as const).every(
@@ -137,7 +138,7 @@ export class Archiver {
     return { writer: this.#writer, baseTimeMs: first.timeMs }
   }
 
-  /** Writes a generation until it has to be sealed. Returns the next base, or undefined if the history broke. */
+  /** Writes a generation until it has to be sealed. Returns the next base, or undefined after `HistoryBroken`. */
   async #follow(generation: OpenGeneration): Promise<SegmentHeader | undefined> {
     const { client, logger, signal } = this.#options
     const { writer } = generation
@@ -202,7 +203,7 @@ export class Archiver {
     }
   }
 
-  /** A request to S3 takes minutes to time out, so a store that hangs is reported earlier. */
+  /** Logs a warning while the store hangs, because a request to S3 takes minutes to time out. */
   async #flush(writer: ChainWriter, signal: AbortSignal): Promise<void> {
     if (!writer.hasQueuedSegments) return
     const { logger } = this.#options

@@ -104,10 +104,7 @@ export class ChainWriter implements ChangeSink {
     this.#recordBytes = 0
   }
 
-  /**
-   * Stores the queued segments. After a failure of the store, call it again.
-   * @throws ArchiveInUse
-   */
+  /** Stores the queued segments. Can be retried after a failure of the store, but not after `ArchiveInUse`. */
   async flush(): Promise<void> {
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
       const { header: last, digest: previous } = this.#stored

@@ -77,7 +77,7 @@ export interface Extent {
   readonly last: SegmentHeader | undefined
 }
 
-/** Returns the extents of all generations whose first segment is intact, and the damage that it noticed. */
+/** Returns the extents of all generations whose first segment is intact, and the damage found while reading them. */
 export async function listExtents(
   archive: Archive,
 ): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[]; readonly listing: Listing }> {

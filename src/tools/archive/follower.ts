@@ -1,8 +1,8 @@
 /**
  * Follows a cluster through its public API, and reports every change after a position.
  *
- * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a survey reads
- * them once a second.
+ * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a periodic poll
+ * (the survey) reads them once a second.
  *
  * Invariants:
  *  1. Revisions are reported in order, complete and without gaps.
@@ -10,7 +10,8 @@
  *     from a backup can have the same id and revision numbers, but another history.
  *  3. A lease is reported before the first event that names it. Its expiry or revocation is reported only after the
  *     events that deleted its keys.
- *  4. Revisions that were written while the follower was disconnected are marked, because their arrival times are late.
+ *  4. Revisions that were written while the follower was disconnected are marked with `outageUntilRevision`, because
+ *     they arrive long after they were written.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Scope } from '../../client/background.ts'
@@ -42,12 +43,10 @@ export class Follower {
   #position: Position
   readonly #client: Client
   readonly #sink: ChangeSink
-  /** The leases reported so far. Until the first survey, the archive may hold others. */
+  /** The leases that this follower has reported. Until the first survey, the archive may hold further leases. */
   readonly #leases = new Set<bigint>()
   #hasListedLeases = false
-  /**
-   * The leases that events have named since the current survey began. The survey's lease list may not have them yet.
-   */
+  /** Leases that events have referred to since the current survey began. The survey's list may lack them. */
   readonly #recentLeases = new Set<bigint>()
   /** True once the current connection has shown that the source has the same history. */
   #isVerified = false
@@ -110,9 +109,7 @@ export class Follower {
     throw new Error('the watch lost its connection')
   }
 
-  /**
-   * Checks that the source's copy of the last recorded revision matches, and returns the events after that revision.
-   */
+  /** Checks that the source has the same last recorded revision, and returns the events after that revision. */
   #verify(events: readonly Event[]): readonly Event[] {
     const { revision, lastRowDigest } = this.#position
     const heldCount = events.findLastIndex((event) => eventKeyValue(event).modRevision === revision) + 1

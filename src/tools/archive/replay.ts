@@ -28,7 +28,7 @@ interface Outage {
   readonly untilRevision: number
 }
 
-/** A restored state is at most this much older than the requested time. It allows for a reconnect. */
+/** A restored state may be this much older than the requested time, so that a brief reconnect is not a gap. */
 const staleMsMax = 2000
 
 export class Replay implements AsyncDisposable {
@@ -56,7 +56,7 @@ export class Replay implements AsyncDisposable {
   static async open(archive: Archive, point: ReplayOptions): Promise<Replay> {
     const { extents, damage, listing } = await listExtents(archive)
     const extent = await preferCaughtUpExtent(archive, extents, chooseExtent(extents, point), point)
-    // A generation without a readable start may be the one that holds the point.
+    // If segment 0 of the newest generation is damaged, the newest archived state is unknown.
     const isUncertain = listing.generations.at(-1)?.id !== extents.at(-1)?.generation.id
     if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
       const spans = extents.map(describeExtent).join('; ') || 'nothing'
@@ -181,8 +181,8 @@ function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefi
 }
 
 /**
- * A new generation starts at an earlier revision than its predecessor's last. Returns the predecessor if the chosen
- * generation had not caught up by the requested time.
+ * A base can be older than the end of the previous generation, which kept recording while the base was saved. Returns
+ * the previous generation if the chosen one had not caught up with it by the requested time.
  */
 async function preferCaughtUpExtent(
   archive: Archive,

@@ -17,10 +17,7 @@ export interface Position {
   /** In hex. */
   readonly clusterId: string
   readonly revision: number
-  /**
-   * The SHA-256 of the last row of that revision, or empty if the revision has no row. Used to detect a diverged
-   * history.
-   */
+  /** The SHA-256 of the last row of `revision`, or empty if it has no row. Used to detect a diverged history. */
   readonly lastRowDigest: string
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */

@@ -60,7 +60,7 @@ export async function readCompactRevision(client: Client, known: number, signal:
   }
 }
 
-/** Only a snapshot contains the password hashes, so one is downloaded into a temporary file. */
+/** Downloads a whole snapshot into a temporary file, because no other request returns the password hashes. */
 export async function readAuthBuckets(client: Client, signal: AbortSignal): Promise<NonNullable<StateChange['auth']>> {
   await using copy = await writeTemporaryCopy(snapshotFileChunks(client.maintenance.snapshot({ signal })))
   await using database = await (await SnapshotFile.open(copy.path)).database()

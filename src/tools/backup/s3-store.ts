@@ -31,10 +31,7 @@ export class S3Store implements SnapshotStore {
     this.#client = client
   }
 
-  /**
-   * Creates the client without sending a request.
-   * @throws Failure for an invalid name or flags
-   */
+  /** Creates the client without sending a request. Throws a `Failure` for an invalid name or flag. */
   static open(name: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Store {
     parseObjectName(name)
     const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''

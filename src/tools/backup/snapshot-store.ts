@@ -22,14 +22,9 @@ export interface SnapshotStore {
   /** Stores `bytes` atomically and durably, unless the name exists. Returns false in that case. */
   create(name: string, bytes: Buffer): Promise<boolean>
   exists(name: string): Promise<boolean>
-  /**
-   * The caller must close the result.
-   * @throws Error if the snapshot does not exist
-   */
+  /** Throws if the snapshot does not exist. The caller must close the result. */
   open(name: string): Promise<StoredSnapshot>
-  /**
-   * Lists the names that start with `prefix`, in any order. The part of `prefix` up to its last `/` is the directory.
-   */
+  /** Lists the names that start with `prefix`, in any order. The directory is `prefix` up to its last `/`. */
   list(prefix: string): Promise<readonly string[]>
   remove(name: string): Promise<void>
 }
@@ -63,10 +58,7 @@ export function isS3(name: string): boolean {
   return name.startsWith('s3://')
 }
 
-/**
- * Returns the store for `name`.
- * @throws Failure for invalid flags
- */
+/** Returns the S3 store or the file store, depending on `name`. Throws a `Failure` for invalid flags. */
 export async function openSnapshotStore(
   name: string,
   flags: StoreFlags,

@@ -27,10 +27,7 @@ export interface DiscoveredMember {
 
 type Resolve = (service: string) => Promise<readonly SrvRecord[]>
 
-/**
- * @returns the endpoints in priority order, or none if there is no domain
- * @throws Failure if both lookups fail
- */
+/** Returns client endpoints in the order of `discoverMembers`. Unless `insecure` is set, only those with TLS. */
 export async function discoverEndpoints(
   { domain, name, insecure }: Discovery,
   warn: (line: string) => void,

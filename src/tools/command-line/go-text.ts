@@ -17,10 +17,7 @@ export function quote(text: string | Uint8Array): string {
   return `"${quoted}"`
 }
 
-/**
- * Makes untrusted text safe for a terminal by escaping characters that could move the cursor, change colours or reorder
- * the line.
- */
+/** Escapes the characters of untrusted text that could move the cursor, change colours or reorder the line. */
 export function escapeForTerminal(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern must match control characters
   const plain = text.replace(/[\0-\x1f\x7f-\x9f]/g, (control) => `\\x${hexByte(control.charCodeAt(0))}`)
@@ -74,10 +71,7 @@ const unescapes: { readonly [letter: string]: number } = {
   '\\': 92,
 }
 
-/**
- * Decodes the contents of a Go string literal into bytes.
- * @throws Error for an escape that Go does not support
- */
+/** Decodes the contents of a Go string literal into bytes. Throws for an escape that Go does not support. */
 export function unquote(inside: string): Buffer {
   const pieces: Buffer[] = []
   const pattern = /\\x([0-9a-fA-F]{2})|\\u([0-9a-fA-F]{4})|\\U([0-9a-fA-F]{8})|\\([0-7]{3})|\\(.)|([^\\]+)/gsu
@@ -99,26 +93,17 @@ export function escapedHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => `\\x${hexByte(byte)}`).join('')
 }
 
-/**
- * Parses a decimal int64.
- * @throws Error with Go's message
- */
+/** Parses a decimal int64. This function and the two id parsers below throw with Go's error messages. */
 export function parseInt64(text: string): bigint {
   return parseNumber('ParseInt', text, 10, { min: -(2n ** 63n), max: 2n ** 63n - 1n })
 }
 
-/**
- * Parses a hex lease id.
- * @throws Error with Go's message
- */
+/** Lease ids are signed, and written in hex. */
 export function parseLeaseId(text: string): bigint {
   return parseNumber('ParseInt', text, 16, { min: -(2n ** 63n), max: 2n ** 63n - 1n })
 }
 
-/**
- * Parses a hex member id.
- * @throws Error with Go's message
- */
+/** Member ids are unsigned, and written in hex. */
 export function parseMemberId(text: string): bigint {
   return parseNumber('ParseUint', text, 16, { min: 0n, max: 2n ** 64n - 1n })
 }

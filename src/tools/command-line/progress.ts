@@ -17,7 +17,6 @@ export interface ProgressOptions {
   readonly total?: number | undefined
 }
 
-/** The output stream, such as `process.stderr`. */
 export interface ProgressOutput {
   readonly isTTY?: boolean
   readonly columns?: number

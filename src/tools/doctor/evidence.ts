@@ -4,9 +4,7 @@ import type { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 export interface CertificateEvidence {
-  /**
-   * The address that presented the certificate, such as `10.0.0.1:2379`, or the path of the client's own certificate.
-   */
+  /** The address that presented the certificate, such as `10.0.0.1:2379`, or the path of the client certificate. */
   readonly presentedBy: string
   readonly subject: string
   /** Unix milliseconds. Undefined if no certificate could be read, in which case `trouble` has the reason. */

@@ -31,10 +31,7 @@ export class MetricsText {
     return samples.length === 0 ? undefined : samples.reduce((total, { value }) => total + value, 0)
   }
 
-  /**
-   * See `histogramQuantile`.
-   * @param since an earlier page; only observations made after it are counted
-   */
+  /** Estimates a quantile of a histogram. Given an earlier page as `since`, counts only the later observations. */
   quantile(name: string, share: number, since?: MetricsText): number | undefined {
     const before = new Map(since?.samples(`${name}_bucket`).map(({ labels, value }) => [labels['le'], value]))
     const buckets = this.samples(`${name}_bucket`)

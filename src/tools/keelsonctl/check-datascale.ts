@@ -70,10 +70,7 @@ async function writePairs(clients: readonly Client[], prefix: string, count: num
   return runPuts({ clients, prefix, keyBytes: half, valueBytes: half, count, signal, onPut: () => progress.add(1) })
 }
 
-/**
- * Returns the resident memory of the first endpoint's member, in bytes.
- * @throws Failure if the metric is unavailable
- */
+/** Returns the resident memory of the first endpoint's member in bytes, or fails the check if it is unavailable. */
 async function readResidentMemory(session: Session, when: 'before' | 'after'): Promise<number> {
   const [endpoint] = await session.endpoints()
   const { globals } = session

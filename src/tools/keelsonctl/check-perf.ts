@@ -65,7 +65,7 @@ than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted af
   },
 })
 
-/** Runs `work` with a progress bar of the elapsed time. */
+/** The bar shows the elapsed time. */
 async function withProgressBar<T>(seconds: number, work: () => Promise<T>): Promise<T> {
   using progress = showProgress({ label: 'writing', unit: 'seconds', total: seconds })
   const timer = setInterval(() => progress.add(1), 1000)

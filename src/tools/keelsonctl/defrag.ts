@@ -11,9 +11,7 @@ import { clusterFlag, formatElapsed, resolveTargetEndpoints } from './shared/end
 import { readGlobalTls } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
 
-/**
- * The timeout for one poll of all members. It is short, so that a long --command-timeout does not hide a hung member.
- */
+/** For one poll of all members. Independent of --command-timeout, which may be long enough to hide a hung member. */
 const pollTimeoutMs = 5000
 const pollIntervalMs = 500
 

@@ -39,10 +39,7 @@ export const del = command({
   },
 })
 
-/**
- * Builds the request from arguments and flags.
- * @throws Failure if they are invalid
- */
+/** Also used for the `del` lines of a transaction. */
 export function parseDelRequest({ flags, args }: Pick<Invocation<typeof delFlags>, 'flags' | 'args'>) {
   const [key, rangeEnd] = args
   if (key === undefined) {

@@ -50,10 +50,7 @@ export const get = command({
   },
 })
 
-/**
- * Builds the key and options from arguments and flags.
- * @throws Failure if they are invalid
- */
+/** Also used for the `get` lines of a transaction. */
 export function parseGetRequest({ flags, args }: Pick<Invocation<typeof getFlags>, 'flags' | 'args'>): {
   readonly key: string
   readonly options: GetOptions

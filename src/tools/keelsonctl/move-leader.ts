@@ -20,10 +20,7 @@ export const moveLeader = command({
   },
 })
 
-/**
- * Finds the leader among the endpoints.
- * @throws Failure if none of them is the leader
- */
+/** Throws if none of the endpoints is the leader. */
 async function findLeader(client: Client, endpoints: readonly string[]): Promise<{ endpoint: string; id: bigint }> {
   let failure: unknown
   for (const endpoint of endpoints) {

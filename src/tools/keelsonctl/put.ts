@@ -34,10 +34,7 @@ A <value> that begins with '-' would be read as a flag; '--' ends the flags:
   },
 })
 
-/**
- * Builds the request from arguments and flags.
- * @throws Failure for invalid arguments
- */
+/** Also used for the `put` lines of a transaction, which cannot read a value from stdin and pass no `readValue`. */
 export async function parsePutRequest(
   { flags, args }: Pick<Invocation<typeof putFlags>, 'flags' | 'args'>,
   readValue: (() => Promise<Buffer>) | undefined,

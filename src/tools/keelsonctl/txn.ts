@@ -68,10 +68,7 @@ async function readSection<T>(lines: AsyncIterator<string>, parse: (line: string
 const comparePattern =
   /^(?<target>[^("]*)\(\s*"(?<key>(?:[^"\\]|\\.)*)"\s*\)\s*(?<is>[^\s"]+)\s*"(?<value>(?:[^"\\]|\\.)*)"\s*$/
 
-/**
- * Parses a compare such as `mod("key") > "0"`.
- * @throws Failure if the line is invalid
- */
+/** Parses a comparison such as `mod("key") > "0"`. */
 export function parseCompare(line: string): CompareInit {
   const groups = comparePattern.exec(line)?.groups
   if (groups === undefined) throw badInput(`malformed comparison: ${line}`)
@@ -107,10 +104,7 @@ function isComparison(text: string): text is Comparison {
   return ['=', '!=', '<', '>'].includes(text)
 }
 
-/**
- * Parses `put key value`, `get key` or `del key`, with the flags of those commands.
- * @throws Failure if the line is invalid
- */
+/** Parses `put key value`, `get key` or `del key`, with the flags of those commands. */
 async function parseOp(line: string): Promise<RequestOpInit> {
   const [name, ...words] = readOpWords(line)
   switch (name) {

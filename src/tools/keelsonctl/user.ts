@@ -136,10 +136,7 @@ function splitUser(given: string, flag: string): [name: string, password: string
   return [given.slice(0, colon), given.slice(colon + 1)]
 }
 
-/**
- * Reads a password from stdin, with confirmation in interactive mode.
- * @throws Failure if the password is empty or the two entries differ
- */
+/** Reads a password from stdin. In interactive mode, it must not be empty and must be entered twice. */
 async function readPassword(session: Session, name: string, isInteractive: boolean): Promise<string> {
   if (!isInteractive) return session.promptSecret('')
   const first = await session.promptSecret(`Password of ${name}: `)

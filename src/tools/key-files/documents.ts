@@ -1,7 +1,4 @@
-/**
- * Decodes a file and parses it in exactly one format. A file that is malformed in that format is never tried in
- * another.
- */
+/** Decodes a file and parses it as JSON or YAML. A malformed file is never retried in the other format. */
 import { JsonParser } from './json-parser.ts'
 import { PositionError, type SyntaxNode } from './syntax.ts'
 import { parseYaml } from './yaml-parser.ts'

@@ -30,6 +30,7 @@ import { createProxyMetrics } from './proxy-metrics.ts'
 
 /** How long shutdown waits for calls in flight. */
 const drainMs = 3_000
+/** The longest timer delay. Used as the ping interval when pings are disabled. */
 const neverMs = 2 ** 31 - 1
 
 export const grpcProxy = proxyCommand({

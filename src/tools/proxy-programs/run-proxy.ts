@@ -17,10 +17,7 @@ const commands = { gateway, 'grpc-proxy': grpcProxy } as const
 
 const helpFlag = { help: bool('show this help', false, 'h') }
 
-/**
- * @param words the arguments after the command name
- * @returns the exit code
- */
+/** Runs a proxy with the arguments after its name, and returns the exit code. */
 export async function runProxy(name: keyof typeof commands, words: readonly string[]): Promise<number> {
   const command: ProxyCommand = commands[name]
   try {

@@ -54,10 +54,7 @@ export async function hasRootRole(client: Client, token: string | undefined): Pr
   }
 }
 
-/**
- * Returns `/metrics` from the first member that responds.
- * @throws the last member's error if none responds
- */
+/** Returns `/metrics` from the first member that responds. If none responds, throws the last error. */
 export async function memberMetrics(endpoints: readonly string[], tls: TlsOptions | undefined): Promise<string> {
   let lastError: unknown
   for (const endpoint of endpoints) {

@@ -21,6 +21,7 @@ export interface RegisteredProxy {
 
 const retryMs = 1_000
 
+/** Registers this proxy under `--resolver-prefix` with a lease, and tracks the other proxies registered there. */
 export class ProxyRegistry {
   readonly #options: ProxyRegistryOptions
   readonly #closed = new AbortController()

@@ -52,6 +52,7 @@ export class CachingResolver implements NameService {
 
 interface Result {
   readonly values: readonly string[]
+  /** `confirmed`: returned by DNS. `withdrawn`: DNS no longer knows the name. `hint`: seen on a connection. */
   readonly source: 'confirmed' | 'withdrawn' | 'hint'
 }
 

@@ -13,9 +13,7 @@ const resolutionIntervalMs = 1_000
 /** The default of gRPC's own resolver. */
 const defaultPort = 443
 
-/**
- * The channel target for `host:port`. IP addresses and targets with a scheme, such as `unix:`, are returned unchanged.
- */
+/** The channel target for `host:port`. An IP address or a target with a scheme, such as `unix:`, is unchanged. */
 export function grpcTarget(target: string): string {
   return hostNameOf(target) === undefined ? target : `${scheme}:${target}`
 }
@@ -36,7 +34,7 @@ class ChannelResolver implements experimental.Resolver {
   readonly #host: string
   readonly #port: number
   readonly #listener: experimental.ResolverListener
-  /** Set from the start of a resolution until the next one may start. */
+  /** Defined while a resolution runs or its minimum interval has not passed. `again` records a request in that time. */
   #current: { timer?: NodeJS.Timeout; again: boolean } | undefined
 
   constructor({ path }: experimental.GrpcUri, listener: experimental.ResolverListener) {

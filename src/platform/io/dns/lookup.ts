@@ -10,9 +10,7 @@ import { readSystemConfig } from './system-config.ts'
 
 export const systemConfig = readSystemConfig()
 
-/**
- * Only Linux uses the stub resolver: other systems keep some DNS settings, such as VPN domains, outside resolv.conf.
- */
+/** Only Linux uses the stub resolver. Other systems keep some settings, such as VPN domains, outside resolv.conf. */
 const nameService = process.platform === 'linux' ? new StubResolver(systemConfig, libcNameService) : libcNameService
 
 export const resolver = new CachingResolver(nameService, realClock)

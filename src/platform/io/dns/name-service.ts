@@ -1,10 +1,7 @@
 import { lookup, reverse } from 'node:dns/promises'
 import { errorCode } from '../files.ts'
 
-/**
- * Forward and reverse lookups. A result has at least one element; a failure is an Error with the `code` of
- * `dns.lookup`.
- */
+/** Forward and reverse lookups. A result is never empty. Errors have the same `code` as those of `dns.lookup`. */
 export interface NameService {
   addressesOf(host: string): Promise<readonly string[]>
   namesOf(address: string): Promise<readonly string[]>
@@ -15,7 +12,7 @@ export function isNotFound(error: unknown): boolean {
   return errorCode(error) === 'ENOTFOUND'
 }
 
-/** `EAI_AGAIN` is a temporary failure. The message has the form of Go's, which etcd's operators know. */
+/** `EAI_AGAIN` is a temporary failure. The message has Go's format, which is familiar to operators of etcd. */
 export function lookupError(name: string, code: 'ENOTFOUND' | 'EAI_AGAIN', reason = 'no such host'): Error {
   return Object.assign(new Error(`lookup ${name}: ${reason} (${code})`), { code, hostname: name })
 }

@@ -20,7 +20,7 @@ export const pointFlags = {
   'to-revision': integer('the revision to go back to'),
 }
 
-/** Returns an empty point if neither flag is given. An empty value, as from an unset variable, is rejected. */
+/** Returns an empty point if neither flag is given. Rejects an empty value, which an unset shell variable produces. */
 export function readPointFlags(
   flags: { readonly 'to-time': string; readonly 'to-revision': number },
   given: ReadonlySet<string>,
@@ -43,9 +43,7 @@ export async function openArchive(location: string, flags: StoreFlags, session: 
   return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment)
 }
 
-/**
- * Replays the archive up to `point` and passes the replay to `use`. Ctrl-C stops it and removes its temporary files.
- */
+/** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */
 export async function withReplay<T>(archive: Archive, point: Point, use: (replay: Replay) => Promise<T>): Promise<T> {
   const { Replay } = await import('../../archive/replay.ts')
   using interrupt = new Interrupt({ once: true })

@@ -30,10 +30,6 @@ export function checkFlags(prefix: string) {
   } as const satisfies FlagSpecs
 }
 
-/**
- * Parses `--load`.
- * @throws Failure for an unknown value
- */
 export function parseLoad(given: string): Load {
   const load = Object.hasOwn(loads, given) ? loads[given] : undefined
   if (load === undefined) throw new Failure(ExitCode.BadFeature, `unknown load option ${given}`)

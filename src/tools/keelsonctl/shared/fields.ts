@@ -17,7 +17,6 @@ export function idField(name: string, id: bigint, hex: boolean): string {
   return field(name, hex ? { bare: hexId(id) } : id)
 }
 
-/** Formats a lease id. */
 export function leaseField(name: string, id: bigint, hex: boolean): string {
   return field(name, hex ? { bare: formatLeaseId(id) } : id)
 }

@@ -78,10 +78,7 @@ export function withEnvironment(
   return { ...parsed, values, given }
 }
 
-/**
- * Returns the TLS settings, or undefined if no flag requests TLS.
- * @throws Failure if a file cannot be read
- */
+/** Returns undefined if no flag requests TLS. Throws a `Failure` if a file cannot be read. */
 export function readGlobalTls(flags: GlobalValues): TlsOptions | undefined {
   return readTls({
     cacert: flags.cacert,

@@ -1,6 +1,4 @@
-/**
- * JSON as Go writes it: one line, 64-bit numbers exact, bytes in base64, and `<`, `>`, `&` escaped.
- */
+/** JSON as Go writes it: one line, exact 64-bit numbers, bytes in base64, and `<`, `>` and `&` escaped. */
 export type Json =
   | string
   | number

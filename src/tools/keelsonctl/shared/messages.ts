@@ -5,7 +5,6 @@ import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { type Json, omitZeroValues } from './json.ts'
 
-/** Undefined without a header. */
 export function headerJson(header: ResponseHeader | undefined): Json | undefined {
   if (header === undefined) return undefined
   return omitZeroValues({

@@ -21,10 +21,7 @@ export interface Program {
 
 const helpFlag = { help: bool('show this help', false, 'h') }
 
-/**
- * Runs a command line.
- * @returns the exit code
- */
+/** Runs a command line and returns the exit code. */
 export async function runProgram(
   program: Program,
   words: readonly string[],
@@ -106,15 +103,11 @@ function findConnectionError(error: unknown): string | undefined {
   return listCauses(error).find((text) => text.startsWith('cannot connect to'))
 }
 
-/** What a command line resolves to. */
 export type ResolvedCommand =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'command'; readonly command: Command; readonly words: readonly string[] }
 
-/**
- * Finds the command, whose name may be mixed with global flags.
- * @throws Failure for an unknown command
- */
+/** Global flags may appear before and between the words of the command's name. Throws for an unknown command. */
 export function findCommand(program: Program, words: readonly string[]): ResolvedCommand {
   const first = nextWord(words, 0)
   const entries = program.sections.flatMap((section) => section.entries)
@@ -166,10 +159,7 @@ function findEntry<T extends Named>(parentName: string, entries: readonly T[], n
   )
 }
 
-/**
- * Returns help for the program, a group or a command.
- * @throws Failure for an unknown command
- */
+/** Returns help for the program, or for the group or command that `words` names. */
 export function formatHelp(program: Program, words: readonly string[]): string {
   const resolved = findCommand(program, words)
   return resolved.kind === 'help' ? resolved.text : commandHelp(program, resolved.command)
@@ -204,7 +194,6 @@ function programHelp(program: Program): string {
   return `${program.summary}\n\n${usage}\n\n${sections.join('\n')}\n${more}\n${optionsHint(program)}`
 }
 
-/** Help for the global flags. */
 export function optionsHelp(): string {
   const variables =
     'Each can also be set by an environment variable: KEELSONCTL_ENDPOINTS or ETCDCTL_ENDPOINTS for --endpoints.'

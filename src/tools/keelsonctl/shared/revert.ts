@@ -31,9 +31,7 @@ export function checkRevertArguments(
   return key
 }
 
-/**
- * Rejects an argument that is both a key and a prefix: a user who names the key /app probably does not mean /apple too.
- */
+/** Rejects an argument that is both a key and a prefix: a user who names /app probably does not mean /apple too. */
 export function rejectAmbiguousPrefix(session: Session, prefix: string, { changes }: EditResponse): void {
   const other = changes.find(({ key }) => key !== prefix)
   if (prefix.endsWith('/') || other === undefined || !changes.some(({ key }) => key === prefix)) return

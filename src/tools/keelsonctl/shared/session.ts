@@ -57,10 +57,7 @@ export class Session implements AsyncDisposable {
     this.#streams = streams
   }
 
-  /**
-   * The endpoints from `--discovery-srv`, or else from `--endpoints`.
-   * @throws Failure if there are none
-   */
+  /** The endpoints from `--discovery-srv`, or else from `--endpoints`. Throws if there are none. */
   endpoints(): Promise<readonly string[]> {
     this.#endpoints ??= this.#findEndpoints()
     return this.#endpoints
@@ -169,19 +166,16 @@ export class Session implements AsyncDisposable {
     if (!stdout.write(bytes)) await once(stdout, 'drain')
   }
 
-  /** Writes a line to stderr. */
   printStderr(line: string): void {
     this.#streams.stderr.write(`${line}\n`)
   }
 
-  /** Reads all of stdin. */
   async readStdin(): Promise<Buffer> {
     const chunks: Buffer[] = []
     for await (const chunk of this.#streams.stdin) chunks.push(Buffer.from(chunk))
     return Buffer.concat(chunks)
   }
 
-  /** The lines of stdin. */
   stdinLines(): AsyncIterable<string> {
     return readInputLines(this.#streams.stdin)
   }

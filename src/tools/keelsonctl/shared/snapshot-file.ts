@@ -1,7 +1,4 @@
-/**
- * Reads snapshot files for the `snapshot` commands. Server modules are imported lazily, because no other command needs
- * them.
- */
+/** Opens snapshot files for the `snapshot` commands. The server's modules are loaded only when needed. */
 import type { SnapshotFile } from '../../../server/member/etcd-files/snapshot-file.ts'
 import { localCopy, type StoreFlags } from '../../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'

@@ -27,9 +27,7 @@ export interface MemberStats {
   readonly quotaBytes: number
   /** The latency of the status call. */
   readonly roundTripMs: number
-  /**
-   * This and the following fields are undefined without a metrics page. Rates are also undefined in the first frame.
-   */
+  /** The fields from here on are undefined without a metrics page. Rates are also undefined in the first frame. */
   readonly putsPerSecond: number | undefined
   readonly readsPerSecond: number | undefined
   /** The p99 WAL sync latency between the two observations, or since startup in the first frame. */

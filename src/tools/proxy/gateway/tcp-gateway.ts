@@ -49,10 +49,7 @@ export class TcpGateway {
     })
   }
 
-  /**
-   * Returns the bound port. Port 0 picks a free one.
-   * @throws Error if the address cannot be bound
-   */
+  /** Returns the bound port. Port 0 picks a free port. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject)

@@ -27,10 +27,7 @@ export interface WatchedRange {
   readonly requireLeader: boolean
 }
 
-/**
- * One response from the member: the events of whole revisions, in order. A batch without events is a progress
- * notification.
- */
+/** One response from the member: the events of whole revisions in order, or no events for a progress notification. */
 export interface EventBatch {
   readonly header: Header
   readonly events: readonly EventInit[]

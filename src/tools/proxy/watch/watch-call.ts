@@ -161,8 +161,8 @@ class WatchCall {
   }
 
   /**
-   * Sends one response for all watchers, after all earlier events. Sends none while a watcher waits for a future
-   * revision.
+   * Sends one progress notification for the whole stream, after all earlier events. Sends none while a watcher waits
+   * for a future revision.
    */
   #requestProgress(): void {
     const watches = new Set<SharedWatch>()
