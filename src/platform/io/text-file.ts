@@ -16,7 +16,9 @@ export function readText(path: string): string {
 export function decodeTextFile(bytes: Buffer): string {
   if (isUtf16(bytes)) return decodeUtf16(bytes)
   if (!isUtf8(bytes))
-    throw new Error(`line ${findInvalidLine(bytes)} is not UTF-8: save the file as UTF-8, not as Latin-1 or a similar encoding`)
+    throw new Error(
+      `line ${findInvalidLine(bytes)} is not UTF-8: save the file as UTF-8, not as Latin-1 or a similar encoding`,
+    )
   return bytes.toString('utf8').replace(/^\ufeff/, '')
 }
 

@@ -35,7 +35,7 @@ function writtenBySdk({
   spanId,
   parentId,
   attributes,
-  more,
+  laterAttributes,
   events,
   links,
   error,

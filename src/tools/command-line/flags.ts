@@ -139,10 +139,7 @@ export function parseValue(spec: FlagSpec<unknown>, shown: string, value: string
 type FlagUse = { name: string; inline: string | undefined; shown: string }
 
 /** Returns the flags in one argument: a single flag, or several short booleans (`-ih`). */
-function splitFlagArgument(
-  word: string,
-  specs: FlagSpecs,
-): FlagUse[] {
+function splitFlagArgument(word: string, specs: FlagSpecs): FlagUse[] {
   if (word.startsWith('--')) {
     const equals = word.indexOf('=')
     const name = resolveAlias(equals < 0 ? word.slice(2) : word.slice(2, equals), specs)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { progressText, showProgress, formatSeconds } from './progress.ts'
+import { formatSeconds, progressText, showProgress } from './progress.ts'
 
 const label = 'saving x'
 

@@ -52,7 +52,13 @@ Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. C
       json: () => ({ worst, findings: findings.map((each) => omitZeroValues({ ...each })) }),
       table: () => ({
         headers: ['Check', 'Severity', 'Member', 'Finding', 'What to do'],
-        rows: findings.map(({ check, severity, member = '', finding, advice = '' }) => [check, severity, member, finding, advice]),
+        rows: findings.map(({ check, severity, member = '', finding, advice = '' }) => [
+          check,
+          severity,
+          member,
+          finding,
+          advice,
+        ]),
       }),
     })
     if (exitCodes[worst] !== 0) throw new Failure(exitCodes[worst], '')

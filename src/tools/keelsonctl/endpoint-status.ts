@@ -135,7 +135,8 @@ function statusJson({ endpoint, status, region }: EndpointStatus): Json {
     isLearner: status.isLearner,
     storageVersion: status.storageVersion,
     dbSizeQuota: status.dbSizeQuota,
-    downgradeInfo:downgradeInfo && omitZeroValues({ enabled: downgradeInfo.enabled, targetVersion: downgradeInfo.targetVersion }),
+    downgradeInfo:
+      downgradeInfo && omitZeroValues({ enabled: downgradeInfo.enabled, targetVersion: downgradeInfo.targetVersion }),
     fastPath: fastPath && { open: fastPath.open, reason: fastPath.reason },
   })
   return { Endpoint: endpoint, Status: fields, ...(region && { Region: { ...region } }) }

@@ -8,7 +8,7 @@ import { bool, type FlagSpecs, type FlagValues, parseFlags, UsageFailure } from 
 import { parseInt64, parseLeaseId, unquote } from '../command-line/go-text.ts'
 import { delFlags, parseDelRequest } from './del.ts'
 import { getFlags, parseGetRequest } from './get.ts'
-import { putFlags, parsePutRequest } from './put.ts'
+import { parsePutRequest, putFlags } from './put.ts'
 import { command, type Invocation } from './shared/command.ts'
 import { txnReport } from './shared/kv-report.ts'
 import { splitWords } from './shared/words.ts'
@@ -109,7 +109,9 @@ async function parseOp(line: string): Promise<RequestOpInit> {
   const [name, ...words] = readOpWords(line)
   switch (name) {
     case 'put':
-      return { request: { case: 'requestPut', value: await parsePutRequest(parseOpFlags(line, words, putFlags), undefined) } }
+      return {
+        request: { case: 'requestPut', value: await parsePutRequest(parseOpFlags(line, words, putFlags), undefined) },
+      }
     case 'get': {
       const { key, options } = parseGetRequest(parseOpFlags(line, words, getFlags))
       return { request: { case: 'requestRange', value: getRequest(key, options) } }

@@ -4,7 +4,13 @@ import { Code, RequestError } from '../../base/errors.ts'
 import { callError, RpcError } from '../../client/errors.ts'
 import type { CallOptions, Transport } from '../../client/transport.ts'
 import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../../generated/runtime/service.ts'
-import { type CallContext, failure, type Handlers, type ResponseStream, type UnaryCall } from '../../protocols/api/service.ts'
+import {
+  type CallContext,
+  failure,
+  type Handlers,
+  type ResponseStream,
+  type UnaryCall,
+} from '../../protocols/api/service.ts'
 
 /** Transforms the requests and responses of one method. */
 export interface Rewrite {

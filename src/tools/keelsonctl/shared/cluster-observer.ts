@@ -42,7 +42,9 @@ export class ClusterObserver {
     const atMs = performance.now()
     const { header, members } = await this.#listMembers()
     const given = await Promise.all(this.#endpoints.map((endpoint) => this.#probe(endpoint)))
-    const views = await Promise.all(members.map((member) => this.#observeMember(member, given.filter(isSuccessfulProbe))))
+    const views = await Promise.all(
+      members.map((member) => this.#observeMember(member, given.filter(isSuccessfulProbe))),
+    )
     const byName = views.toSorted((a, b) => (getMemberDisplayName(a.member) < getMemberDisplayName(b.member) ? -1 : 1))
     const [alarms, regions] = await Promise.all([this.#fetchAlarms(byName), this.#fetchRegions(byName)])
     return { atMs, clusterId: header.clusterId, members: byName, alarms, regions }

@@ -3,7 +3,13 @@
  *
  * bash splits words at `=`, so `--write-out=json` arrives as three words.
  */
-import { type CompletionWords, type FlagCompletion, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
+import {
+  type CompletionWords,
+  type FlagCompletion,
+  type PathCompletions,
+  shellQuote,
+  spellings,
+} from './completion-words.ts'
 
 export function bashCompletion(name: string, { paths, globals }: CompletionWords): string {
   const prefix = `_${name.replaceAll('-', '_')}`

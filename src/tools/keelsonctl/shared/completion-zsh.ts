@@ -1,5 +1,11 @@
 /** Completion for zsh, with a description for each candidate. */
-import { type CompletionWords, type FlagCompletion, type PathCompletions, shellQuote, spellings } from './completion-words.ts'
+import {
+  type CompletionWords,
+  type FlagCompletion,
+  type PathCompletions,
+  shellQuote,
+  spellings,
+} from './completion-words.ts'
 
 export function zshCompletion(name: string, { paths, globals }: CompletionWords): string {
   const prefix = `_${name}`

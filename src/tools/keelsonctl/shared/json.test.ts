@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { omitZeroValues, formatJson } from './json.ts'
+import { formatJson, omitZeroValues } from './json.ts'
 
 test('64-bit numbers are written exactly, bytes as base64, and undefined is omitted', () => {
   const value = { id: 2n ** 64n - 1n, key: Buffer.from('foo'), none: undefined, list: [1, null, true] }

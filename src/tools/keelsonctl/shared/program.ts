@@ -3,7 +3,14 @@ import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
 import { suggestName } from '../../../server/config/nearest.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
-import { bool, describeFlags, type FlagSpecs, parseFlags, resolveAlias, UsageFailure } from '../../command-line/flags.ts'
+import {
+  bool,
+  describeFlags,
+  type FlagSpecs,
+  parseFlags,
+  resolveAlias,
+  UsageFailure,
+} from '../../command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { checkTlsFlags, type GlobalValues, globalFlags, withEnvironment } from './global-flags.ts'
 import { Session, type Streams } from './session.ts'

@@ -11,8 +11,8 @@ import { textLines } from '../../../platform/io/text-file.ts'
 import { discoverEndpoints } from '../../command-line/discovery.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
-import { type Json, formatJson } from './json.ts'
-import { type Table, formatTable } from './table.ts'
+import { formatJson, type Json } from './json.ts'
+import { formatTable, type Table } from './table.ts'
 
 const formats = ['simple', 'fields', 'json', 'protobuf', 'table'] as const
 export type Format = (typeof formats)[number]
