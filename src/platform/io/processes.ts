@@ -1,5 +1,4 @@
 /** Identifies processes precisely enough to tell whether the one that created a PID file is still running. */
-
 import { errorCode } from './files.ts'
 import { readIfExists } from './text-file.ts'
 

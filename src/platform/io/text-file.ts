@@ -3,7 +3,6 @@
  * UTF-16 with a BOM. Other encodings are rejected, because a misread character would silently change a path, name or
  * password.
  */
-
 import { isUtf8 } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { errorCode } from './files.ts'

@@ -9,7 +9,7 @@ const trace = '4bf92f3577b34da6a3ce929d0e0e4736'
 const originMs = 1_797_465_600_000
 const resource = { 'service.name': 'keelson', 'service.instance.id': 'member-1' }
 
-function span(laterAttributes: Partial<EndedSpan> = {}): EndedSpan {
+function span(more: Partial<EndedSpan> = {}): EndedSpan {
   return {
     name: 'put',
     kind: 'internal',
@@ -23,7 +23,7 @@ function span(laterAttributes: Partial<EndedSpan> = {}): EndedSpan {
     events: undefined,
     links: undefined,
     error: undefined,
-    ...laterAttributes,
+    ...more,
   }
 }
 

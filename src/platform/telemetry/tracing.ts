@@ -7,7 +7,6 @@
  * A span is encoded when it ends (`otlp.ts`) and sent by `span-delivery.ts`. The exporter is loaded only by
  * `startTracing`.
  */
-
 import { randomFillSync } from 'node:crypto'
 import { realClock, sleep } from '../io/clock.ts'
 import type { Logger, LogLineFields } from './log.ts'

@@ -4,7 +4,6 @@
  * It resumes the newest generation if that is possible, and otherwise saves a base. Failures of the cluster and of the
  * store are retried without limit once the first requests have succeeded.
  */
-
 import { backOffMs } from '../../base/back-off.ts'
 import { Scope } from '../../client/background.ts'
 import type { Client } from '../../client/index.ts'

@@ -5,7 +5,6 @@
  * archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the archiver
  * stops receiving changes.
  */
-
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
 import type { ChangeSink } from './follower.ts'

@@ -1,5 +1,4 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
-
 import { digestBytes } from '../../client/snapshot.ts'
 import { hashSnapshot } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'

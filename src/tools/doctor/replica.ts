@@ -1,5 +1,4 @@
 /** Assesses a replica's status. `doctor`, the console and `keelsonctl replica status` all report these findings. */
-
 import {
   countLostRevisions,
   getLag,

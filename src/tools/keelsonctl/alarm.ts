@@ -1,5 +1,4 @@
 /** The `alarm` commands. */
-
 import type { AlarmMember, Alarms } from '../../client/index.ts'
 import { AlarmResponse, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
 import { badArguments } from '../command-line/failure.ts'

@@ -1,5 +1,4 @@
 /** The `auth` commands: enable or disable authentication and show its status. */
-
 import { type Client, RequestError } from '../../client/index.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'

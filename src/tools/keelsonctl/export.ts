@@ -1,5 +1,4 @@
 /** `export`: writes keys and values in the console's file format. */
-
 import { bytesKey, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../command-line/failure.ts'

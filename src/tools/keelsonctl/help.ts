@@ -1,5 +1,4 @@
 /** The commands that describe `keelsonctl` itself: `help`, `options` and `version`. */
-
 import { keelsonVersion, serverVersion } from '../../server/config/version.ts'
 import { command } from './shared/command.ts'
 import { formatHelp, optionsHelp } from './shared/program.ts'

@@ -1,5 +1,4 @@
 /** `history`: lists the revisions of one key. */
-
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
 import { integer } from '../command-line/flags.ts'
 import { checkFlagRange, singleArgument } from './shared/arguments.ts'

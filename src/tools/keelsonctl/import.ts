@@ -1,5 +1,4 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
-
 import { readFile } from 'node:fs/promises'
 import { keyBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'

@@ -1,5 +1,4 @@
 /** The `lease` commands. */
-
 import { keyBytes } from '../../base/bytes.ts'
 import { type Renewal, RequestError } from '../../client/index.ts'
 import {

@@ -1,5 +1,4 @@
 /** `lock`: holds a named lock until interrupted, or while a program runs. */
-
 import type { Session as LeaseSession, Lock } from '../../client/index.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'

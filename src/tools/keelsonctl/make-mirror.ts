@@ -1,5 +1,4 @@
 /** `make-mirror`: continuously replicates one cluster's keys to another. */
-
 import { Client, mirror } from '../../client/index.ts'
 import { badArguments, Failure } from '../command-line/failure.ts'
 import { bool, type FlagValues, integer, text } from '../command-line/flags.ts'

@@ -1,5 +1,4 @@
 /** The `member` commands. */
-
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import {

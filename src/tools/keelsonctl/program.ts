@@ -7,8 +7,7 @@ import { archiveRestore } from './archive/restore.ts'
 import { archiveRevert } from './archive/revert.ts'
 import { archiveRun } from './archive/run.ts'
 import { auth } from './auth.ts'
-import { checkDatascale } from './check-datascale.ts'
-import { checkPerf } from './check-perf.ts'
+import { check } from './check.ts'
 import { compaction } from './compaction.ts'
 import { completion } from './completion.ts'
 import { defrag } from './defrag.ts'
@@ -93,18 +92,7 @@ export const program: Program = {
     { title: 'Authentication commands', entries: [auth, role, user] },
     {
       title: 'Utility commands',
-      entries: [
-        {
-          name: 'check',
-          summary: 'Checks the performance and memory usage of a cluster',
-          commands: [checkDatascale, checkPerf],
-        },
-        completion,
-        help,
-        makeMirror,
-        options,
-        version,
-      ],
+      entries: [check, completion, help, makeMirror, options, version],
     },
   ],
 }

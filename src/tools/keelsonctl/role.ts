@@ -1,5 +1,4 @@
 /** The `role` commands. Each makes a single RPC. */
-
 import { keyBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { permissionTypes } from '../../client/auth.ts'
 import { wireRange } from '../../client/keys.ts'

@@ -1,5 +1,4 @@
 /** `search`: searches keys and values for text on the server. */
-
 import { keyBytes } from '../../base/bytes.ts'
 import { ExplorerService, type SearchMatch, SearchTarget } from '../../generated/keelson/explorer.ts'
 import { bool, integer, text } from '../command-line/flags.ts'

@@ -88,6 +88,7 @@ async function printFrames(
   }
 }
 
+/** Unknown values are omitted. */
 function frameJson({ members, ...frame }: Frame) {
   return { ...frame, members: members.map((member) => ({ ...member })) }
 }

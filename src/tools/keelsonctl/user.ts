@@ -1,5 +1,4 @@
 /** The `user` commands. */
-
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'

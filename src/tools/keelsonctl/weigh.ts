@@ -1,5 +1,4 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
-
 import { keyBytes } from '../../base/bytes.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'

@@ -1,5 +1,4 @@
 /** Flags and arguments that the `archive` commands share. */
-
 import { parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
 import type { Point, Replay } from '../../archive/replay.ts'

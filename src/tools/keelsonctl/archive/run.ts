@@ -1,4 +1,4 @@
-import { type HostPort, parseTcpAddress } from '../../../base/address.ts'
+import { parseTcpAddress } from '../../../base/address.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { duration, text } from '../../command-line/flags.ts'
@@ -31,7 +31,7 @@ ${archiveHelp}`,
     }
     const { parseRetention } = await import('../../archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
-    const metricsAddress: HostPort | undefined =
+    const metricsAddress =
       flags['listen-metrics'] === '' ? undefined : parseFlag('listen-metrics', flags['listen-metrics'], parseTcpAddress)
     const { Archiver } = await import('../../archive/archiver.ts')
     const { createLoggerTo } = await import('../../../platform/telemetry/log.ts')

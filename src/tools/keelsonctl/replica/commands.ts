@@ -2,10 +2,12 @@
  * The `replica` commands. They contact only the given endpoints and never the remote cluster, because a connection to
  * the source would count as one of its clients and block a promotion.
  */
+
 import { errorMessage } from '../../../base/error-message.ts'
 import { Code } from '../../../base/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaService, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
+import type { RequestInitOf } from '../../../generated/runtime/service.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import { bool, duration, type FlagSpecs } from '../../command-line/flags.ts'
 import { escapeForTerminal } from '../../command-line/go-text.ts'
@@ -76,10 +78,8 @@ cancel the promotion.`,
     checkUsage(session, 'promote', args)
     const sourceLost = flags['source-lost']
     const request = { timeoutMs: checkPauseMs(flags.timeout), ignoreClients: flags['ignore-clients'], sourceLost }
-    const response = await awaitChange(
-      sourceLost ? 'confirming that the source is lost' : 'comparing hashes, then promoting',
-      (await session.client()).call(methods.promote, request, { timeoutMs: longTimeoutMs(invocation) }),
-    )
+    const label = sourceLost ? 'confirming that the source is lost' : 'comparing hashes, then promoting'
+    const response = await requestChange(invocation, methods.promote, request, label)
     await print(session, response, describePromotion(response, { sourceLost }))
   },
 })
@@ -100,10 +100,7 @@ Users and roles cannot be changed during the feed.`,
     if (endpoints.length === 0) {
       throw badArguments("replica feed needs the target's client URLs, such as https://etcd-1:2379,https://etcd-2:2379")
     }
-    const response = await awaitChange(
-      'starting the feed',
-      (await session.client()).call(methods.feed, { endpoints }, { timeoutMs: longTimeoutMs(invocation) }),
-    )
+    const response = await requestChange(invocation, methods.feed, { endpoints }, 'starting the feed')
     await print(session, response, describeFeed(response))
   },
 })
@@ -123,10 +120,7 @@ cancel the demotion.`,
     const { session, flags, args } = invocation
     checkUsage(session, 'demote', args)
     const request = { timeoutMs: checkPauseMs(flags.timeout) }
-    const response = await awaitChange(
-      'comparing hashes, then demoting',
-      (await session.client()).call(methods.demote, request, { timeoutMs: longTimeoutMs(invocation) }),
-    )
+    const response = await requestChange(invocation, methods.demote, request, 'comparing hashes, then demoting')
     await print(session, response, describeDemotion(response))
   },
 })
@@ -140,10 +134,7 @@ is disarmed, so stop the former source first. To feed again, you need a target t
   async run(invocation) {
     const { session, args } = invocation
     checkUsage(session, 'forget', args)
-    const response = await awaitChange(
-      'forgetting the remote cluster',
-      (await session.client()).call(methods.forget, {}, { timeoutMs: longTimeoutMs(invocation) }),
-    )
+    const response = await requestChange(invocation, methods.forget, {}, 'forgetting the remote cluster')
     await print(session, response, ['This cluster is the primary, and does not contact any other cluster.'])
   },
 })
@@ -185,9 +176,16 @@ async function awaitStatus(label: string, response: Promise<ReplicaStatus>): Pro
 }
 
 /** The leader finishes a change without the caller, so a lost response leaves the outcome unknown. */
-async function awaitChange(label: string, response: Promise<ReplicaStatus>): Promise<ReplicaStatus> {
+async function requestChange<M extends (typeof methods)['promote' | 'feed' | 'demote' | 'forget']>(
+  invocation: Pick<Invocation<FlagSpecs>, 'session' | 'given'>,
+  method: M,
+  request: RequestInitOf<M>,
+  label: string,
+): Promise<ReplicaStatus> {
+  const client = await invocation.session.client()
   try {
-    return await awaitStatus(label, response)
+    const response = client.call(method, request, { timeoutMs: longTimeoutMs(invocation) })
+    return await awaitStatus(label, response as Promise<ReplicaStatus>)
   } catch (cause) {
     if (codeOf(cause) !== Code.Unavailable && codeOf(cause) !== Code.DeadlineExceeded) throw cause
     const remedy = 'To see whether the change took effect, run: keelsonctl replica status'

@@ -1,5 +1,4 @@
 /** A report that prints a sentence in the simple format, and the response message in other formats. */
-
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { headerFields } from './fields.ts'

@@ -1,11 +1,9 @@
 /** A command's context: the client, the output format and the standard streams. */
-
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Client, type ClientOptions } from '../../../client/index.ts'
-import type { CallOptions } from '../../../client/transport.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { textLines } from '../../../platform/io/text-file.ts'
 import { discoverEndpoints } from '../../command-line/discovery.ts'
@@ -85,12 +83,8 @@ export class Session implements AsyncDisposable {
   }
 
   /** Sends one request with the shared client. */
-  async call<M extends MethodDefinition>(
-    method: M,
-    request: RequestInitOf<M>,
-    options?: CallOptions,
-  ): Promise<ResponseOf<M>> {
-    return (await this.client()).call(method, request, options)
+  async call<M extends MethodDefinition>(method: M, request: RequestInitOf<M>): Promise<ResponseOf<M>> {
+    return (await this.client()).call(method, request)
   }
 
   /** Creates a client with its own connections. The caller must close it. */
