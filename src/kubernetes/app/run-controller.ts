@@ -39,10 +39,7 @@ export async function runController(config: ControllerConfig, logger: Logger): P
     logger.info('managing a StatefulSet', { statefulset: statefulSet, namespace, identity })
     const { signal, fatal } = await shutdownRequested
     if (signal === undefined) {
-      logger.fatal('the controller stopped on a fatal error', {
-        error: fatal,
-        stack: errorStack(fatal),
-      })
+      logger.fatal('the controller stopped on a fatal error', { error: fatal, stack: errorStack(fatal) })
       return 1
     }
     logger.info('received signal; shutting down', { signal })
@@ -165,12 +162,8 @@ function peerTls(
   getCredentials: () => CertificateKeeper['peerCredentials'],
 ): PeerTls | undefined {
   if (!peerUrl.startsWith('https:')) return undefined
-  if (certificates?.hosts.peer !== undefined) {
-    return { server: () => ({}), client: () => dialTlsOptions(getCredentials()) }
-  }
   const read = (path: string) => (path === '' ? undefined : readFileSync(path))
-  return {
-    server: () => ({}),
-    client: () => dialTlsOptions({ ca: read(caFile), cert: read(certFile), key: read(keyFile) }),
-  }
+  const readFiles = () => ({ ca: read(caFile), cert: read(certFile), key: read(keyFile) })
+  const load = certificates?.hosts.peer === undefined ? readFiles : getCredentials
+  return { server: () => ({}), client: () => dialTlsOptions(load()) }
 }

@@ -21,8 +21,7 @@ import type { ObservedSet } from './observed.ts'
  */
 export type StepOutcome =
   | { readonly kind: 'done' | 'underWay' }
-  | { readonly kind: 'stale'; readonly why: string }
-  | { readonly kind: 'held' | 'refused'; readonly why: string }
+  | { readonly kind: 'stale' | 'held' | 'refused'; readonly why: string }
 
 export interface ActOptions {
   readonly kube: Kube
@@ -80,19 +79,18 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
     const { held } = await lifecycle.change(getLeaderUrl(), { ...request, traceparent })
     return held === '' ? done : { kind: 'held', why: held }
   }
-  const toWriteOutcome = (written: boolean): StepOutcome =>
-    written ? done : { kind: 'stale', why: 'another writer has updated the bootstrap record' }
+  const { membership } = observation
+  const writeMembership = async (data: Record<string, string>): Promise<StepOutcome> =>
+    (await kube.writeMembership(data, membership))
+      ? done
+      : { kind: 'stale', why: 'another writer has updated the bootstrap record' }
   switch (step.kind) {
     case 'latch':
-      return toWriteOutcome(
-        await kube.writeMembership(withBootstrapRecord(observation.membership, step.latch), observation.membership),
-      )
+      return writeMembership(withBootstrapRecord(membership, step.latch))
     case 'forget':
       // Also clear the annotation, which is the fallback for a deleted ConfigMap.
       await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })
-      return toWriteOutcome(
-        await kube.writeMembership(withBootstrapRecord(observation.membership, undefined), observation.membership),
-      )
+      return writeMembership(withBootstrapRecord(membership, undefined))
     case 'permit':
       await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token)
       return done
@@ -112,14 +110,9 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
     }
     case 'growClaim':
       return (await kube.growClaim(step.claim, step.size)) ? done : { kind: 'stale', why: 'the claim has changed' }
-    case 'copySet': {
-      if (observation.membership === undefined)
-        return { kind: 'stale', why: 'there is no ConfigMap to save the copy in' }
-      const saved = await kube.copySet(step.volume)
-      return toWriteOutcome(
-        await kube.writeMembership(withSavedSet(observation.membership, saved), observation.membership),
-      )
-    }
+    case 'copySet':
+      if (membership === undefined) return { kind: 'stale', why: 'there is no ConfigMap to save the copy in' }
+      return writeMembership(withSavedSet(membership, await kube.copySet(step.volume)))
     case 'recreateSet':
       return recreate(observation, kube)
     case 'moveLeader':

@@ -5,8 +5,9 @@
  * that it was planned on and is rejected if the list has changed. A bootstrap permit names its volume. The bootstrap
  * record is written only if it is unchanged since it was read.
  */
+import type { VoterActivity } from '../../consensus/raft/guard.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
-import type { BootstrapRecord } from './observed.ts'
+import type { BootstrapRecord, ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'
 
 export type RemovalCause = 'scaleDown' | 'dataLost' | 'corrupt' | 'unreachable' | 'orphan'
@@ -154,6 +155,18 @@ export interface BlockedStep {
   readonly slot: number
   readonly text: string
 }
+
+/** The input of the planning rules that need a quorum. */
+export interface PlanContext {
+  readonly observed: ObservedState
+  readonly set: ObservedSet
+  readonly cluster: ObservedCluster
+  readonly pods: readonly PodView[]
+  readonly voters: VoterActivity
+}
+
+/** The result of a planning rule that matched: a step to take, a blocked step with its reason, or only events. */
+export type Decision = { readonly step?: Step; readonly held?: BlockedStep; readonly notices?: readonly Notice[] }
 
 export interface Plan {
   readonly step: Step | undefined

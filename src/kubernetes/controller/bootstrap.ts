@@ -13,7 +13,7 @@
  * record.
  */
 
-import type { Notice, Step } from './actions.ts'
+import { type Decision, warning } from './actions.ts'
 import { metadataKeys } from './membership-map.ts'
 import {
   type BootstrapRecord,
@@ -42,7 +42,7 @@ export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint,
 export function bootstrap(
   observed: ObservedState,
   set: ObservedSet,
-): { readonly step?: Step; readonly notices?: readonly Notice[] } | undefined {
+): Decision | undefined {
   const { bootstrapRecord: record, policy } = observed
   if (record === undefined && set.replicas === 1 && policy.initialReplicas > 1) {
     return { step: { kind: 'scale', from: 1, to: policy.initialReplicas } }
@@ -60,10 +60,9 @@ export function bootstrap(
     return { step: { kind: 'permit', slot: set.start, volumeId: record.volumeId, token } }
   }
   if (!isEmpty(observed)) return undefined
-  if (![...observed.byOrdinal.values()].every(({ status: seen }) => seen !== undefined)) return undefined
+  if ([...observed.byOrdinal.values()].some((replica) => replica.status === undefined)) return undefined
   const message = `a cluster was bootstrapped here (${bootstrapRecordName(record)}) and no volume holds its data. Restore a volume, or abandon the cluster: kubectl annotate statefulset ${set.name} ${metadataKeys.forgetCluster}=${bootstrapRecordName(record)}`
-  const key = `DataLost/${bootstrapRecordName(record)}`
-  return { notices: [{ type: 'Warning', reason: 'DataLost', message, key }] }
+  return { notices: [warning('DataLost', bootstrapRecordName(record), message)] }
 }
 
 /** The name that the operator gives to abandon a cluster: its id, or the nonce of an unused bootstrap permit. */
@@ -84,7 +83,7 @@ function recordCluster(
   { bootstrapRecord: record, nonce }: ObservedState,
   set: ObservedSet,
   clusterId: bigint,
-): { readonly step?: Step } | undefined {
+): Decision | undefined {
   if (record?.phase === 'cluster') return undefined
   const before: BootstrapRecord = record ?? { phase: 'permit', nonce, slot: set.start, volumeId: '', clusterId: 0n }
   return { step: { kind: 'latch', latch: { ...before, phase: 'cluster', clusterId }, from: record } }
@@ -98,7 +97,7 @@ function recordPermit(
   { byOrdinal, nonce }: ObservedState,
   set: ObservedSet,
   firstPod: ObservedReplica | undefined,
-): { readonly step?: Step } | undefined {
+): Decision | undefined {
   if (firstPod?.status?.phase !== 'awaitingAdmission' || firstPod.pod?.terminating === true) return undefined
   const allEmpty = desiredOrdinals(set).every((ordinal) => {
     const replica = byOrdinal.get(ordinal)
@@ -107,13 +106,8 @@ function recordPermit(
   })
   if (!allEmpty) return undefined
   const { volumeId } = firstPod.status
-  return {
-    step: {
-      kind: 'latch',
-      latch: { phase: 'permit', nonce, slot: set.start, volumeId, clusterId: 0n },
-      from: undefined,
-    },
-  }
+  const record: BootstrapRecord = { phase: 'permit', nonce, slot: set.start, volumeId, clusterId: 0n }
+  return { step: { kind: 'latch', latch: record, from: undefined } }
 }
 
 function isEmpty({ byOrdinal }: ObservedState): boolean {

@@ -1,7 +1,7 @@
 /** Derives the Kubernetes conditions from a plan. Each is True, False or Unknown, with a one-word reason. */
 
 import type { Condition, ConditionType, Plan } from './actions.ts'
-import { isDesiredOrdinal, type ObservedState } from './observed.ts'
+import type { ObservedState } from './observed.ts'
 import { volumeCondition } from './volumes.ts'
 
 export function computeConditions(
@@ -26,12 +26,7 @@ export function computeConditions(
   }
   const { voters, desired, learners, away, quorumMargin: margin, splitBrain, synced } = summary
   add('Progressing', step !== undefined, step?.kind ?? 'Nothing')
-  const degraded = pods.filter(
-    ({ ordinal, state }) =>
-      set !== undefined &&
-      isDesiredOrdinal(set, ordinal) &&
-      (state === 'away' || state === 'dataLost' || state === 'corrupt'),
-  )
+  const degraded = pods.filter(({ state }) => state === 'away' || state === 'dataLost' || state === 'corrupt')
   const degradedList = degraded.map(({ ordinal, state }) => `pod ${ordinal}: ${state}`).join(', ')
   if (degraded.length === 0 && podProblem !== undefined) add('Degraded', true, podProblem.reason, podProblem.message)
   else if (degraded.length === 0) add('Degraded', false, 'AllThere')

@@ -1,14 +1,9 @@
 /** Determines why a pod is terminating from the current StatefulSet, because a pod cannot see why it was deleted. */
-import { isDesiredOrdinal } from './observed.ts'
+import { isDesiredOrdinal, type ObservedSet } from './observed.ts'
 
 export type Intent = 'uninstall' | 'hibernate' | 'restart' | 'decommission'
 
-export interface IntentSet {
-  readonly start: number
-  readonly replicas: number
-  readonly deleting: boolean
-  readonly paused: boolean
-}
+export type IntentSet = Pick<ObservedSet, 'start' | 'replicas' | 'deleting' | 'paused'>
 
 /** @param set undefined if the StatefulSet no longer exists */
 export function getShutdownIntent(set: IntentSet | undefined, ordinal: number): Intent {

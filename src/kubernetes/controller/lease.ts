@@ -55,12 +55,9 @@ export class LeaderElector {
     const { clock, renewDeadlineMs, onError } = this.#options
     const startMs = clock.monotonicMs()
     try {
-      if (await this.#acquire()) {
-        this.#renewedMs = startMs
-        this.#setLeading(true)
-        return
-      }
-      this.#setLeading(false)
+      const acquired = await this.#acquire()
+      if (acquired) this.#renewedMs = startMs
+      this.#setLeading(acquired)
     } catch (error) {
       onError(error)
       if (clock.monotonicMs() - this.#renewedMs >= renewDeadlineMs) this.#setLeading(false)

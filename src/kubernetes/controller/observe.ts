@@ -11,7 +11,6 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { rejectionKey, type Step } from './actions.ts'
-import { FirstSeen } from './first-seen.ts'
 import type { Kube, KubeClaim, KubeMembership, KubePod, KubeSet, VolumeSpec } from './kube.ts'
 import { getSavedSet, metadataKeys, readBootstrapRecord } from './membership-map.ts'
 import {
@@ -57,12 +56,11 @@ interface PodResponse {
 
 export class Observer {
   readonly #options: ObserverOptions
-  readonly #firstSeen: FirstSeen
+  readonly #firstSeen = new Map<string, { readonly value: string; readonly sinceMs: number }>()
   readonly #rejections = new Map<string, { readonly why: string; readonly atMs: number }>()
 
   constructor(options: ObserverOptions) {
     this.#options = options
-    this.#firstSeen = new FirstSeen(() => options.clock.monotonicMs())
   }
 
   /**
@@ -82,14 +80,14 @@ export class Observer {
     const membership = await kube.readMembership()
     const responses = set === undefined ? new Map<number, PodResponse>() : await this.#fetchStatuses(pods, set)
     const found = await this.#fetchCluster(responses)
-    const bootstrapRecord = set === undefined ? undefined : readBootstrapRecord(membership, set)
+    const bootstrapRecord = set && readBootstrapRecord(membership, set)
     const byOrdinal =
       set === undefined
         ? new Map<number, ObservedReplica>()
         : this.#observeReplicas(set, pods, claims, responses, found?.cluster)
     return {
       observed: {
-        set: set === undefined ? undefined : toObservedSet(this.#options.statefulSet, set),
+        set: set && toObservedSet(this.#options.statefulSet, set),
         bootstrapRecord,
         byOrdinal,
         cluster: found?.cluster,
@@ -177,27 +175,36 @@ export class Observer {
     for (const ordinal of ordinals) {
       const pod = podAt.get(ordinal)
       const wire = responses.get(ordinal)?.status
-      const status = wire === undefined ? undefined : this.#toStatus(wire)
+      const status = wire && this.#toStatus(wire)
       const member = cluster?.members.find((each) => each.ordinal === ordinal)
       const lost = member?.started === true && status?.phase === 'awaitingAdmission'
       const match = member?.isLearner === true ? cluster?.standing.get(member.id)?.match : undefined
-      const { since } = this.#firstSeen
       replicas.set(ordinal, {
-        pod: pod === undefined ? undefined : toObservedPod(pod, clock.wallMs()),
-        podGoneForMs: since(`gone/${ordinal}`, pod === undefined ? 'gone' : undefined),
-        podMissingForMs: since(
+        pod: pod && toObservedPod(pod, clock.wallMs()),
+        podGoneForMs: this.#unchangedForMs(`gone/${ordinal}`, pod === undefined ? 'gone' : undefined),
+        podMissingForMs: this.#unchangedForMs(
           `missing/${ordinal}`,
           pod === undefined && isDesiredOrdinal(set, ordinal) ? 'missing' : undefined,
         ),
         claim: claimAt.get(ordinal),
         status,
-        lostForMs: since(`lost/${ordinal}`, lost ? `${pod?.uid}/${status?.volumeId}/${member?.id}` : undefined),
-        stuckForMs: since(`stuck/${ordinal}`, match === undefined ? undefined : `${member?.id}/${match}`),
-        silentForMs: since(`silent/${ordinal}`, status === undefined ? `${claimAt.get(ordinal)?.uid}` : undefined),
+        lostForMs: this.#unchangedForMs(`lost/${ordinal}`, lost ? `${pod?.uid}/${status?.volumeId}/${member?.id}` : undefined),
+        stuckForMs: this.#unchangedForMs(`stuck/${ordinal}`, match === undefined ? undefined : `${member?.id}/${match}`),
+        silentForMs: this.#unchangedForMs(`silent/${ordinal}`, status === undefined ? `${claimAt.get(ordinal)?.uid}` : undefined),
         peerUrl: peerUrl(ordinal, set),
       })
     }
     return replicas
+  }
+
+  /** How long `key` has had this `value`. Returns 0 if the value just changed or is undefined. */
+  #unchangedForMs(key: string, value: string | undefined): number {
+    const nowMs = this.#options.clock.monotonicMs()
+    const before = this.#firstSeen.get(key)
+    if (value === undefined) this.#firstSeen.delete(key)
+    else if (before?.value === value) return nowMs - before.sinceMs
+    else this.#firstSeen.set(key, { value, sinceMs: nowMs })
+    return 0
   }
 
   #toStatus(wire: LifecycleStatusResponse): ObservedStatus {

@@ -25,8 +25,10 @@ import {
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import {
   type BlockedStep,
+  type Decision,
   type Notice,
   type Plan,
+  type PlanContext,
   type RemovalCause,
   type Step,
   type Summary,
@@ -34,15 +36,9 @@ import {
 } from './actions.ts'
 import { bootstrap, observedClusterIds } from './bootstrap.ts'
 import { computeConditions } from './conditions.ts'
-import {
-  desiredOrdinals,
-  isDesiredOrdinal,
-  type ObservedCluster,
-  type ObservedSet,
-  type ObservedState,
-} from './observed.ts'
+import type { ObservedState } from './observed.ts'
 import { podNotices } from './pod-notices.ts'
-import { classifyPod, goneAfterMs, lostAfterMs, type PodState, type PodView } from './pod-state.ts'
+import { classifyPods, goneAfterMs, lostAfterMs, type PodState, type PodView } from './pod-state.ts'
 import { recover } from './recover.ts'
 import { planRollingUpdate, replaceBroken } from './rolling-update.ts'
 import { checkVoterStillNeeded, growVolume, replaceVolume, volumeNotices } from './volumes.ts'
@@ -56,23 +52,9 @@ const stuckAfterMs = 10 * 60_000
 /** A voter that has been unresponsive for this long is reported but not removed. */
 const awayAfterMs = 60_000
 
-/**
- * The result of a rule that matched: a step to take, or a blocked step with its reason. Later rules are not evaluated.
- */
-type Decision = { readonly step?: Step; readonly held?: BlockedStep; readonly notices?: readonly Notice[] }
-type Rule = (context: PlanContext) => Decision | undefined
-
-interface PlanContext {
-  readonly observed: ObservedState
-  readonly set: ObservedSet
-  readonly cluster: ObservedCluster
-  readonly pods: readonly PodView[]
-  readonly voters: VoterActivity
-}
-
 export function plan(observed: ObservedState): Plan {
   const { set, cluster } = observed
-  const pods = classifyReplicas(observed)
+  const pods = classifyPods(observed)
   const ids = observedClusterIds(observed)
   const splitBrain = ids.size > 1
   const decision = decide(observed, pods, splitBrain)
@@ -110,15 +92,14 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
   // Finish recreating the StatefulSet first, because Kubernetes replaces no pod while the StatefulSet is missing.
   if (observed.recreating && observed.policy.replaceVolumes) return { step: { kind: 'recreateSet' } }
   // In these states the controller only reports and changes nothing.
-  if (set === undefined || set.deleting || splitBrain) return {}
-  if (set.paused) return {}
+  if (set === undefined || set.deleting || set.paused || splitBrain) return {}
   if (set.replicas === 0) return { notices: [hibernatedNotice(observed)] }
   const growth = growVolume(observed, pods)
   if (growth !== undefined) return { step: growth }
   const broken = observed.policy.managedUpdates ? replaceBroken(set, pods) : undefined
   if (broken !== undefined) return { step: broken }
-  if (cluster === undefined) return bootstrap(observed, set) ?? recover(observed, set) ?? {}
   const bootstrapping = bootstrap(observed, set)
+  if (cluster === undefined) return bootstrapping ?? recover(observed, set) ?? {}
   if (bootstrapping?.step !== undefined) return bootstrapping
   const context: PlanContext = { observed, set, cluster, pods, voters: getVoterActivity(cluster) }
   for (const rule of rules) {
@@ -129,7 +110,7 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
 }
 
 /** First match wins. */
-const rules: readonly Rule[] = [
+const rules: readonly ((context: PlanContext) => Decision | undefined)[] = [
   removeOrphan,
   removeLost,
   replaceBeforeShrinking,
@@ -137,7 +118,7 @@ const rules: readonly Rule[] = [
   updatePeerUrl,
   grow,
   changeVolume,
-  update,
+  planRollingUpdate,
   reclaim,
 ]
 
@@ -177,8 +158,8 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
   if (surplus.some(({ seen }) => (seen.pod?.graceLeftMs ?? Number.POSITIVE_INFINITY) <= minGraceLeftMs))
     return undefined
   // If no desired pod lacks a voter, shrink first. Growing would only enlarge the quorum.
-  const wanted = desiredOrdinals(context.set).length
-  if (wanted <= wantedVoters(context)) return undefined
+  const wanted = context.set.replicas
+  if (wanted <= wantedVoters(context.pods)) return undefined
   const decision = context.pods.some((view) => view.wanted && replacingStates.has(view.state))
     ? grow(context)
     : undefined
@@ -197,13 +178,9 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
  */
 function shrink(context: PlanContext): Decision | undefined {
   const surplus = context.pods.filter(({ state }) => state === 'surplusDead' || state === 'surplusLive')
-  if (surplus.length === 0) return undefined
-  const rank = ({ state, member, ordinal }: PodView): [number, number, number] => [
-    member?.id === context.cluster.leader ? 1 : 0,
-    state === 'surplusDead' ? 0 : member?.isLearner === true ? 1 : 2,
-    -ordinal,
-  ]
-  const [first] = surplus.toSorted((a, b) => compare(rank(a), rank(b)))
+  const isLeader = ({ member }: PodView): number => Number(member?.id === context.cluster.leader)
+  const rank = ({ state, member }: PodView): number => (state === 'surplusDead' ? 0 : member?.isLearner ? 1 : 2)
+  const [first] = surplus.toSorted((a, b) => isLeader(a) - isLeader(b) || rank(a) - rank(b) || b.ordinal - a.ordinal)
   if (first === undefined) return undefined
   if (first.member?.id === context.cluster.leader && context.cluster.members.length > 1)
     return moveLeader(context, first)
@@ -249,10 +226,6 @@ function changeVolume(context: PlanContext): Decision | undefined {
   return step && { step }
 }
 
-function update({ observed, set, cluster, pods, voters }: PlanContext): Decision | undefined {
-  return observed.policy.managedUpdates ? planRollingUpdate({ set, pods, voters, leader: cluster.leader }) : undefined
-}
-
 /**
  * Deletes a volume once the member list confirms that no member uses it. This applies to the volume of a scaled-down
  * pod, and to that of a pod that has long been unschedulable.
@@ -294,38 +267,21 @@ function remove(context: PlanContext, { ordinal, member }: PodView, cause: Remov
 }
 
 /** Transfers leadership to the active voter with the lowest desired ordinal, and waits if there is none. */
-function moveLeader({ cluster, set, pods, voters }: PlanContext, from: PodView): Decision {
-  const transferee = pods.find(
-    ({ wanted, member, ordinal }) =>
-      wanted &&
-      isDesiredOrdinal(set, ordinal) &&
-      member !== undefined &&
-      !member.isLearner &&
-      voters.active.has(member.id),
-  )
+function moveLeader({ cluster, pods, voters }: PlanContext, from: PodView): Decision {
+  const transferee = pods.find(({ wanted, member }) => wanted && member !== undefined && voters.active.has(member.id))
   if (transferee?.member !== undefined)
     return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
   const text = `it is the leader, and no remaining voter is active among ${cluster.members.length} members`
   return blockForQuorum(from.ordinal, 'removed (scaleDown)', text)
 }
 
-// --- classification and summary ---
+// --- summary ---
 
-function classifyReplicas(observed: ObservedState): PodView[] {
-  const { set, cluster } = observed
-  return [...observed.byOrdinal]
-    .sort(([a], [b]) => a - b)
-    .map(([ordinal, seen]) => {
-      const wanted = set !== undefined && isDesiredOrdinal(set, ordinal)
-      return classifyPod({ ordinal, wanted, seen, cluster })
-    })
-}
-
-function wantedVoters({ pods }: Pick<PlanContext, 'pods'>): number {
+function wantedVoters(pods: readonly PodView[]): number {
   return pods.filter(({ wanted, member }) => wanted && member?.isLearner === false).length
 }
 
-const settledStates: ReadonlySet<PodState> = new Set(['voter', 'away', 'absent'])
+const settledStates: ReadonlySet<PodState> = new Set(['voter', 'away', 'released', 'absent'])
 
 function summarize(
   { set, cluster }: ObservedState,
@@ -336,8 +292,8 @@ function summarize(
   const desired = set?.replicas ?? 0
   const synced =
     cluster !== undefined &&
-    pods.every(({ state }) => settledStates.has(state) || state === 'released') &&
-    wantedVoters({ pods }) === desired
+    pods.every(({ state }) => settledStates.has(state)) &&
+    wantedVoters(pods) === desired
   const learner = cluster?.members.find(({ isLearner }) => isLearner)
   const match = learner === undefined ? undefined : (cluster?.standing.get(learner.id)?.match ?? 0)
   return {
@@ -351,14 +307,6 @@ function summarize(
     leaderOrdinal: cluster?.members.find(({ id }) => id === cluster.leader)?.ordinal,
     learnerLagEntries: match === undefined ? 0 : Math.max(0, (cluster?.commit ?? 0) - match),
   }
-}
-
-function compare(a: readonly number[], b: readonly number[]): number {
-  for (const [i, one] of a.entries()) {
-    const difference = one - (b[i] ?? 0)
-    if (difference !== 0) return difference
-  }
-  return 0
 }
 
 // --- events for operators ---
@@ -379,24 +327,25 @@ function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[]
     warn('EvenMemberCount', String(n), `${n} voters: ${text}; ${odd} or ${n + 1} would be better`)
   }
   for (const { ordinal, state, seen, member } of pods) {
+    const key = `${ordinal}/${member?.id}`
     if (state === 'away' && seen.silentForMs >= awayAfterMs) {
       const where = seen.pod === undefined ? 'it does not exist' : `its node is ${seen.pod.node || 'not assigned yet'}`
       const force = seen.pod?.terminating === true ? ' If that node is permanently lost, force-delete the pod.' : ''
       warn(
         'MemberAway',
-        `${ordinal}/${member?.id}`,
+        key,
         `pod ${ordinal} is not responding; ${where}. The controller waits for it.${force}`,
       )
     }
     if (state === 'catchingUp' && seen.stuckForMs >= stuckAfterMs) {
       warn(
         'LearnerStuck',
-        `${ordinal}/${member?.id}`,
+        key,
         `the learner of pod ${ordinal} has made no progress for 10 minutes`,
       )
     }
     if (state === 'dataLost') {
-      warn('DataLost', `${ordinal}/${member?.id}`, `the volume of pod ${ordinal} is empty: its member will be replaced`)
+      warn('DataLost', key, `the volume of pod ${ordinal} is empty: its member will be replaced`)
     }
     if (state === 'voter' && seen.status?.phase === 'leaving' && seen.status.reason !== '') {
       const message = `pod ${ordinal} is waiting for permission to restart: ${seen.status.reason}`
@@ -441,5 +390,5 @@ function hibernatedNotice({ byOrdinal, bootstrapRecord }: ObservedState): Notice
 function splitBrainNotice(ids: ReadonlyMap<bigint, string>): Notice {
   const seen = [...ids].map(([id, where]) => `${id.toString(16)} (${where})`).join(', ')
   const message = `more than one cluster id: ${seen}. The controller makes no changes until only one remains`
-  return { type: 'Warning', reason: 'SplitBrain', message, key: `SplitBrain/${seen}` }
+  return warning('SplitBrain', seen, message)
 }

@@ -3,7 +3,7 @@
  * spec. Every input can be read again, so a controller that starts mid-operation reaches the same result as its
  * predecessor.
  */
-import type { ObservedCluster, ObservedMember, ObservedReplica } from './observed.ts'
+import { isDesiredOrdinal, type ObservedCluster, type ObservedMember, type ObservedReplica, type ObservedState } from './observed.ts'
 
 export const podStates = [
   /** Desired, but the pod does not respond yet. */
@@ -57,16 +57,16 @@ export interface PodView {
   readonly member: ObservedMember | undefined
 }
 
-export function classifyPod(options: {
-  readonly ordinal: number
-  readonly wanted: boolean
-  readonly seen: ObservedReplica
-  readonly cluster: ObservedCluster | undefined
-}): PodView {
-  const { ordinal, wanted, seen, cluster } = options
-  const member = cluster?.members.find((each) => each.ordinal === ordinal)
-  const state = wanted ? classifyDesired(seen, member, cluster) : classifySurplus(seen, member)
-  return { ordinal, wanted, state, seen, member }
+/** Classifies every observed ordinal, in ascending order. */
+export function classifyPods({ set, cluster, byOrdinal }: ObservedState): PodView[] {
+  return [...byOrdinal]
+    .sort(([a], [b]) => a - b)
+    .map(([ordinal, seen]) => {
+      const wanted = set !== undefined && isDesiredOrdinal(set, ordinal)
+      const member = cluster?.members.find((each) => each.ordinal === ordinal)
+      const state = wanted ? classifyDesired(seen, member, cluster) : classifySurplus(seen, member)
+      return { ordinal, wanted, state, seen, member }
+    })
 }
 
 function classifySurplus({ pod, podGoneForMs }: ObservedReplica, member: ObservedMember | undefined): PodState {

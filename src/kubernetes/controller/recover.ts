@@ -8,7 +8,7 @@
 
 import { createHash } from 'node:crypto'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
-import type { Notice, Step } from './actions.ts'
+import { type Decision, type Notice, type Step, warning } from './actions.ts'
 import { metadataKeys } from './membership-map.ts'
 import {
   isDesiredOrdinal,
@@ -23,21 +23,28 @@ interface ReachableMember {
   readonly status: ObservedStatus
 }
 
+interface QuorumLoss {
+  readonly set: ObservedSet
+  readonly reachable: readonly ReachableMember[]
+  /** The reachable member with the most up-to-date log, whose member list supplies `voters`. */
+  readonly newest: ReachableMember
+  readonly voters: readonly ObservedMember[]
+}
+
 export function recover(
   observed: ObservedState,
   set: ObservedSet,
-): { readonly step?: Step; readonly notices: readonly Notice[] } | undefined {
+): Decision | undefined {
   const reachable = [...observed.byOrdinal].flatMap(([ordinal, { status }]): ReachableMember[] =>
     status !== undefined && status.memberId !== 0n && status.members.length > 0 ? [{ ordinal, status }] : [],
   )
   const [newest] = reachable.toSorted((a, b) => compareLogs(b.status, a.status))
   if (newest === undefined) return undefined
   const voters = newest.status.members.filter(({ isLearner }) => !isLearner)
-  const notices = [wakeNotice(set, voters) ?? lostNotice({ set, reachable, newest, voters })].filter(
-    (n) => n !== undefined,
-  )
-  if (set.recoverQuorum === undefined) return { notices }
-  return handleRecoveryRequest({ set, podName: set.recoverQuorum, reachable, newest, voters, notices })
+  const loss: QuorumLoss = { set, reachable, newest, voters }
+  const notice = wakeNotice(set, voters) ?? lostNotice(loss)
+  const notices = notice === undefined ? [] : [notice]
+  return set.recoverQuorum === undefined ? { notices } : handleRecoveryRequest(loss, set.recoverQuorum, notices)
 }
 
 /** Reports the required replica count if the current count is too low for a quorum of the existing voters. */
@@ -55,42 +62,23 @@ function wakeNotice(set: ObservedSet, voters: readonly ObservedMember[]): Notice
       : `kubectl scale statefulset ${set.name} --replicas=${highest - set.start + 1} or more`
   const message = `${needed} of ${voters.length} voters are needed, but only ${available} can run with ${set.replicas} replicas: \
 ${remedy} wakes the cluster. Nothing was changed`
-  return { type: 'Warning', reason: 'WakeBlocked', message, key: `WakeBlocked/${set.replicas}/${voters.length}` }
+  return warning('WakeBlocked', `${set.replicas}/${voters.length}`, message)
 }
 
-function lostNotice({
-  set,
-  reachable,
-  newest,
-  voters,
-}: Omit<RecoveryRequest, 'podName' | 'notices'>): Notice | undefined {
+function lostNotice({ set, reachable, newest, voters }: QuorumLoss): Notice | undefined {
   const responding = countReachableVoters(reachable, voters)
   const needed = majoritySize(voters.length)
   // With enough reachable voters, an election is in progress.
   if (responding >= needed) return undefined
   const message = `${responding} of ${voters.length} voters respond, ${needed} are needed. The quorum returns if the volumes come back; if they are lost permanently: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorum}=${set.name}-${newest.ordinal}`
-  return { type: 'Warning', reason: 'QuorumLost', message, key: `QuorumLost/${responding}/${voters.length}` }
+  return warning('QuorumLost', `${responding}/${voters.length}`, message)
 }
 
-interface RecoveryRequest {
-  readonly set: ObservedSet
-  readonly podName: string
-  readonly reachable: readonly ReachableMember[]
-  readonly newest: ReachableMember
-  readonly voters: readonly ObservedMember[]
-  readonly notices: readonly Notice[]
-}
-
-function handleRecoveryRequest({ set, podName, reachable, newest, voters, notices }: RecoveryRequest) {
-  const reject = (why: string) => {
+function handleRecoveryRequest(loss: QuorumLoss, podName: string, notices: readonly Notice[]): Decision {
+  const { set, reachable, newest, voters } = loss
+  const reject = (why: string): Decision => {
     const message = `recover-quorum=${podName} is rejected: ${why}`
-    const notice: Notice = {
-      type: 'Warning',
-      reason: 'RecoverQuorumRefused',
-      message,
-      key: `Refused/${podName}/${why}`,
-    }
-    return { notices: [...notices, notice] }
+    return { notices: [...notices, warning('RecoverQuorumRefused', `${podName}/${why}`, message)] }
   }
   const chosen = reachable.find(({ ordinal }) => podName === `${set.name}-${ordinal}`)
   if (chosen === undefined) return reject('that pod does not respond, or has no member')
@@ -110,8 +98,7 @@ function handleRecoveryRequest({ set, podName, reachable, newest, voters, notice
   }
   const others = voters.filter(({ id }) => id !== chosen.status.memberId).map(({ id }) => id.toString(16))
   const message = `${podName} would continue alone from ${formatLogPosition(chosen.status)}; members ${others.join(', ')} and any data that only they hold would be lost. To confirm: kubectl annotate statefulset ${set.name} ${metadataKeys.recoverQuorumConfirm}=${code}`
-  const notice: Notice = { type: 'Warning', reason: 'RecoverQuorumCode', message, key: `RecoverQuorumCode/${code}` }
-  return { notices: [...notices, notice] }
+  return { notices: [...notices, warning('RecoverQuorumCode', code, message)] }
 }
 
 /** The confirmation code depends on the member and its last log entry, so a changed state needs a new confirmation. */

@@ -60,7 +60,9 @@ export class Reporter {
   /** Posts the event for a completed step. */
   onDone(step: Step, plan: Plan): void {
     const event = eventForStep(step, plan)
-    if (event !== undefined) this.#options.kube.postEvent({ type: 'Normal', ...event })
+    if (event === undefined) return
+    const [reason, message] = event
+    this.#options.kube.postEvent({ type: 'Normal', reason, message })
   }
 
   /** Reports each notice once, and again only if it has cleared in between. */
@@ -115,67 +117,43 @@ function getRoleLabel({ state, member, seen }: PodView, { observed }: Observatio
   return member.isLearner ? 'learner' : state === 'joining' ? 'joining' : 'voter'
 }
 
-function eventForStep(step: Step, plan: Plan): { reason: NoticeReason; message: string } | undefined {
+function eventForStep(step: Step, plan: Plan): [reason: NoticeReason, message: string] | undefined {
   const id = 'memberId' in step ? ` (member ${step.memberId.toString(16)})` : ''
   switch (step.kind) {
     case 'scale':
-      return {
-        reason: 'ReplicasSet',
-        message: `the manifest sets no replica count: the new StatefulSet starts with ${step.to} pods`,
-      }
+      return ['ReplicasSet', `the manifest sets no replica count: the new StatefulSet starts with ${step.to} pods`]
     case 'growClaim':
-      return {
-        reason: 'VolumeGrowing',
-        message: `${step.claim.name} grows from ${step.claim.capacity} to ${step.size}`,
-      }
+      return ['VolumeGrowing', `${step.claim.name} grows from ${step.claim.capacity} to ${step.size}`]
     case 'recreateSet':
-      return {
-        reason: 'VolumeTemplateChanged',
-        message: 'the StatefulSet was recreated with a new claim template; its pods were kept',
-      }
+      return ['VolumeTemplateChanged', 'the StatefulSet was recreated with a new claim template; its pods were kept']
     case 'restart':
       if (step.forVolume) return undefined
-      return { reason: 'PodUpdated', message: `pod ${step.slot} is restarting with the latest template` }
+      return ['PodUpdated', `pod ${step.slot} is restarting with the latest template`]
     case 'deleteClaim':
       if (step.replaced)
-        return {
-          reason: 'VolumeReplaced',
-          message: `${step.claim.name} is deleted: pod ${step.slot} gets a new volume and copies its data from the other members`,
-        }
-      return { reason: 'VolumeDeleted', message: `pod ${step.slot} was removed: ${step.claim.name} is deleted` }
+        return ['VolumeReplaced', `${step.claim.name} is deleted: pod ${step.slot} gets a new volume and copies its data from the other members`]
+      return ['VolumeDeleted', `pod ${step.slot} was removed: ${step.claim.name} is deleted`]
     case 'permit':
-      return {
-        reason: 'PermitGranted',
-        message: `pod ${step.slot} bootstraps the cluster with volume ${step.volumeId}`,
-      }
+      return ['PermitGranted', `pod ${step.slot} bootstraps the cluster with volume ${step.volumeId}`]
     case 'addLearner':
-      return { reason: 'MemberAdded', message: `pod ${step.slot} joins as a learner, with volume ${step.volumeId}` }
+      return ['MemberAdded', `pod ${step.slot} joins as a learner, with volume ${step.volumeId}`]
     case 'promote':
-      return {
-        reason: 'MemberPromoted',
-        message: `pod ${step.slot} was promoted to voter${id}: ${plan.summary.voters + 1} voters`,
-      }
+      return ['MemberPromoted', `pod ${step.slot} was promoted to voter${id}: ${plan.summary.voters + 1} voters`]
     case 'remove': {
       const wasLearner = plan.pods.some(({ member }) => member?.id === step.memberId && member.isLearner)
       const left = `${plan.summary.voters - (wasLearner ? 0 : 1)} voters are left`
       if (step.cause === 'scaleDown')
-        return { reason: 'MemberRemoved', message: `pod ${step.slot} was removed${id}: ${left}` }
-      return {
-        reason: 'MemberReplaced',
-        message: `pod ${step.slot} gets a new member: the old one${id} was removed (${step.cause})`,
-      }
+        return ['MemberRemoved', `pod ${step.slot} was removed${id}: ${left}`]
+      return ['MemberReplaced', `pod ${step.slot} gets a new member: the old one${id} was removed (${step.cause})`]
     }
     case 'update':
-      return { reason: 'MemberUpdated', message: `pod ${step.slot} now has the peer URL ${step.peerUrl}${id}` }
+      return ['MemberUpdated', `pod ${step.slot} now has the peer URL ${step.peerUrl}${id}`]
     case 'moveLeader':
-      return {
-        reason: 'LeaderMoved',
-        message: `pod ${step.slot} is now the leader, because the pod of the previous leader is about to stop`,
-      }
+      return ['LeaderMoved', `pod ${step.slot} is now the leader, because the pod of the previous leader is about to stop`]
     case 'recover':
-      return { reason: 'QuorumRecovered', message: `pod ${step.slot} continues as the only member${id}` }
+      return ['QuorumRecovered', `pod ${step.slot} continues as the only member${id}`]
     case 'forget':
-      return { reason: 'ClusterForgotten', message: 'the old cluster was abandoned: a new one can be bootstrapped' }
+      return ['ClusterForgotten', 'the old cluster was abandoned: a new one can be bootstrapped']
     default:
       return undefined
   }

@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.ts'
 import type { VoterActivity } from '../../consensus/raft/guard.ts'
-import type { BlockedStep, Step } from './actions.ts'
+import type { Decision, PlanContext, Step } from './actions.ts'
 import type { ObservedSet } from './observed.ts'
 import type { PodView } from './pod-state.ts'
 
@@ -31,17 +31,8 @@ export function replaceBroken(set: ObservedSet, pods: readonly PodView[]): Step 
   return broken && restart(broken)
 }
 
-export function planRollingUpdate({
-  set,
-  pods,
-  voters,
-  leader,
-}: {
-  readonly set: ObservedSet
-  readonly pods: readonly PodView[]
-  readonly voters: VoterActivity
-  readonly leader: bigint
-}): { readonly step?: Step; readonly held?: BlockedStep } | undefined {
+export function planRollingUpdate({ observed, set, cluster, pods, voters }: PlanContext): Decision | undefined {
+  if (!observed.policy.managedUpdates) return undefined
   const outdated = pods.filter((view) => isOutdated(set, view))
   if (outdated.length === 0) return undefined
   const missing = pods.find((view) => view.wanted && !isReadyVoter(view, voters))
@@ -49,9 +40,9 @@ export function planRollingUpdate({
     const text = `${outdated.length} pods are waiting for the new template: pod ${missing.ordinal} has not rejoined yet`
     return { held: { reason: 'catchUp', slot: missing.ordinal, text } }
   }
-  const follower = outdated.findLast(({ member }) => member?.id !== leader)
+  const follower = outdated.findLast(({ member }) => member?.id !== cluster.leader)
   if (follower !== undefined) return { step: restart(follower) }
-  const transferee = pods.find(({ wanted, member }) => wanted && member?.id !== leader)
+  const transferee = pods.find(({ wanted, member }) => wanted && member?.id !== cluster.leader)
   if (transferee?.member !== undefined)
     return { step: { kind: 'moveLeader', slot: transferee.ordinal, to: transferee.member.id } }
   const [onlyPod] = outdated

@@ -4,7 +4,7 @@ import { claimOf, type Drawing, draw, plainVolume, podOf } from '../../../test/s
 import type { KubeClaim, VolumeSpec } from './kube.ts'
 import { toClaim } from './kube-objects.ts'
 import { plan } from './plan.ts'
-import { parseQuantity } from './quantity.ts'
+import { parseQuantity } from './volumes.ts'
 
 const larger = { ...plainVolume, size: '1.5Gi' }
 const fast = { ...plainVolume, storageClass: 'fast' }

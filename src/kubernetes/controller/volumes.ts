@@ -8,12 +8,11 @@
  * `--replace-volumes`. The StatefulSet first gets the new template. Then the controller deletes the claim and the pod
  * of one member at a time, and that pod rejoins like any member whose volume was lost.
  */
-import { checkVoterRemoval, type VoterActivity } from '../../consensus/raft/guard.ts'
-import { type Condition, type Notice, rejectionKey, type Step, warning } from './actions.ts'
+import { checkVoterRemoval } from '../../consensus/raft/guard.ts'
+import { type Condition, type Notice, type PlanContext, rejectionKey, type Step, warning } from './actions.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
-import type { ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
+import type { ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'
-import { parseQuantity } from './quantity.ts'
 import { isReadyVoter } from './rolling-update.ts'
 
 /** Delay before retrying a request that Kubernetes rejected. */
@@ -89,6 +88,13 @@ function wouldShrink({ claim, wanted }: ClaimMismatch): boolean {
   return claim.capacity !== undefined && !claim.deleting && isSmaller(wanted.size, grownSize(claim))
 }
 
+/** Converts a Kubernetes quantity such as `10Gi`, `1.5G` or `1e9` to bytes. Returns NaN if it is invalid. */
+export function parseQuantity(quantity: string): number {
+  const [, number, unit = ''] = /^\+?([\d.]+(?:[eE][+-]?\d+)?)([KMGTPE]i|[mkMGTPE])?$/.exec(quantity) ?? []
+  const power = unit === '' ? 0 : unit === 'm' ? -1 : 'KMGTPE'.indexOf(unit.charAt(0).toUpperCase()) + 1
+  return Math.round(Number(number) * (unit.endsWith('i') ? 1024 : 1000) ** power)
+}
+
 function isSmaller(size: string, than: string): boolean {
   return parseQuantity(size) < parseQuantity(than)
 }
@@ -114,17 +120,9 @@ export function growVolume(observed: ObservedState, pods: readonly PodView[]): S
   return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isDue(observed, growth))?.growth
 }
 
-interface VolumePlanInput {
-  readonly observed: ObservedState
-  readonly set: ObservedSet
-  readonly cluster: ObservedCluster
-  readonly pods: readonly PodView[]
-  readonly voters: VoterActivity
-}
-
 /** Plans the next step towards replacing the volumes that cannot be changed in place. */
-export function replaceVolume(input: VolumePlanInput): Step | undefined {
-  const { observed, set, cluster, pods } = input
+export function replaceVolume(context: PlanContext): Step | undefined {
+  const { observed, set, cluster, pods } = context
   if (!observed.policy.replaceVolumes || set.volumes === undefined) return undefined
   const toReplace = findMismatches(observed, pods).filter(({ replaceReason }) => replaceReason !== undefined)
   if (toReplace.some(wouldShrink)) return undefined
@@ -133,14 +131,14 @@ export function replaceVolume(input: VolumePlanInput): Step | undefined {
     return isDue(observed, step) ? step : undefined
   }
   const inProgress = pods.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
-  if (inProgress !== undefined) return releaseClaim(input, inProgress)
+  if (inProgress !== undefined) return releaseClaim(context, inProgress)
   // Delete an unbound claim first, such as one whose storage class does not exist. Otherwise choose by ordinal alone,
   // so that a controller whose cache does not show its last deletion yet picks the same claim again, not a second one.
   const unbound = toReplace.find(
     ({ claim, view }) => claim.capacity === undefined && isUnscheduled(view) && !isFromDesiredTemplate(set, claim),
   )
   const next = unbound ?? toReplace.findLast(({ claim }) => !isFromDesiredTemplate(set, claim))
-  if (next === undefined || (unbound === undefined && !canTakeOffline(input, next.view))) return undefined
+  if (next === undefined || (unbound === undefined && !canTakeOffline(context, next.view))) return undefined
   return { kind: 'deleteClaim', slot: next.view.ordinal, claim: next.claim, expected: cluster.digest, replaced: true }
 }
 
@@ -156,12 +154,12 @@ function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): 
  * Restarts a pod whose claim was deleted. Kubernetes keeps a deleted claim until its pod is gone, and reliably creates
  * a new claim only for a new pod.
  */
-function releaseClaim(input: VolumePlanInput, view: PodView): Step | undefined {
+function releaseClaim(context: PlanContext, view: PodView): Step | undefined {
   const { pod, claim, silentForMs } = view.seen
   if (pod === undefined || pod.terminating) return undefined
   const shouldRestart = isUnscheduled(view)
     ? claim === undefined && silentForMs >= claimMissingMs
-    : claim !== undefined && canTakeOffline(input, view)
+    : claim !== undefined && canTakeOffline(context, view)
   return shouldRestart ? { kind: 'restart', slot: view.ordinal, podUid: pod.uid, forVolume: true } : undefined
 }
 
@@ -170,7 +168,7 @@ function isUnscheduled({ seen: { pod, status } }: PodView): boolean {
 }
 
 /** True if all other members are voters, keep their claims, and are not about to be restarted by a rolling update. */
-function canTakeOffline({ set, pods, voters }: VolumePlanInput, target: PodView): boolean {
+function canTakeOffline({ set, pods, voters }: PlanContext, target: PodView): boolean {
   const stays = (view: PodView): boolean =>
     isReadyVoter(view, voters) && view.seen.pod?.revision === set.updateRevision && view.seen.claim?.deleting === false
   // Voters beyond the desired ordinals also count towards the quorum, and replacing the member requires a quorum.
@@ -184,7 +182,7 @@ function canTakeOffline({ set, pods, voters }: VolumePlanInput, target: PodView)
  * data with its pod, so the quorum must not depend on that member.
  */
 export function checkVoterStillNeeded(
-  { pods, voters }: Pick<VolumePlanInput, 'pods' | 'voters'>,
+  { pods, voters }: PlanContext,
   id: bigint,
 ): string | undefined {
   const losingData = pods.filter(({ wanted, member, seen }) => wanted && member !== undefined && seen.claim?.deleting)
@@ -248,13 +246,10 @@ export function volumeCondition(observed: ObservedState, pods: readonly PodView[
       `${mismatches.length} left; the next is replaced when all other pods are up-to-date voters`,
     )
   }
-  for (const {
-    wanted,
-    ordinal,
-    seen: { claim },
-  } of pods) {
-    const size = observed.set?.volumes?.wanted.size
+  const size = observed.set?.volumes?.wanted.size
+  for (const { wanted, ordinal, seen } of pods) {
     if (!wanted || size === undefined) continue
+    const { claim } = seen
     if (claim?.capacity === undefined || claim.deleting)
       return notSynced('Provisioning', `pod ${ordinal} is waiting for a volume`)
     if (isSmaller(claim.capacity, size)) {

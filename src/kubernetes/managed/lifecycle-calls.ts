@@ -53,24 +53,13 @@ export interface LifecycleOptions {
   readonly recover: (memberId: bigint, code: string) => Promise<void>
 }
 
-const lifecycleCalls = [
-  'lifecycleStatus',
-  'lifecycleMembers',
-  'lifecyclePermit',
-  'lifecycleChange',
-  'lifecycleMoveLeader',
-  'lifecycleLeave',
-  'lifecycleRecover',
-] as const
-export type LifecycleCall = (typeof lifecycleCalls)[number]
-
-export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<LifecycleCall, PeerRpc>> {
+export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<string, PeerRpc>> {
   const requireMember = (): Member => {
     const member = options.member()
     if (member === undefined) throw new RequestError('Stopped')
     return member
   }
-  const rpc = (name: LifecycleCall, handle: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
+  const rpc = (name: string, handle: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
     from: 'anyone',
     handle: async (_from, bytes) => handle(verifyCall(name, bytes, options.signing)),
   })
@@ -108,11 +97,7 @@ function status({ self, member: getMember }: LifecycleOptions): Parameters<typeo
   const member = getMember()
   if (member === undefined) return self()
   const { leader, term, commit, applied, lastIndex, lastTerm } = member.consensus.fullStatus()
-  const standing = [...(member.cluster.leaderView()?.standing ?? [])].map(([id, { steady, match }]) => ({
-    id,
-    steady,
-    match,
-  }))
+  const standing = [...(member.cluster.leaderView()?.standing ?? [])].map(([id, replica]) => ({ ...replica, id }))
   const corrupt = member.maintenance
     .alarms()
     .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))

@@ -27,7 +27,7 @@ import { Wal } from '../../storage/wal/wal.ts'
 import { findPeers } from './find-peers.ts'
 import { fetchIntent, type IntentResponse } from './intent.ts'
 import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
-import { type Admission, removedDirectoryName, waitInQuarantine } from './quarantine.ts'
+import { type Admission,  waitInQuarantine } from './quarantine.ts'
 import { RestartPermits } from './restart-permits.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
 import { newVolume, readVolume, type VolumeRecord, writeVolume } from './volume-record.ts'
@@ -66,6 +66,8 @@ const rpcTimeoutMs = 2_000
 const regressionTimeoutMs = 1_000
 const cleanupIntervalMs = 10_000
 const intentPollMs = 5_000
+/** Starts the name of a directory that holds a removed member's data. */
+const removedPrefix = 'removed-'
 
 export class ManagedPod {
   readonly #options: ManagedOptions
@@ -83,7 +85,7 @@ export class ManagedPod {
     const { clock, tls } = options.host
     this.#options = options
     this.#signing = { secret: options.secret, wallMs: () => clock.wallMs() }
-    this.#client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
+    this.#client = new PeerClient({ clock, tls })
     this.#lifecycle = new LifecycleClient({ client: this.#client, signing: this.#signing, timeoutMs: rpcTimeoutMs })
   }
 
@@ -107,9 +109,7 @@ export class ManagedPod {
       } catch (error) {
         if (isNewMember || !isCorruption(error)) throw error
         quarantine = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
-        this.#options.host.logger.error('member data is unusable; staying outside the cluster', {
-          error,
-        })
+        this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
       }
     }
   }
@@ -202,16 +202,13 @@ export class ManagedPod {
    */
   async #setAside({ path, member }: DataDirectory, volume: VolumeRecord): Promise<void> {
     const { files, entropy, logger } = this.#options.host
-    const aside = join(path, removedDirectoryName(volume))
+    const aside = join(path, `${removedPrefix}${hexId(volume.memberId)}`)
     await rm(aside, { recursive: true, force: true })
     await files.rename(member, aside)
     await files.syncDirectory(path)
     await this.#saveVolume(newVolume(entropy, this.#options.slot))
     await files.makeDirectory(member)
-    logger.warn('moved aside the data of a removed member', {
-      directory: aside,
-      'member-id': hexId(volume.memberId),
-    })
+    logger.warn('moved aside the data of a removed member', { directory: aside, 'member-id': hexId(volume.memberId) })
   }
 
   async #saveVolume(volume: VolumeRecord): Promise<void> {
@@ -222,16 +219,12 @@ export class ManagedPod {
 
   async #open(admission: Admission | undefined, recover: boolean): Promise<Host> {
     const { host: options, slot, backup } = this.#options
-    const own = { name: slot, peerUrls: options.config.advertisePeerUrls }
-    const bootstrapConfig = {
-      initialCluster: [own],
+    const config = {
+      ...options.config,
+      initialCluster: [{ name: slot, peerUrls: options.config.advertisePeerUrls }],
       initialClusterState: 'new' as const,
       join: [],
       forceNewCluster: recover && ('skipRevisions' as const),
-    }
-    const config = {
-      ...options.config,
-      ...bootstrapConfig,
       ...(admission?.kind === 'permit' ? { initialClusterToken: admission.token } : {}),
       ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
     }
@@ -281,15 +274,8 @@ export class ManagedPod {
     const { slot, host } = this.#options
     const { volumeId = '', clusterId = 0n, memberId = 0n } = this.#volume ?? {}
     const phase = this.#shutdownDelayReason === undefined ? SlotPhase.RUNNING : SlotPhase.LEAVING
-    return {
-      slot,
-      volumeId,
-      clusterId,
-      memberId,
-      phase,
-      reason: this.#shutdownDelayReason ?? '',
-      version: host.config.serverVersion,
-    }
+    const reason = this.#shutdownDelayReason ?? ''
+    return { slot, volumeId, clusterId, memberId, phase, reason, version: host.config.serverVersion }
   }
 
   /**
@@ -337,7 +323,7 @@ export class ManagedPod {
       timer.cancel()
       const cleanUp = async (): Promise<void> => {
         for (const name of await files.list(config.dataDir)) {
-          if (name.startsWith('removed-')) await rm(join(config.dataDir, name), { recursive: true, force: true })
+          if (name.startsWith(removedPrefix)) await rm(join(config.dataDir, name), { recursive: true, force: true })
         }
       }
       cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))

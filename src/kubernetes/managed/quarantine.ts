@@ -8,14 +8,13 @@
  *   foreign   none: an operator must intervene
  */
 import { defined } from '../../base/assert.ts'
-import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
 import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
 import { PeerCallError, PeerClient } from '../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { PeerTransport } from '../../consensus/peer/transport.ts'
-import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
+import { type LifecycleMembersResponse, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -79,7 +78,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
     clock,
     entropy,
     log: logger,
-    ...(tls === undefined ? {} : { tls }),
+    tls,
     handlers: {
       onMessages: () => undefined,
       onUnreachable: () => undefined,
@@ -101,7 +100,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
       }),
     },
   })
-  const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
+  const client = new PeerClient({ clock, tls })
   const finished = new AbortController()
   const stopped = new Promise<never>((_, reject) => {
     signal.addEventListener('abort', () => reject(new RequestError('Stopped')), { signal: finished.signal })
@@ -152,7 +151,7 @@ async function pollForAdmission(
         ),
     )
     for (const response of responses) {
-      const admission = response === undefined ? undefined : decideAdmission(options, response)
+      const admission = response && decideAdmission(options, response)
       if (admission !== undefined) return admission
     }
     await sleep(clock, pollIntervalMs)
@@ -160,16 +159,10 @@ async function pollForAdmission(
   return new Promise(() => undefined)
 }
 
-interface MemberListing {
-  readonly clusterId: bigint
-  readonly members: readonly MemberRow[]
-  readonly aboutRemoved: boolean
-}
-
 /** Derives the decision for this volume from a linearizable member list. Returns undefined to keep waiting. */
 function decideAdmission(
-  { phase, volume, advertisePeerUrls }: Pick<QuarantineOptions, 'phase' | 'volume' | 'advertisePeerUrls'>,
-  { clusterId, members, aboutRemoved }: MemberListing,
+  { phase, volume, advertisePeerUrls }: QuarantineOptions,
+  { clusterId, members, aboutRemoved }: LifecycleMembersResponse,
 ): Admission | undefined {
   if (phase === SlotPhase.AWAITING_ADMISSION) {
     const own = members.find(
@@ -194,9 +187,4 @@ const phaseNames: Readonly<Record<SlotPhase, string>> = {
   [SlotPhase.REMOVED]: 'Removed',
   [SlotPhase.FOREIGN_DATA]: 'ForeignData',
   [SlotPhase.CORRUPT]: 'Corrupt',
-}
-
-/** Name of the directory that holds a removed member's data. */
-export function removedDirectoryName({ memberId }: VolumeRecord): string {
-  return `removed-${hexId(memberId)}`
 }
