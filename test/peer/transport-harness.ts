@@ -2,7 +2,7 @@
 import { afterEach } from 'node:test'
 import type { MessageCodec, PeerHandlers } from '../../src/consensus/peer/handlers.ts'
 import type { PeerLimits } from '../../src/consensus/peer/peer-limits.ts'
-import { newPeerStats, type PeerStats } from '../../src/consensus/peer/peer-stats.ts'
+import { PeerStats } from '../../src/consensus/peer/peer-stats.ts'
 import type { PeerTls } from '../../src/consensus/peer/peer-tls.ts'
 import { PeerTransport } from '../../src/consensus/peer/transport.ts'
 import { DecodeError } from '../../src/generated/runtime/codec.ts'
@@ -140,7 +140,7 @@ export class TestMember {
   }
 
   stats(id: bigint): PeerStats {
-    return this.transport.peers().find((each) => each.id === id) ?? newPeerStats(id)
+    return this.transport.peers().find((each) => each.id === id) ?? new PeerStats(id)
   }
 
   hasLogged(text: string): boolean {

@@ -50,10 +50,7 @@ export class PeerAdmission {
 }
 
 /** Splits a request's URL into path and query. */
-export function parseRequestUrl(request: IncomingMessage): {
-  readonly pathname: string
-  readonly query: URLSearchParams
-} {
+export function parseRequestUrl(request: IncomingMessage): { pathname: string; query: URLSearchParams } {
   const [pathname = '', query = ''] = (request.url ?? '').split('?', 2)
   return { pathname, query: new URLSearchParams(query) }
 }

@@ -4,20 +4,17 @@ import { backOffMs } from '../../base/back-off.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 
 export class BackOff {
-  readonly #entropy: Entropy
-  readonly #minMs: number
-  readonly #maxMs: number
+  readonly #options: { readonly entropy: Entropy; readonly minMs: number; readonly maxMs: number }
   #attempts = 0
 
   constructor(options: { readonly entropy: Entropy; readonly minMs: number; readonly maxMs: number }) {
-    this.#entropy = options.entropy
-    this.#minMs = options.minMs
-    this.#maxMs = options.maxMs
+    this.#options = options
   }
 
   /** Returns the milliseconds to wait before the next attempt: between half the current step and the full step. */
   next(): number {
-    return backOffMs(this.#attempts++, this.#minMs, this.#maxMs, this.#entropy.below(1024) / 1024)
+    const { entropy, minMs, maxMs } = this.#options
+    return backOffMs(this.#attempts++, minMs, maxMs, entropy.below(1024) / 1024)
   }
 
   /** Restarts from the minimum delay. Call it after a successful attempt. */

@@ -31,9 +31,9 @@ export interface Handshake extends PeerIdentity {
   readonly instance?: string
 }
 
-/** A rejected handshake: an HTTP status and a message for the caller's log. */
+/** A rejected request: an HTTP status and a message for the caller's log. */
 export interface PeerRejection {
-  readonly status: 400 | 401 | 403 | 404 | 409 | 410 | 412
+  readonly status: number
   readonly text: string
 }
 

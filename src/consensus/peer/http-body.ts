@@ -1,11 +1,5 @@
-/** Buffers or discards the bodies of HTTP requests and responses. */
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '../../platform/io/clock.ts'
-
-/** The body is within its own limit, but all concurrent bodies together exceed their budget. */
-export class BodyBudgetExceeded extends Error {
-  override readonly name = 'BodyBudgetExceeded'
-}
 
 /**
  * Discards the rest of a rejected request's body, for at most `ms`. Closing a connection with unread bytes resets it,

@@ -13,6 +13,7 @@ import {
   type IncomingMessage,
   type RequestListener,
   type ServerOptions,
+  type ServerResponse,
   STATUS_CODES,
 } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
@@ -26,7 +27,7 @@ import { listen } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import { handshakeTimeoutMs } from '../../platform/tls/context.ts'
-import type { PeerRejection } from './handshake.ts'
+import { malformed, type PeerRejection } from './handshake.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { formatBoundUrl, parsePeerUrl } from './peer-url.ts'
 
@@ -84,7 +85,7 @@ export class PeerServer {
     await listen(server, url.place, { onWait }).catch(({ message }: Error) => {
       throw new Error(`cannot listen on ${text}: ${message}`)
     })
-    server.on('error', (error) => this.#options.log.error('a peer listener failed', { url: text, error }))
+    server.on('error', (error) => log.error('a peer listener failed', { url: text, error }))
     this.#servers.add(server)
     if ('path' in url.place) return { url: text, host: url.place.path, port: 0 }
     const { port } = server.address() as AddressInfo
@@ -157,7 +158,7 @@ export class PeerServer {
     server.on('upgrade', (request, socket, head) => {
       this.#whenAllowed(request, () => closeOnError(log, socket, () => onUpgrade(request, socket, head)))
     })
-    server.on('clientError', (_error, socket) => rejectUpgrade(socket, { status: 400, text: 'malformed request' }))
+    server.on('clientError', (_error, socket) => rejectUpgrade(socket, malformed))
     return server
   }
 
@@ -206,7 +207,7 @@ export class PeerServer {
 /** Rejects an upgrade request, or a malformed request, directly on the socket. */
 export function rejectUpgrade(
   socket: Duplex,
-  { status, text }: { readonly status: number; readonly text: string },
+  { status, text }: PeerRejection,
   headers: Readonly<Record<string, string>> = {},
 ): void {
   if (!socket.writable) {
@@ -227,16 +228,8 @@ export function headerLines(headers: Readonly<Record<string, string>>): string {
 }
 
 /** Rejects a request with a status and a plain-text message. */
-export function rejectRequest(
-  response: Parameters<RequestListener>[1],
-  { status, text }: PeerRejection | HttpRejection,
-): void {
+export function rejectRequest(response: ServerResponse, { status, text }: PeerRejection): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
-}
-
-interface HttpRejection {
-  readonly status: 405 | 413 | 503
-  readonly text: string
 }
 
 /**

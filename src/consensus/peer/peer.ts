@@ -60,10 +60,6 @@ export class Peer {
     this.#streams = { control: this.#stream('control', control), log: this.#stream('log', log) }
   }
 
-  get id(): bigint {
-    return this.#options.id
-  }
-
   get urls(): readonly string[] {
     return this.#movedUrls.length === 0 ? this.#urls : [...this.#urls, ...this.#movedUrls]
   }

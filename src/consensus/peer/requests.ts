@@ -11,10 +11,10 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { type PeerAdmission, parseRequestUrl } from './admission.ts'
 import type { PeerHandlers, PeerRpc } from './handlers.ts'
 import { malformed, parseHandshake } from './handshake.ts'
-import { BodyBudgetExceeded, discardBody } from './http-body.ts'
+import { discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { rejectRequest } from './peer-server.ts'
-import type { PeerStatsTable } from './peer-stats.ts'
+import type { PeerStats, PeerStatsTable } from './peer-stats.ts'
 import type { PeerAuthenticator } from './proof.ts'
 import { receiveSnapshot } from './snapshot-receive.ts'
 import { callPath, clusterHeader, reasonHeader, snapshotPath } from './wire-names.ts'
@@ -35,6 +35,11 @@ export interface PeerRequestsOptions {
  * exhausted.
  */
 const smallBytes = 64 * 1024
+
+/** The body is within its own limit, but all concurrent bodies together exceed their budget. */
+class BodyBudgetExceeded extends Error {
+  override readonly name = 'BodyBudgetExceeded'
+}
 
 type Route = (request: IncomingMessage, response: ServerResponse, target: ReturnType<typeof parseRequestUrl>) => void
 
@@ -109,7 +114,7 @@ export class PeerRequests {
   async #handleCall(
     request: IncomingMessage,
     response: ServerResponse,
-    { call, from, stats }: { call: PeerRpc; from: bigint; stats: ReturnType<PeerStatsTable['of']> },
+    { call, from, stats }: { call: PeerRpc; from: bigint; stats: PeerStats },
   ): Promise<void> {
     const { clock, limits, log, proofs } = this.#options
     const disconnect = new AbortController()
@@ -144,10 +149,10 @@ export class PeerRequests {
         discardBody(request, clock, limits.connectMs)
       } else if (error instanceof RequestError) {
         response.setHeader(reasonHeader, error.reason)
-        sendText(response, 409, error.message)
+        rejectRequest(response, { status: 409, text: error.message })
       } else {
         log.warn('failed to handle a peer request', { 'remote-peer-id': hexId(from), path: request.url, error })
-        sendText(response, 500, errorMessage(error))
+        rejectRequest(response, { status: 500, text: errorMessage(error) })
       }
     } finally {
       bodyTimeout.cancel()
@@ -203,10 +208,6 @@ export class PeerRequests {
 }
 
 const notAllowed = { status: 405, text: 'Method Not Allowed' } as const
-
-function sendText(response: ServerResponse, status: number, text: string): void {
-  response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
-}
 
 function sendJson(request: IncomingMessage, response: ServerResponse, content: () => unknown): void {
   if (request.method !== 'GET') {

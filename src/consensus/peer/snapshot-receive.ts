@@ -5,6 +5,7 @@ import { toError } from '../../base/error-message.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import { discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
+import { rejectRequest } from './peer-server.ts'
 import { SnapshotError, SnapshotReader } from './snapshot-format.ts'
 
 export interface ReceiveSnapshotOptions {
@@ -86,7 +87,7 @@ async function* readParts(
 function rejectSnapshot({ request, response, clock, limits }: ReceiveSnapshotOptions, reason: Error): void {
   if (response.destroyed || (request.destroyed && !request.complete)) response.destroy()
   else {
-    response.writeHead(500, { 'content-type': 'text/plain; charset=utf-8' }).end(`${reason.message}\n`)
+    rejectRequest(response, { status: 500, text: reason.message })
     discardBody(request, clock, limits.connectMs)
   }
 }

@@ -58,7 +58,6 @@ export interface PeerTransportOptions<M> {
 
 export class PeerTransport<M> {
   readonly #options: PeerTransportOptions<M>
-  readonly #self: PeerIdentity
   readonly #limits: PeerLimits
   readonly #server: PeerServer
   readonly #client: PeerClient
@@ -82,7 +81,6 @@ export class PeerTransport<M> {
   constructor(options: PeerTransportOptions<M>) {
     const { self, clock, entropy, tls, secret, log, handlers, codec } = options
     this.#options = options
-    this.#self = self
     this.#instance = hexId(entropy.u64())
     const limits = { ...peerLimitsDefault, ...options.limits }
     this.#limits = limits
@@ -147,7 +145,7 @@ export class PeerTransport<M> {
 
   /** Adds a peer or updates its addresses, and starts connecting immediately. This member's own id is ignored. */
   setPeer(id: bigint, urls: readonly string[]): void {
-    if (id === this.#self.memberId || this.#closed) return
+    if (id === this.#options.self.memberId || this.#closed) return
     this.#unknown.delete(id)
     this.#setPeer(id, urls)
     this.#counts.of(id).known = true
@@ -343,7 +341,7 @@ export class PeerTransport<M> {
       return `unexpected upgrade protocol in the response: ${headers.upgrade ?? 'none'}`
     this.#duplicates.onReached(id, String(headers[instanceHeader]))
     const cluster = headers[clusterHeader]
-    return cluster === hexId(this.#self.clusterId)
+    return cluster === hexId(this.#options.self.clusterId)
       ? undefined
       : `the response comes from another cluster: ${String(cluster)}`
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { newPeerStats } from '../../consensus/peer/peer-stats.ts'
+import { PeerStats } from '../../consensus/peer/peer-stats.ts'
 import { EventLog, eventsKept } from './event-log.ts'
 import type { Observation } from './observation.ts'
 
@@ -28,7 +28,7 @@ test('each difference between two observations is one event, and the number of e
   assert.deepEqual(record({ alarms: [{ memberId: 'b', alarm: 'NOSPACE' }] }), ['NOSPACE was raised for b'])
   assert.deepEqual(record({ alarms: [] }), ['NOSPACE was disarmed for b'])
   assert.deepEqual(record({ members: members('a', 'c') }), ['c was added as a voter at url', 'b was removed'])
-  const peer = { ...newPeerStats(12n), active: true, disconnects: 1, snapshotSendSuccesses: 1 }
+  const peer = { ...new PeerStats(12n), active: true, disconnects: 1, snapshotSendSuccesses: 1 }
   assert.deepEqual(record({ peers: new Map([['c', peer]]) }), [
     'Lost the connection to c',
     'Reconnected to c',
