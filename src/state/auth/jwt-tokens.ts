@@ -155,9 +155,9 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       return { sign, verify }
     }
     case 'RS':
-      return keySigner(openKeys('RSA', ['rsa'], publicKey, privateKey), hash, {})
+      return keySigner(openKeys('RSA', 'rsa', publicKey, privateKey), hash, {})
     case 'PS': {
-      const keys = openKeys('RSA', ['rsa'], publicKey, privateKey)
+      const keys = openKeys('RSA', 'rsa', publicKey, privateKey)
       return keySigner(
         keys,
         hash,
@@ -166,7 +166,7 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       )
     }
     case 'ES': {
-      const keys = openKeys('ECDSA', ['ec'], publicKey, privateKey)
+      const keys = openKeys('ECDSA', 'ec', publicKey, privateKey)
       const curve = keys.public.asymmetricKeyDetails?.namedCurve
       if (curve !== curves[bits]) {
         throw new Error(`auth: ${signMethod} needs a key on the curve ${curves[bits]}, this one is on ${curve}`)
@@ -174,7 +174,7 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       return keySigner(keys, hash, { dsaEncoding: 'ieee-p1363' })
     }
     default:
-      return keySigner(openKeys('Ed25519', ['ed25519'], publicKey, privateKey), undefined, {})
+      return keySigner(openKeys('Ed25519', 'ed25519', publicKey, privateKey), undefined, {})
   }
 }
 
@@ -204,7 +204,7 @@ function keySigner(
 
 function openKeys(
   name: string,
-  types: readonly string[],
+  type: string,
   publicPem: Buffer | undefined,
   privatePem: Buffer | undefined,
 ): Keys {
@@ -215,15 +215,11 @@ function openKeys(
     } catch (cause) {
       throw new Error(`auth: the ${kind} key of --auth-token cannot be read: ${String(cause)}`, { cause })
     }
-    if (!types.includes(key.asymmetricKeyType ?? '')) throw new Error(`key is not a valid ${name} ${kind} key`)
+    if (key.asymmetricKeyType !== type) throw new Error(`key is not a valid ${name} ${kind} key`)
     return key
   }
-  const given = publicPem === undefined || publicPem.length === 0 ? undefined : publicPem
-  const priv =
-    privatePem === undefined || privatePem.length === 0
-      ? undefined
-      : parse('private', () => createPrivateKey({ key: privatePem, format: 'pem' }))
-  const pub = given === undefined ? undefined : parse('public', () => createPublicKey({ key: given, format: 'pem' }))
+  const priv = privatePem?.length ? parse('private', () => createPrivateKey({ key: privatePem, format: 'pem' })) : undefined
+  const pub = publicPem?.length ? parse('public', () => createPublicKey({ key: publicPem, format: 'pem' })) : undefined
   if (priv === undefined) {
     if (pub === undefined) throw new Error('auth: missing key data')
     return { public: pub, private: undefined }

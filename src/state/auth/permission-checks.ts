@@ -4,7 +4,7 @@
  */
 import type { Reason } from '../../base/errors.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
-import type { PutRequest, RequestOp, TxnRequest } from '../mvcc/requests.ts'
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../mvcc/requests.ts'
 import type { AuthStore, Caller } from './auth-store.ts'
 
 export interface PermissionContext {
@@ -21,10 +21,8 @@ export function checkCommandPermission(
   switch (request.case) {
     case 'put':
       return checkPutPermission(context, caller, request.value)
-    case 'deleteRange': {
-      const { key, rangeEnd, prevKv } = request.value
-      return checkDeletePermission(context, caller, key, rangeEnd, prevKv)
-    }
+    case 'deleteRange':
+      return checkDeletePermission(context, caller, request.value)
     case 'txn':
       return checkTxnPermission(context, caller, request.value)
     case 'leaseRevoke':
@@ -81,10 +79,8 @@ function checkOpPermission(
       return context.auth.checkRangeAccess(caller, 'read', request.value.key, request.value.rangeEnd)
     case 'requestPut':
       return checkPutPermission(context, caller, request.value)
-    case 'requestDeleteRange': {
-      const { key, rangeEnd, prevKv } = request.value
-      return checkDeletePermission(context, caller, key, rangeEnd, prevKv)
-    }
+    case 'requestDeleteRange':
+      return checkDeletePermission(context, caller, request.value)
     case 'requestTxn':
       return checkTxnPermission(context, caller, request.value)
     case undefined:
@@ -114,9 +110,7 @@ function checkPutPermission(
 function checkDeletePermission(
   { auth }: PermissionContext,
   caller: Caller | undefined,
-  key: string,
-  rangeEnd: string,
-  prevKv: boolean,
+  { key, rangeEnd, prevKv }: DeleteRangeRequest,
 ): Reason | undefined {
   return (
     auth.checkRangeAccess(caller, 'write', key, rangeEnd) ??

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { hexId } from '../../base/bytes.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
-import type { KeyRange, Row, WriteOp } from '../../storage/engine/engine.ts'
+import type { Engine, KeyRange, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { computeClusterId, memberId } from './ids.ts'
-import { bootstrapMembers, type Member, Membership, type ScannableEngine } from './membership.ts'
+import { bootstrapMembers, type Member, Membership } from './membership.ts'
 import { encodeVersion } from './protocol-level.ts'
 
 test("ids match etcd's", () => {
@@ -55,7 +55,7 @@ test('a member can be added, promoted, updated, named and removed', () => {
       placement: Buffer.alloc(0),
     },
   })
-  assert.equal(membership.memberNamed('nine')?.id, 9n)
+  assert.equal(membership.member(9n)?.name, 'nine')
   const removed = membership.remove(9n)
   assert.deepEqual('ok' in removed && ids(removed.ok), [1n, 2n, 3n])
   assert.equal(membership.member(9n), undefined)
@@ -115,7 +115,7 @@ test('the cluster version and the downgrade state can be set and cleared', () =>
 })
 
 /** Returns an engine that contains the result of the ops. */
-function engineOf(ops: readonly WriteOp[]): ScannableEngine {
+function engineOf(ops: readonly WriteOp[]): Pick<Engine, 'scan'> {
   const all = new Map<string, Row>()
   for (const { key, value } of ops) {
     if (value === undefined) all.delete(key.toString('latin1'))

@@ -31,9 +31,6 @@ export type NewMember = Member & { readonly volumeId?: string; readonly placemen
 /** The result of applying a request. Failure is a value, and it is the same on every member. */
 export type Outcome<T> = { readonly ok: T } | { readonly failed: Reason }
 
-/** The part of the storage engine that `restore` uses. */
-export type ScannableEngine = Pick<Engine, 'scan'>
-
 export interface Downgrade {
   readonly enabled: boolean
   /** Empty if no downgrade is in progress. */
@@ -118,11 +115,6 @@ export class Membership implements Members {
 
   member(id: bigint): MemberRow | undefined {
     return this.#members.get(id)
-  }
-
-  /** Finds a member by the name that it published or was given at bootstrap. */
-  memberNamed(name: string): MemberRow | undefined {
-    return this.members().find((member) => member.name === name)
   }
 
   isRemoved(id: bigint): boolean {
@@ -238,7 +230,7 @@ export class Membership implements Members {
 
   /** Starts a downgrade to `targetVersion`. An empty string clears the downgrade. */
   setDowngrade(targetVersion: string): void {
-    this.#counts.add('cluster', rows(targetVersion) - rows(this.#downgradeTarget))
+    this.#counts.add('cluster', Number(targetVersion !== '') - Number(this.#downgradeTarget !== ''))
     this.#downgradeTarget = targetVersion
     this.#ops.push({ key: downgradeKey, value: targetVersion === '' ? undefined : Buffer.from(targetVersion) })
   }
@@ -260,7 +252,7 @@ export class Membership implements Members {
   }
 
   /** Loads the membership from the storage engine. This instance must be empty. */
-  async restore(engine: ScannableEngine): Promise<void> {
+  async restore(engine: Pick<Engine, 'scan'>): Promise<void> {
     assert(this.#members.size === 0, 'the membership is restored only once', this.#members.size)
     for await (const rows of engine.scan(spaceRange('members'))) {
       for (const { key, value } of rows) {
@@ -327,9 +319,4 @@ function computeMembershipDigest(members: readonly MemberRow[]): string {
       JSON.stringify([id.toString(16), isLearner, peerUrls, volumeId]) + placement.toString('hex'),
   )
   return createHash('sha256').update(encoded.join()).digest('hex').slice(0, 16)
-}
-
-/** The number of rows that store a downgrade to `target`. */
-function rows(target: string): number {
-  return target === '' ? 0 : 1
 }

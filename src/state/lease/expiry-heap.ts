@@ -51,11 +51,6 @@ export class ExpiryHeap<T extends ExpiryHeapEntry> {
     this.#siftDown(entry)
   }
 
-  clear(): void {
-    for (const entry of this.#entries) entry.position = -1
-    this.#entries.length = 0
-  }
-
   #siftUp(entry: T): void {
     while (entry.position > 0) {
       const parent = this.#entries[(entry.position - 1) >> 1]

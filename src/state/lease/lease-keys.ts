@@ -1,4 +1,5 @@
 import { LargeSet } from '../../base/large-set.ts'
+import { stringHeapBytes } from '../../base/string-size.ts'
 
 /** A test on keys that always gives the same result for the same key. */
 export type KeyPredicate = (key: string) => boolean
@@ -7,6 +8,8 @@ export type KeyPredicate = (key: string) => boolean
 const scannedKeysMax = 16
 /** Capacity of the LRU cache of predicates. Each cached predicate is called on every attach and detach. */
 const predicatesMax = 64
+const emptySetHeapBytes = 300
+const setEntryHeapBytes = 40
 
 /**
  * The keys attached to one lease.
@@ -15,11 +18,13 @@ const predicatesMax = 64
  * of keys that fail each recent predicate is kept up to date, so that a check does not need a scan.
  */
 export class LeaseKeys implements Iterable<string> {
+  /** The estimated heap size of the set and its keys. */
+  heapBytes = emptySetHeapBytes
   readonly #keys = new LargeSet<string>()
   #failures: Map<KeyPredicate, { count: number }> | undefined
 
   constructor(keys: Iterable<string>) {
-    for (const key of keys) this.#keys.add(key)
+    for (const key of keys) this.add(key)
   }
 
   get size(): number {
@@ -27,11 +32,11 @@ export class LeaseKeys implements Iterable<string> {
   }
 
   add(key: string): void {
-    if (this.#keys.add(key)) this.#countFailures(key, 1)
+    if (this.#keys.add(key)) this.#onChange(key, 1)
   }
 
   delete(key: string): void {
-    if (this.#keys.delete(key)) this.#countFailures(key, -1)
+    if (this.#keys.delete(key)) this.#onChange(key, -1)
   }
 
   /** Pass the same function object each time: results are remembered by its identity. */
@@ -56,7 +61,8 @@ export class LeaseKeys implements Iterable<string> {
     return count
   }
 
-  #countFailures(key: string, change: 1 | -1): void {
+  #onChange(key: string, change: 1 | -1): void {
+    this.heapBytes += change * (setEntryHeapBytes + stringHeapBytes(key.length))
     if (this.#failures === undefined) return
     for (const [predicate, failures] of this.#failures) if (!predicate(key)) failures.count += change
   }

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { RowCounter } from '../../storage/engine/applied.ts'
-import type { Row, WriteOp } from '../../storage/engine/engine.ts'
-import { Leases, minTtlSeconds, type ScannableEngine, ttlSecondsMax } from './leases.ts'
+import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
+import { Leases, minTtlSeconds, ttlSecondsMax } from './leases.ts'
 
 /** Builds an engine that contains the result of `ops`. */
-function engineOf(ops: readonly WriteOp[]): ScannableEngine {
+function engineOf(ops: readonly WriteOp[]): Pick<Engine, 'scan'> {
   const rows = new Map<string, Row>()
   for (const { key, value } of ops) {
     if (value === undefined) rows.delete(key.toString('hex'))

@@ -43,8 +43,6 @@ export function minTtlSeconds(electionTimeoutMs: number): number {
 }
 
 const leaseHeapBytes = 340
-const keySetHeapBytes = 300
-const setEntryHeapBytes = 40
 const largeLeaseKeys = 10_000
 
 interface LeaseEntry {
@@ -53,14 +51,11 @@ interface LeaseEntry {
   keys: LeaseKeys | string | undefined
 }
 
-/** The part of the storage engine that `restore` uses. */
-export type ScannableEngine = Pick<Engine, 'scan'>
-
 export class Leases {
   readonly #entriesById = new Map<bigint, LeaseEntry>()
   readonly #counts: RowCounter
   #ops: WriteOp[] = []
-  #keySetBytes = 0
+  #keysHeapBytes = 0
   /** The total number of keys beyond the first `largeLeaseKeys` of each lease. */
   keysOfLargeLeases = 0
 
@@ -72,7 +67,7 @@ export class Leases {
   /** Creates a lease. Fails with `LeaseTtlTooLarge`, `LeaseExist`, or, as in etcd, `LeaseNotFound` for id 0. */
   grant({ id, ttlSeconds }: { id: bigint; ttlSeconds: number }): Outcome<Lease> {
     if (id === 0n) return { failed: 'LeaseNotFound' }
-    assertSigned(id)
+    assert(BigInt.asIntN(64, id) === id, 'a lease id is signed, as on the wire', id)
     if (ttlSeconds > ttlSecondsMax) return { failed: 'LeaseTtlTooLarge' }
     if (this.#entriesById.has(id)) return { failed: 'LeaseExist' }
     const lease = { id, ttlSeconds, remainingTtlSeconds: 0 }
@@ -97,7 +92,6 @@ export class Leases {
   revoke(id: bigint): Outcome<Lease> {
     const entry = this.#entriesById.get(id)
     if (entry === undefined) return { failed: 'LeaseNotFound' }
-    for (const key of this.keysOf(id)) this.#keySetBytes -= stringHeapBytes(key.length)
     this.#entriesById.delete(id)
     this.#countKeys(entry, -1)
     this.#counts.add('leases', -1)
@@ -123,41 +117,39 @@ export class Leases {
     const entry = this.#entriesById.get(id)
     assert(entry !== undefined, 'a key is attached only to an existing lease', id)
     const { keys } = entry
-    const countBefore = keyCount(entry)
     this.#countKeys(entry, -1)
     if (keys === undefined || keys === key) entry.keys = key
     else if (typeof keys === 'string') entry.keys = new LeaseKeys([keys, key])
     else keys.add(key)
     this.#countKeys(entry, 1)
-    this.#keySetBytes += (keyCount(entry) - countBefore) * stringHeapBytes(key.length)
   }
 
   /** Detaches `key`. Does nothing if the lease does not exist or the key is not attached to it. */
   detach(id: bigint, key: string): void {
     const entry = this.#entriesById.get(id)
     if (entry === undefined) return
-    const countBefore = keyCount(entry)
     this.#countKeys(entry, -1)
     if (entry.keys === key) entry.keys = undefined
     else if (entry.keys instanceof LeaseKeys) entry.keys.delete(key)
     this.#countKeys(entry, 1)
-    this.#keySetBytes -= (countBefore - keyCount(entry)) * stringHeapBytes(key.length)
   }
 
   /** Estimated heap usage of all leases and their keys, including the leader's expiry tracking. */
   get heapBytes(): number {
-    return this.size * leaseHeapBytes + this.#keySetBytes
+    return this.size * leaseHeapBytes + this.#keysHeapBytes
   }
 
+  /** Adds a lease's keys to the totals, or subtracts them if `sign` is -1. */
   #countKeys({ keys }: LeaseEntry, sign: 1 | -1): void {
+    if (typeof keys === 'string') this.#keysHeapBytes += sign * stringHeapBytes(keys.length)
     if (!(keys instanceof LeaseKeys)) return
-    this.#keySetBytes += sign * (keySetHeapBytes + keys.size * setEntryHeapBytes)
+    this.#keysHeapBytes += sign * keys.heapBytes
     this.keysOfLargeLeases += sign * Math.max(0, keys.size - largeLeaseKeys)
   }
 
   hasKeys(id: bigint): boolean {
-    const entry = this.#entriesById.get(id)
-    return entry !== undefined && keyCount(entry) > 0
+    const keys = this.#entriesById.get(id)?.keys
+    return keys instanceof LeaseKeys ? keys.size > 0 : keys !== undefined
   }
 
   /** A live, unordered view of the keys attached to a lease. Empty for an unknown lease. */
@@ -196,7 +188,7 @@ export class Leases {
   }
 
   /** Loads all leases from the storage engine. This instance must be empty. */
-  async restore(engine: ScannableEngine): Promise<void> {
+  async restore(engine: Pick<Engine, 'scan'>): Promise<void> {
     assert(this.#entriesById.size === 0, 'leases are restored only once', this.#entriesById.size)
     for await (const rows of engine.scan(spaceRange('leases'))) {
       for (const { key, value } of rows) {
@@ -218,30 +210,13 @@ export const leaseRowBytes = 9 + rowBytes
 
 /** Encodes a lease as a storage engine row. */
 export function leaseRow(lease: Lease): Row {
-  return { key: idKey('leases', lease.id), value: encodeLease(lease) }
-}
-
-function encodeLease(lease: Lease): Buffer {
-  const row = Buffer.allocUnsafe(rowBytes)
-  row.writeBigInt64BE(BigInt(lease.ttlSeconds), 0)
-  row.writeBigInt64BE(BigInt(lease.remainingTtlSeconds), 8)
-  return row
+  const value = Buffer.allocUnsafe(rowBytes)
+  value.writeBigInt64BE(BigInt(lease.ttlSeconds), 0)
+  value.writeBigInt64BE(BigInt(lease.remainingTtlSeconds), 8)
+  return { key: idKey('leases', lease.id), value }
 }
 
 function decodeLease(id: bigint, row: Buffer): Lease {
   assert(row.length === rowBytes, 'a lease row holds two 64-bit integers', id, row.length)
-  return {
-    id,
-    ttlSeconds: Number(row.readBigInt64BE(0)),
-    remainingTtlSeconds: Number(row.readBigInt64BE(8)),
-  }
-}
-
-function assertSigned(id: bigint): void {
-  assert(BigInt.asIntN(64, id) === id, 'a lease id is signed, as on the wire', id)
-}
-
-function keyCount({ keys }: LeaseEntry): number {
-  if (keys instanceof LeaseKeys) return keys.size
-  return keys === undefined ? 0 : 1
+  return { id, ttlSeconds: Number(row.readBigInt64BE(0)), remainingTtlSeconds: Number(row.readBigInt64BE(8)) }
 }
