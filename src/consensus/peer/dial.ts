@@ -34,7 +34,7 @@ const keepAlive = { connection: 'keep-alive' }
  */
 export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressOf }: DialOptions): ClientRequest {
   const target =
-    'path' in url.place ? { socketPath: url.place.path } : tcpOptions(url.place, addressOf?.(url.place.host))
+    'path' in url.address ? { socketPath: url.address.path } : tcpOptions(url.address, addressOf?.(url.address.host))
   const options: RequestOptions = {
     ...target,
     lookup,

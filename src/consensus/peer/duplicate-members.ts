@@ -20,12 +20,12 @@ interface InstanceHistory {
 
 export class DuplicateMembers {
   readonly #histories = new Map<bigint, InstanceHistory>()
-  readonly #reached = new Map<bigint, string>()
+  readonly #instanceAtPeerUrl = new Map<bigint, string>()
 
   /** Records that `instance` accepted this member's outgoing stream. */
   onReached(id: bigint, instance: string): void {
-    if (this.#reached.get(id) !== instance) this.#histories.delete(id)
-    this.#reached.set(id, instance)
+    if (this.#instanceAtPeerUrl.get(id) !== instance) this.#histories.delete(id)
+    this.#instanceAtPeerUrl.set(id, instance)
   }
 
   /** Records a stream from `instance`. True if another running process holds the member's peer URL. */
@@ -37,12 +37,12 @@ export class DuplicateMembers {
       history.previous = history.current
       history.current = instance
     }
-    const reached = this.#reached.get(id)
+    const reached = this.#instanceAtPeerUrl.get(id)
     return history.alternations >= alternationsMin && reached !== instance && reached === history.previous
   }
 
   forget(id: bigint): void {
     this.#histories.delete(id)
-    this.#reached.delete(id)
+    this.#instanceAtPeerUrl.delete(id)
   }
 }

@@ -74,7 +74,11 @@ export function parseHandshake(query: URLSearchParams): Handshake | undefined {
   const urls = query.get('urls') ?? ''
   const [moved, instance] = [query.get('moved'), query.get('instance')]
   return {
-    ...{ memberId, to, clusterId, version, peerUrls: urls === '' ? [] : urls.split(',') },
+    memberId,
+    to,
+    clusterId,
+    version,
+    peerUrls: urls === '' ? [] : urls.split(','),
     ...(moved === null ? {} : { movedUrls: moved.split(',') }),
     ...(instance === null ? {} : { instance }),
   }

@@ -53,10 +53,10 @@ export class IncomingStream<M> {
 
   /**
    * Called every `probeMs`. Closes the stream after `silenceMs` without data, because a live peer pings more often than
-   * that. `late` means that this process itself was paused, so silence does not count against the peer.
+   * that. `wasPaused` means that this process itself was paused, so silence does not count against the peer.
    */
-  onProbe(nowMs: number, late: boolean, silenceMs: number): void {
-    if (late) this.#lastReceivedMs = nowMs
+  onProbe(nowMs: number, wasPaused: boolean, silenceMs: number): void {
+    if (wasPaused) this.#lastReceivedMs = nowMs
     if (nowMs - this.#lastReceivedMs > silenceMs) {
       this.#options.stats.receiveFailures++
       this.close(`no data received for ${silenceMs} ms`)

@@ -34,7 +34,7 @@ export interface IncomingStreamsOptions<M> {
   readonly clock: Clock
   readonly log: Logger
   readonly limits: PeerLimits
-  readonly counts: PeerStatsTable
+  readonly statsTable: PeerStatsTable
   readonly onMessages: (from: bigint, messages: readonly M[]) => void
   /** Called when a member has opened a stream to this member. */
   readonly onHandshake: (handshake: Handshake, remoteAddress: string | undefined) => void
@@ -60,7 +60,7 @@ export class IncomingStreams<M> {
     const kind = streamKinds.find((each) => each === query.get('kind'))
     const isPeerProtocol = pathname === streamPath && request.headers.upgrade === streamProtocol
     if (!isPeerProtocol || handshake === undefined || handshake.memberId === 0n || kind === undefined) {
-      this.#options.counts.unidentified.receiveFailures++
+      this.#options.statsTable.unidentified.receiveFailures++
       rejectUpgrade(socket, malformed)
       return
     }
@@ -74,8 +74,8 @@ export class IncomingStreams<M> {
     return this.#streams.size
   }
 
-  onProbe(nowMs: number, late: boolean): void {
-    for (const stream of this.#streams.values()) stream.onProbe(nowMs, late, this.#options.limits.silenceMs)
+  onProbe(nowMs: number, wasPaused: boolean): void {
+    for (const stream of this.#streams.values()) stream.onProbe(nowMs, wasPaused, this.#options.limits.silenceMs)
   }
 
   closeFrom(id: bigint, reason: string): void {
@@ -94,7 +94,7 @@ export class IncomingStreams<M> {
   }
 
   #accept(handshake: Handshake, { kind, reportsProgress }: StreamRequest, socket: Duplex, head: Buffer): void {
-    const { clusterId, instance, proofs, log, clock, codec, limits, counts, onMessages, onHandshake } = this.#options
+    const { clusterId, instance, proofs, log, clock, codec, limits, statsTable, onMessages, onHandshake } = this.#options
     const { memberId: from } = handshake
     const name = streamName(from, kind)
     const logFields = { 'remote-peer-id': hexId(from), 'stream-reader-type': kind }
@@ -110,7 +110,7 @@ export class IncomingStreams<M> {
       reportsProgress,
       nowMs: () => clock.monotonicMs(),
       frameBytesMax: limits.frameBytesMax,
-      stats: counts.of(from),
+      stats: statsTable.of(from),
       decode: (buffer, start, end) => codec.decode(buffer, start, end),
       onMessages: (messages) => onMessages(from, messages),
       onClosed: (reason) => {

@@ -22,13 +22,13 @@ import type { LargeFrame, SendQueue } from './send-queue.ts'
 export const streamKinds = ['control', 'log'] as const
 export type StreamKind = (typeof streamKinds)[number]
 
-interface Open {
+interface OpenState {
   readonly at: 'open'
   readonly socket: Duplex
   /** A large frame is being encoded, and nothing may be written ahead of it. */
   encodingLargeFrame: boolean
   /** The part of a large frame that has not been written to the socket yet. */
-  rest: Buffer
+  unwritten: Buffer
   lastReceivedMs: number
   writtenBytes: number
   /**
@@ -44,7 +44,7 @@ interface Open {
 type State =
   | { readonly at: 'waiting'; readonly timer: Timer }
   | { readonly at: 'connecting'; readonly request: ClientRequest; timer: Timer }
-  | Open
+  | OpenState
   | { readonly at: 'closed' }
 
 /** Describes a failed connection attempt. */
@@ -131,23 +131,23 @@ export class OutgoingStream {
   }
 
   /**
-   * Called every `probeMs`. `late` means that this process itself was paused, so silence does not count against the
+   * Called every `probeMs`. `wasPaused` means that this process itself was paused, so silence does not count against the
    * peer.
    */
-  onProbe(nowMs: number, late: boolean): void {
+  onProbe(nowMs: number, wasPaused: boolean): void {
     const state = this.#state
     const { limits } = this.#options
     if (state.at !== 'open') {
       this.#dropStale(nowMs)
       return
     }
-    if (late) state.lastReceivedMs = nowMs
+    if (wasPaused) state.lastReceivedMs = nowMs
     else if (state.pingEnd !== undefined && state.socket.writableLength === 0) state.pingOverdueMs += limits.probeMs
     if (nowMs - state.lastReceivedMs > limits.silenceMs) {
       this.#dropConnection(state, `no data received for ${limits.silenceMs} ms`)
     } else if (state.pingOverdueMs > 2 * limits.silenceMs) {
       this.#dropConnection(state, `no response to a ping for ${state.pingOverdueMs} ms`)
-    } else if (state.pingEnd === undefined && state.rest.length === 0) {
+    } else if (state.pingEnd === undefined && state.unwritten.length === 0) {
       // Only one ping is outstanding at a time, so pings do not pile up on a stalled stream.
       ping(state, nowMs)
     }
@@ -176,14 +176,14 @@ export class OutgoingStream {
       request = dial()
     } catch (error) {
       // Retry later: a certificate that is unreadable now may be readable after its renewal.
-      this.#scheduleRetry({ reason: errorMessage(error), status: 0, connectionRefused: false })
+      this.#scheduleRetry({ reason: describeError(error), status: 0, connectionRefused: false })
       return
     }
     // The DNS lookup has its own timeout. A lookup that exceeds it continues, and the next attempt uses its result.
     const failAfterLimit = (what: string): Timer =>
       clock.setTimer(limits.connectMs, () => request.destroy(new Error(`${what} within ${limits.connectMs} ms`)))
-    const isName = request.host !== 'localhost' && isIP(request.host) === 0
-    const timer = failAfterLimit(isName ? `no DNS response for ${request.host}` : 'no response')
+    const needsLookup = request.host !== 'localhost' && isIP(request.host) === 0
+    const timer = failAfterLimit(needsLookup ? `no DNS response for ${request.host}` : 'no response')
     const state: State = { at: 'connecting', request, timer }
     this.#state = state
     request.once('socket', (socket) =>
@@ -195,7 +195,7 @@ export class OutgoingStream {
     )
     request.on('error', (error) => {
       const connectionRefused = errorCode(error) === 'ECONNREFUSED'
-      if (this.#state === state) this.#fail(state, { reason: errorMessage(error), status: 0, connectionRefused })
+      if (this.#state === state) this.#fail(state, { reason: describeError(error), status: 0, connectionRefused })
     })
     request.on('response', (response) => this.#onRejected(state, response))
     request.on('upgrade', (response, socket, head) => {
@@ -251,11 +251,11 @@ export class OutgoingStream {
   #onUpgraded(state: State & { at: 'connecting' }, socket: Duplex, head: Buffer): void {
     const { clock, limits, onOpen } = this.#options
     state.timer.cancel()
-    const open: Open = {
+    const open: OpenState = {
       at: 'open',
       socket,
       encodingLargeFrame: false,
-      rest: emptyBuffer,
+      unwritten: emptyBuffer,
       lastReceivedMs: clock.monotonicMs(),
       writtenBytes: 0,
       pingEnd: undefined,
@@ -275,7 +275,7 @@ export class OutgoingStream {
         this.#dropConnection(open, error.message)
       }
     }
-    socket.on('error', (error) => this.#dropConnection(open, errorMessage(error)))
+    socket.on('error', (error) => this.#dropConnection(open, describeError(error)))
     socket.on('close', () => this.#dropConnection(open, 'closed by the peer'))
     socket.on('end', () => this.#dropConnection(open, 'closed by the peer'))
     socket.on('drain', () => {
@@ -292,7 +292,7 @@ export class OutgoingStream {
     this.#flush()
   }
 
-  #onFrame(open: Open, kind: number, buffer: Buffer, start: number, end: number): void {
+  #onFrame(open: OpenState, kind: number, buffer: Buffer, start: number, end: number): void {
     const { clock, backOff, onRoundTrip } = this.#options
     const isKnown = kind === FrameKind.pong || kind === FrameKind.progress
     if (!isKnown || end - start !== numberBytes) throw new FrameError(`unexpected frame of kind ${kind} from the peer`)
@@ -309,7 +309,7 @@ export class OutgoingStream {
     onRoundTrip(Math.max(0, open.lastReceivedMs - value) / 1000)
   }
 
-  #dropConnection(open: Open, reason: string): void {
+  #dropConnection(open: OpenState, reason: string): void {
     if (this.#state !== open) return
     const { clock, backOff, queue, stats, onClosed, onLost } = this.#options
     this.#state = { at: 'waiting', timer: clock.setTimer(backOff.next(), () => this.#connect()) }
@@ -326,13 +326,13 @@ export class OutgoingStream {
     if (state.at !== 'open' || state.encodingLargeFrame) return
     const { queue, limits } = this.#options
     const { socket } = state
-    while (state.rest.length + queue.count > 0 && socket.writableLength < limits.socketBytes) {
+    while (state.unwritten.length + queue.count > 0 && socket.writableLength < limits.socketBytes) {
       const remaining = limits.socketBytes - socket.writableLength
-      if (state.rest.length > 0) {
+      if (state.unwritten.length > 0) {
         // Write in pieces, so that each `drain` event shows that the peer is still reading.
-        this.#write(state, [state.rest.subarray(0, remaining)])
-        state.rest = state.rest.subarray(remaining)
-        if (state.rest.length === 0) queue.writingBytes = 0
+        this.#write(state, [state.unwritten.subarray(0, remaining)])
+        state.unwritten = state.unwritten.subarray(remaining)
+        if (state.unwritten.length === 0) queue.writingBytes = 0
         continue
       }
       const frames: Buffer[] = []
@@ -349,7 +349,7 @@ export class OutgoingStream {
     }
   }
 
-  #write(open: Open, pieces: readonly Buffer[]): void {
+  #write(open: OpenState, pieces: readonly Buffer[]): void {
     let bytes = 0
     for (const piece of pieces) bytes += piece.length
     this.#options.stats.sentBytes += bytes
@@ -358,7 +358,7 @@ export class OutgoingStream {
   }
 
   /** Encodes and checksums a large frame in steps, yielding to the event loop between them. */
-  #encodeLargeFrame(state: Open, { length, encode }: LargeFrame): void {
+  #encodeLargeFrame(state: OpenState, { length, encode }: LargeFrame): void {
     const { queue, limits } = this.#options
     const steps = sealInSteps(encode, FrameKind.message, limits.socketBytes)
     const next = (): void => {
@@ -369,7 +369,7 @@ export class OutgoingStream {
         return
       }
       state.encodingLargeFrame = false
-      state.rest = value
+      state.unwritten = value
       this.#flush()
     }
     state.encodingLargeFrame = true
@@ -386,7 +386,7 @@ export class OutgoingStream {
   }
 }
 
-function ping(open: Open, nowMs: number): void {
+function ping(open: OpenState, nowMs: number): void {
   const frame = numberFrame(FrameKind.ping, nowMs)
   open.writtenBytes += frame.length
   open.pingEnd = open.writtenBytes
@@ -405,6 +405,6 @@ function writeTogether(socket: Duplex, frames: readonly Buffer[], bytes: number)
   }
 }
 
-function errorMessage(error: unknown): string {
+function describeError(error: unknown): string {
   return error instanceof Error ? error.message || ((error as NodeJS.ErrnoException).code ?? error.name) : String(error)
 }

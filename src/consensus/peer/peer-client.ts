@@ -138,22 +138,22 @@ export class PeerClient {
     const deadlineMs = this.#options.clock.monotonicMs() + outgoing.options.timeoutMs
     const first = await this.#attempt(url, outgoing, deadlineMs)
     if (typeof first !== 'string') return first
-    const retry = { ...outgoing, keepAlive: first === 'unproven' && outgoing.keepAlive }
+    const retry = { ...outgoing, keepAlive: first === 'needsProof' && outgoing.keepAlive }
     const second = await this.#attempt(url, retry, deadlineMs)
     if (second === 'staleConnection') throw new PeerCallError('failed', `${url} closed a new connection`)
-    if (second === 'unproven') throw new PeerCallError('refused', `${url} restarted during the call`, { status: 401 })
+    if (second === 'needsProof') throw new PeerCallError('refused', `${url} restarted during the call`, { status: 401 })
     return second
   }
 
   /**
-   * Returns `staleConnection` if a reused connection broke before the response, or `unproven` if the call was not
+   * Returns `staleConnection` if a reused connection broke before the response, or `needsProof` if the call was not
    * executed and can now be retried with a proof.
    */
   async #attempt(
     url: string,
     outgoing: OutgoingRequest,
     deadlineMs: number,
-  ): Promise<PeerResponse | 'staleConnection' | 'unproven'> {
+  ): Promise<PeerResponse | 'staleConnection' | 'needsProof'> {
     const { clock, maxResponseBytes = peerLimitsDefault.callBytesMax } = this.#options
     const { signal } = outgoing.options
     if (this.#closed) throw new PeerCallError('unreachable', 'this member is stopping')
@@ -181,9 +181,9 @@ export class PeerClient {
         request.on('error', reject)
         request.end(outgoing.body)
       })
-      const canBeProven = this.#options.proofs?.recordChallenge(url, response) === true
+      const canRetryWithProof = this.#options.proofs?.recordChallenge(url, response) === true
       const reply = await readBody(response, maxResponseBytes)
-      return canBeProven ? 'unproven' : checkResponse(response, reply, url)
+      return canRetryWithProof ? 'needsProof' : checkResponse(response, reply, url)
     } catch (error) {
       if (error instanceof RequestError || error instanceof PeerCallError) throw error
       if (outgoing.keepAlive && request.reusedSocket && !timedOut && !isAborted(signal)) return 'staleConnection'

@@ -82,14 +82,14 @@ export class PeerServer {
     server.on('drop', () => this.#closeIdleConnections())
     const onWait = (): void =>
       log.warn('the port is in use by a local connection; waiting for it to close', { url: text })
-    await listen(server, url.place, { onWait }).catch(({ message }: Error) => {
+    await listen(server, url.address, { onWait }).catch(({ message }: Error) => {
       throw new Error(`cannot listen on ${text}: ${message}`)
     })
     server.on('error', (error) => log.error('a peer listener failed', { url: text, error }))
     this.#servers.add(server)
-    if ('path' in url.place) return { url: text, host: url.place.path, port: 0 }
+    if ('path' in url.address) return { url: text, host: url.address.path, port: 0 }
     const { port } = server.address() as AddressInfo
-    return { url: formatBoundUrl(url, port), host: url.place.host, port }
+    return { url: formatBoundUrl(url, port), host: url.address.host, port }
   }
 
   /** New connections use the current certificates. On failure the old ones stay in use. */
@@ -118,7 +118,7 @@ export class PeerServer {
   }
 
   #plainServer(): HttpServer {
-    return this.#serve(createHttpServer(serverOptions))
+    return this.#attachHandlers(createHttpServer(serverOptions))
   }
 
   /**
@@ -150,13 +150,13 @@ export class PeerServer {
     })
   }
 
-  #serve<S extends HttpServer | HttpsServer>(server: S): S {
+  #attachHandlers<S extends HttpServer | HttpsServer>(server: S): S {
     const { onRequest, onUpgrade, log } = this.#options
     server.on('request', (request, response) => {
-      this.#whenAllowed(request, () => closeOnError(log, request.socket, () => onRequest(request, response)))
+      this.#afterCertificateCheck(request, () => closeOnError(log, request.socket, () => onRequest(request, response)))
     })
     server.on('upgrade', (request, socket, head) => {
-      this.#whenAllowed(request, () => closeOnError(log, socket, () => onUpgrade(request, socket, head)))
+      this.#afterCertificateCheck(request, () => closeOnError(log, socket, () => onUpgrade(request, socket, head)))
     })
     server.on('clientError', (_error, socket) => rejectUpgrade(socket, malformed))
     return server
@@ -165,7 +165,7 @@ export class PeerServer {
   #tlsServer(text: string): HttpsServer {
     const { tls, log } = this.#options
     if (tls === undefined) throw new Error(`${text} requires TLS, but no peer certificates are configured`)
-    const server = this.#serve(
+    const server = this.#attachHandlers(
       createHttpsServer({ ...serverOptions, ...tls.server(), handshakeTimeout: handshakeTimeoutMs }),
     )
     const reject = (socket: TLSSocket, error: string): void => {
@@ -192,7 +192,7 @@ export class PeerServer {
     return server
   }
 
-  #whenAllowed({ socket }: IncomingMessage, serve: () => void): void {
+  #afterCertificateCheck({ socket }: IncomingMessage, serve: () => void): void {
     const verdict = this.#certificateChecks.get(socket)
     if (verdict === undefined) serve()
     else {

@@ -5,7 +5,7 @@ export type PeerAddress = { readonly host: string; readonly port: number } | { r
 
 export interface PeerUrl {
   readonly secure: boolean
-  readonly place: PeerAddress
+  readonly address: PeerAddress
   readonly text: string
 }
 
@@ -23,20 +23,20 @@ export function isPeerUrl(text: string): boolean {
 
 /** Unlike a URL in a flag, a stored peer URL must have both a scheme and a host (or socket path). */
 function tryParse(text: string): PeerUrl | undefined {
-  let address: Address
+  let parsed: Address
   try {
-    address = parseAddress(text, { ignorePath: true })
+    parsed = parseAddress(text, { ignorePath: true })
   } catch {
     return undefined
   }
-  const { scheme, host, port, path } = address
+  const { scheme, host, port, path } = parsed
   if (scheme === undefined || (host === '' && path === '')) return undefined
-  return { secure: isSecureScheme(scheme), place: path === '' ? { host, port } : { path }, text }
+  return { secure: isSecureScheme(scheme), address: path === '' ? { host, port } : { path }, text }
 }
 
 /** Formats the URL of a bound listener, with the actual port in place of port 0. */
 export function formatBoundUrl(url: PeerUrl, port: number): string {
-  if ('path' in url.place) return url.text
-  const { host } = url.place
+  if ('path' in url.address) return url.text
+  const { host } = url.address
   return `${url.secure ? 'https' : 'http'}://${formatHostPort({ host, port })}`
 }

@@ -45,7 +45,7 @@ export class Peer {
   readonly #urlIndex: Record<StreamKind, number> = { control: 0, log: 0 }
   #activeSinceMs: number | undefined
   #lastFailure = ''
-  #lossReported = true
+  #lossReportScheduled = false
   #closed = false
   /** Number of consecutive refused connections since the control stream broke. Undefined until it breaks. */
   #refusedConnections: number | undefined
@@ -57,7 +57,7 @@ export class Peer {
     const control = new SendQueue({ messagesMax: limits.controlQueueMessages, bytesMax: limits.controlQueueBytes })
     const log = new SendQueue({ messagesMax: limits.logQueueMessages, bytesMax: limits.logQueueBytes })
     this.#queues = { control, log }
-    this.#streams = { control: this.#stream('control', control), log: this.#stream('log', log) }
+    this.#streams = { control: this.#createStream('control', control), log: this.#createStream('log', log) }
   }
 
   get urls(): readonly string[] {
@@ -109,8 +109,8 @@ export class Peer {
     for (const kind of streamKinds) this.#streams[kind].skipBackoff()
   }
 
-  onProbe(nowMs: number, late: boolean): void {
-    for (const kind of streamKinds) this.#streams[kind].onProbe(nowMs, late)
+  onProbe(nowMs: number, wasPaused: boolean): void {
+    for (const kind of streamKinds) this.#streams[kind].onProbe(nowMs, wasPaused)
   }
 
   close(): void {
@@ -120,7 +120,7 @@ export class Peer {
     this.#options.stats.active = false
   }
 
-  #stream(kind: StreamKind, queue: SendQueue): OutgoingStream {
+  #createStream(kind: StreamKind, queue: SendQueue): OutgoingStream {
     const { clock, entropy, limits, stats, dial, recordChallenge, checkUpgrade, onRoundTrip } = this.#options
     return new OutgoingStream({
       clock,
@@ -194,10 +194,10 @@ export class Peer {
   }
 
   #reportLoss(): void {
-    if (!this.#lossReported) return
-    this.#lossReported = false
+    if (this.#lossReportScheduled) return
+    this.#lossReportScheduled = true
     queueMicrotask(() => {
-      this.#lossReported = true
+      this.#lossReportScheduled = false
       if (!this.#closed) this.#options.onUnreachable()
     })
   }

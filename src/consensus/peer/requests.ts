@@ -26,7 +26,7 @@ export interface PeerRequestsOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly limits: PeerLimits
-  readonly counts: PeerStatsTable
+  readonly statsTable: PeerStatsTable
   readonly handlers: Pick<PeerHandlers<unknown>, 'members' | 'versions' | 'rpc' | 'onSnapshot' | 'onSnapshotReceived'>
 }
 
@@ -34,7 +34,7 @@ export interface PeerRequestsOptions {
  * Calls up to this size, which includes most calls between members, are accepted even when the shared budget is
  * exhausted.
  */
-const smallBytes = 64 * 1024
+const smallCallBytes = 64 * 1024
 
 /** The body is within its own limit, but all concurrent bodies together exceed their budget. */
 class BodyBudgetExceeded extends Error {
@@ -46,7 +46,7 @@ type Route = (request: IncomingMessage, response: ServerResponse, target: Return
 export class PeerRequests {
   readonly #options: PeerRequestsOptions
   /** Snapshots being received, each with its request so that it can be aborted. */
-  readonly #receiving = new Map<Promise<void>, IncomingMessage>()
+  readonly #incomingSnapshots = new Map<Promise<void>, IncomingMessage>()
   /** True if a snapshot has been rejected since the current one started. */
   #rejectedSnapshot = false
   #callsInFlight = 0
@@ -83,12 +83,12 @@ export class PeerRequests {
   /** Aborts incoming snapshots. Resolves once no snapshot handler is running. */
   async close(): Promise<void> {
     this.#closed = true
-    for (const request of this.#receiving.values()) request.destroy()
-    await Promise.all(this.#receiving.keys())
+    for (const request of this.#incomingSnapshots.values()) request.destroy()
+    await Promise.all(this.#incomingSnapshots.keys())
   }
 
   #onCall(request: IncomingMessage, response: ServerResponse, name: string, query: URLSearchParams): void {
-    const { admission, handlers, limits, counts } = this.#options
+    const { admission, handlers, limits, statsTable } = this.#options
     const call = Object.hasOwn(handlers.rpc, name) ? handlers.rpc[name] : undefined
     const handshake = parseHandshake(query)
     if (call === undefined) rejectRequest(response, { status: 404, text: `unknown call ${name}` })
@@ -104,7 +104,7 @@ export class PeerRequests {
       }
       // A member id is meaningless without a cluster id.
       const from = handshake.clusterId === 0n ? 0n : handshake.memberId
-      const stats = from === 0n ? counts.unidentified : counts.of(from)
+      const stats = from === 0n ? statsTable.unidentified : statsTable.of(from)
       this.#callsInFlight++
       // Rejects only on a bug, which should surface as an unhandled rejection.
       void this.#handleCall(request, response, { call, from, stats }).finally(() => this.#callsInFlight--)
@@ -124,7 +124,7 @@ export class PeerRequests {
     const admit = (bytes: number): Error | undefined => {
       heldBytes += bytes
       this.#callsBytes += bytes
-      const fits = heldBytes <= smallBytes || this.#callsBytes <= limits.callsBytesMax
+      const fits = heldBytes <= smallCallBytes || this.#callsBytes <= limits.callsBytesMax
       return fits ? undefined : new BodyBudgetExceeded('concurrent peer requests exceed the memory budget')
     }
     try {
@@ -167,21 +167,21 @@ export class PeerRequests {
     else {
       const rejection = this.#options.admission.checkMemberRequest(handshake, request)
       if (rejection !== undefined) rejectRequest(response, rejection)
-      else if (this.#receiving.size > 0 || this.#closed) {
+      else if (this.#incomingSnapshots.size > 0 || this.#closed) {
         this.#rejectedSnapshot = true
         rejectRequest(response, { status: 503, text: 'another snapshot is already being received' })
       } else {
         this.#rejectedSnapshot = false
-        const done = this.#receive(request, response, handshake.memberId).finally(() => this.#receiving.delete(done))
-        this.#receiving.set(done, request)
+        const done = this.#receiveSnapshot(request, response, handshake.memberId).finally(() => this.#incomingSnapshots.delete(done))
+        this.#incomingSnapshots.set(done, request)
       }
     }
   }
 
   /** Rejects only on a bug, which should surface as an unhandled rejection. */
-  async #receive(request: IncomingMessage, response: ServerResponse, from: bigint): Promise<void> {
-    const { clock, handlers, limits, counts, log } = this.#options
-    const stats = counts.of(from)
+  async #receiveSnapshot(request: IncomingMessage, response: ServerResponse, from: bigint): Promise<void> {
+    const { clock, handlers, limits, statsTable, log } = this.#options
+    const stats = statsTable.of(from)
     const startMs = clock.monotonicMs()
     stats.snapshotReceivesInFlight++
     stats.snapshotReceivedBytes = 0

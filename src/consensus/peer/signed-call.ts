@@ -9,7 +9,7 @@ import { RequestError } from '../../base/errors.ts'
 import { SignedCall } from '../../generated/keelson/lifecycle.ts'
 
 /** The maximum clock skew, which also limits how long a recorded call can be replayed. */
-const driftMaxMs = 5 * 60_000
+const maxSkewMs = 5 * 60_000
 
 export interface Signing {
   /** If undefined, calls are neither signed nor verified. */
@@ -27,9 +27,9 @@ export function signCall(name: string, body: Buffer, { secret, wallMs }: Signing
 export function verifyCall(name: string, bytes: Buffer, { secret, wallMs }: Signing): Buffer {
   const { body, unixMs, mac } = SignedCall.decode(bytes)
   if (secret === undefined) return body
-  const code = computeMac(name, body, unixMs, secret)
-  const good = mac.length === code.length && timingSafeEqual(mac, code)
-  if (!good || Math.abs(wallMs() - unixMs) > driftMaxMs) throw new RequestError('NotAuthorized')
+  const expected = computeMac(name, body, unixMs, secret)
+  const matches = mac.length === expected.length && timingSafeEqual(mac, expected)
+  if (!matches || Math.abs(wallMs() - unixMs) > maxSkewMs) throw new RequestError('NotAuthorized')
   return body
 }
 

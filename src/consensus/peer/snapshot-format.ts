@@ -20,10 +20,10 @@ export class SnapshotWriter {
 
   /** Returns the length prefix to send before `part`, and adds both to the digest. */
   encodeLengthPrefix(part: Buffer): Buffer {
-    const encodeLengthPrefix = Buffer.allocUnsafe(lengthBytes)
-    encodeLengthPrefix.writeUInt32LE(part.length)
-    this.#hash.update(encodeLengthPrefix).update(part)
-    return encodeLengthPrefix
+    const prefix = Buffer.allocUnsafe(lengthBytes)
+    prefix.writeUInt32LE(part.length)
+    this.#hash.update(prefix).update(part)
+    return prefix
   }
 
   /** Returns the terminator and the digest. Nothing may follow them. */

@@ -75,17 +75,17 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   }
 
   try {
-    let wanted = await send(options.meta)
-    if (wanted) {
+    let isWanted = await send(options.meta)
+    if (isWanted) {
       for await (const piece of options.pieces) {
         if (piece.length === 0) continue
         if (piece.length > limits.pieceBytesMax)
           throw new Error(`a snapshot chunk of ${piece.length} bytes exceeds the size limit`)
-        wanted = await send(piece)
-        if (!wanted) break
+        isWanted = await send(piece)
+        if (!isWanted) break
       }
     }
-    if (wanted) request.end(writer.end())
+    if (isWanted) request.end(writer.end())
     while (outcome === undefined) await next()
     if ('error' in outcome) throw outcome.error
     await expectAcknowledged(outcome.response)

@@ -62,14 +62,14 @@ export class PeerTransport<M> {
   readonly #server: PeerServer
   readonly #client: PeerClient
   readonly #proofs: PeerAuthenticator
-  readonly #counts = new PeerStatsTable()
+  readonly #statsTable = new PeerStatsTable()
   readonly #peers = new Map<bigint, Peer>()
   /** Peers that have connected but are not in the known membership. */
-  readonly #unknown = new Set<bigint>()
+  readonly #unknownPeers = new Set<bigint>()
   readonly #incoming: IncomingStreams<M>
   readonly #requests: PeerRequests
-  readonly #sending = new Map<bigint, AbortController>()
-  readonly #probes: Timer
+  readonly #snapshotSends = new Map<bigint, AbortController>()
+  readonly #probeTimer: Timer
   readonly #instance: string
   readonly #duplicates = new DuplicateMembers()
   /** Duplicate instances that have been logged, by member. */
@@ -84,12 +84,12 @@ export class PeerTransport<M> {
     this.#instance = hexId(entropy.u64())
     const limits = { ...peerLimitsDefault, ...options.limits }
     this.#limits = limits
-    const counts = this.#counts
-    const { unidentified } = counts
+    const statsTable = this.#statsTable
+    const { unidentified } = statsTable
     const proofs = new PeerAuthenticator({ secret, entropy })
     this.#proofs = proofs
     const admission = new PeerAdmission({ self, proofs, log, unidentified, isRemoved: (id) => handlers.isRemoved(id) })
-    const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, counts }
+    const shared = { clusterId: self.clusterId, admission, proofs, clock, log, limits, statsTable }
     this.#requests = new PeerRequests({ ...shared, handlers })
     this.#incoming = new IncomingStreams({
       ...shared,
@@ -98,7 +98,7 @@ export class PeerTransport<M> {
       isDuplicate: (handshake, remoteAddress) => this.#isDuplicate(handshake, remoteAddress),
       onMessages: (from, messages) => handlers.onMessages(from, messages),
       onHandshake: (handshake, remoteAddress) => {
-        this.#notePeerMove(handshake)
+        this.#recordPeerMove(handshake)
         if (remoteAddress !== undefined) this.#hintAddress(handshake.memberId, unmapIpv4(remoteAddress))
         this.#dialBack(handshake)
       },
@@ -111,7 +111,7 @@ export class PeerTransport<M> {
       onUpgrade: (request, socket, head) => this.#incoming.onUpgrade(request, socket, head),
     })
     this.#probedMs = clock.monotonicMs()
-    this.#probes = clock.every(this.#limits.probeMs, () => this.#probe())
+    this.#probeTimer = clock.every(this.#limits.probeMs, () => this.#probe())
   }
 
   /** Number of incoming calls being handled. */
@@ -146,21 +146,21 @@ export class PeerTransport<M> {
   /** Adds a peer or updates its addresses, and starts connecting immediately. This member's own id is ignored. */
   setPeer(id: bigint, urls: readonly string[]): void {
     if (id === this.#options.self.memberId || this.#closed) return
-    this.#unknown.delete(id)
+    this.#unknownPeers.delete(id)
     this.#setPeer(id, urls)
-    this.#counts.of(id).known = true
+    this.#statsTable.of(id).known = true
   }
 
   /** Closes the streams to and from a member and drops its queued messages. */
   removePeer(id: bigint): void {
-    this.#unknown.delete(id)
+    this.#unknownPeers.delete(id)
     this.#peers.get(id)?.close()
     this.#peers.delete(id)
     this.#incoming.closeFrom(id, 'the member was removed')
-    this.#sending.get(id)?.abort()
+    this.#snapshotSends.get(id)?.abort()
     this.#duplicates.forget(id)
     this.#loggedDuplicates.delete(id)
-    this.#counts.of(id).known = false
+    this.#statsTable.of(id).known = false
   }
 
   /**
@@ -218,12 +218,12 @@ export class PeerTransport<M> {
     const { clock, handlers } = this.#options
     const url = this.#peers.get(to)?.urlFor('log') ?? ''
     if (url === '') throw new Error(`no address of member ${hexId(to)} is known`)
-    if (this.#sending.has(to)) throw new Error(`a snapshot is already being sent to member ${hexId(to)}`)
-    if (this.#sending.size >= this.#limits.snapshotSendsInFlight) throw new Error('too many snapshots are being sent')
-    const stats = this.#counts.of(to)
+    if (this.#snapshotSends.has(to)) throw new Error(`a snapshot is already being sent to member ${hexId(to)}`)
+    if (this.#snapshotSends.size >= this.#limits.snapshotSendsInFlight) throw new Error('too many snapshots are being sent')
+    const stats = this.#statsTable.of(to)
     const stop = new AbortController()
     const startMs = clock.monotonicMs()
-    this.#sending.set(to, stop)
+    this.#snapshotSends.set(to, stop)
     stats.snapshotSendsInFlight++
     stats.snapshotSentBytes = 0
     let ok = false
@@ -246,7 +246,7 @@ export class PeerTransport<M> {
       stats.snapshotSendFailures++
       throw error
     } finally {
-      this.#sending.delete(to)
+      this.#snapshotSends.delete(to)
       stats.snapshotSendsInFlight--
       handlers.onSnapshotSent?.(to, (clock.monotonicMs() - startMs) / 1000, ok)
     }
@@ -263,28 +263,28 @@ export class PeerTransport<M> {
 
   /** Returns the counters of every peer seen so far. */
   peers(): readonly PeerStats[] {
-    for (const stats of this.#counts.all()) {
+    for (const stats of this.#statsTable.all()) {
       const peer = this.#peers.get(stats.id)
       stats.queuedMessages = peer?.queuedMessages ?? 0
       stats.queuedLogBytes = peer?.queuedBytes('log') ?? 0
       stats.queuedControlBytes = peer?.queuedBytes('control') ?? 0
     }
-    return [...this.#counts.all()]
+    return [...this.#statsTable.all()]
   }
 
   /** Counters for unidentified callers. */
   get unidentified(): PeerStats {
-    return this.#counts.unidentified
+    return this.#statsTable.unidentified
   }
 
   /** Closes all connections and aborts snapshot transfers. Resolves once no snapshot handler is running. */
   async close(): Promise<void> {
     this.#closed = true
-    this.#probes.cancel()
+    this.#probeTimer.cancel()
     for (const peer of this.#peers.values()) peer.close()
     this.#peers.clear()
     this.#incoming.close()
-    for (const stop of this.#sending.values()) stop.abort()
+    for (const stop of this.#snapshotSends.values()) stop.abort()
     this.#client.close()
     await Promise.all([this.#server.close(), this.#requests.close()])
   }
@@ -303,7 +303,7 @@ export class PeerTransport<M> {
         entropy,
         log,
         limits: this.#limits,
-        stats: this.#counts.of(id),
+        stats: this.#statsTable.of(id),
         dial: (url, kind) => this.#dialStream(id, url, kind),
         recordChallenge: (reply, url) => this.#proofs.recordChallenge(url, reply, id),
         checkUpgrade: (reply) => this.#checkUpgradeResponse(id, reply),
@@ -349,10 +349,10 @@ export class PeerTransport<M> {
   #probe(): void {
     const nowMs = this.#options.clock.monotonicMs()
     // After this process has been paused, all peers appear silent although their data is waiting to be read.
-    const late = nowMs - this.#probedMs > 3 * this.#limits.probeMs
+    const wasPaused = nowMs - this.#probedMs > 3 * this.#limits.probeMs
     this.#probedMs = nowMs
-    for (const peer of this.#peers.values()) peer.onProbe(nowMs, late)
-    this.#incoming.onProbe(nowMs, late)
+    for (const peer of this.#peers.values()) peer.onProbe(nowMs, wasPaused)
+    this.#incoming.onProbe(nowMs, wasPaused)
   }
 
   #isDuplicate({ memberId, instance }: Handshake, remoteAddress: string | undefined): boolean {
@@ -375,7 +375,7 @@ export class PeerTransport<M> {
    * Records the new URLs that a peer announces. They are ignored while the peer is connected at its current URLs,
    * because the announcement may come from a clone of that member.
    */
-  #notePeerMove({ memberId, movedUrls }: Handshake): void {
+  #recordPeerMove({ memberId, movedUrls }: Handshake): void {
     const peer = this.#peers.get(memberId)
     if (movedUrls?.every(isPeerUrl) && peer?.activeSinceMs === undefined) peer?.setMovedUrls(movedUrls)
   }
@@ -384,23 +384,23 @@ export class PeerTransport<M> {
    * Gives the resolver the address that a peer connected from, as a fallback for the peer's host name. A member that
    * starts during a DNS outage can then still dial back.
    */
-  #hintAddress(id: bigint, address: string): void {
+  #hintAddress(id: bigint, remoteAddress: string): void {
     for (const url of this.#peers.get(id)?.urls.filter(isPeerUrl) ?? []) {
-      const { place } = parsePeerUrl(url)
-      if ('host' in place) resolver.hint(place.host, address)
+      const { address } = parsePeerUrl(url)
+      if ('host' in address) resolver.hint(address.host, remoteAddress)
     }
   }
 
   /** Dials back a member that has connected. It is probably reachable, and responses need an outgoing stream. */
   #dialBack({ memberId, peerUrls }: Handshake): void {
     const peer = this.#peers.get(memberId)
-    if (peer !== undefined && !this.#unknown.has(memberId)) {
+    if (peer !== undefined && !this.#unknownPeers.has(memberId)) {
       peer.connectNow()
       return
     }
     if (peerUrls.length === 0 || !peerUrls.every(isPeerUrl)) return
-    if (peer === undefined && this.#unknown.size >= this.#limits.unknownPeers) return
-    this.#unknown.add(memberId)
+    if (peer === undefined && this.#unknownPeers.size >= this.#limits.unknownPeers) return
+    this.#unknownPeers.add(memberId)
     this.#setPeer(memberId, peerUrls)
     this.#peers.get(memberId)?.connectNow()
   }

@@ -76,7 +76,7 @@ function decodeV1(data: Buffer): ConfChangeV1 {
   expectFormat(data, 1, v1HeaderBytes)
   return {
     id: data.readBigUInt64LE(2),
-    type: pick(types, data.readUInt8(1), 'type'),
+    type: decodeEnum(types, data.readUInt8(1), 'type'),
     nodeId: data.readBigUInt64LE(10),
     context: data.subarray(v1HeaderBytes),
   }
@@ -99,12 +99,12 @@ function encodeV2({ transition, changes, context }: ConfChangeV2): Buffer {
 function decodeV2(data: Buffer): ConfChangeV2 {
   if (data.length === 0) return { transition: 'auto', changes: [], context: noData }
   expectFormat(data, 2, v2HeaderBytes)
-  const transition = pick(transitions, data.readUInt8(1), 'transition')
+  const transition = decodeEnum(transitions, data.readUInt8(1), 'transition')
   const end = v2HeaderBytes + data.readUInt32LE(2) * stepBytes
   if (data.length < end) throw new MalformedConfChange(`${data.length} bytes, too short for its steps: ${end}`)
   const changes: ConfChangeSingle[] = []
   for (let at = v2HeaderBytes; at < end; at += stepBytes) {
-    changes.push({ type: pick(types, data.readUInt8(at), 'type'), nodeId: data.readBigUInt64LE(at + 1) })
+    changes.push({ type: decodeEnum(types, data.readUInt8(at), 'type'), nodeId: data.readBigUInt64LE(at + 1) })
   }
   return { transition, changes, context: data.subarray(end) }
 }
@@ -114,7 +114,7 @@ function expectFormat(data: Buffer, format: number, headerBytes: number): void {
   if (data[0] !== format) throw new MalformedConfChange(`format ${data[0]}, expected ${format}`)
 }
 
-function pick<T>(names: readonly T[], code: number, what: string): T {
+function decodeEnum<T>(names: readonly T[], code: number, what: string): T {
   const name = names[code]
   if (name === undefined) throw new MalformedConfChange(`${what} ${code} is not known`)
   return name

@@ -70,7 +70,7 @@ export function inLeaderLease(core: Core, message: Message): boolean {
  * Minimum ticks that a follower waits after learning that the leader has exited, because other members may learn it
  * slightly later.
  */
-const ticksAfterLoss = 2
+const minTicksAfterLeaderExit = 2
 
 /**
  * Shortens the election timeout when the leader's process is known to have exited.
@@ -83,7 +83,7 @@ const ticksAfterLoss = 2
 export function onLeaderGone(core: Core): void {
   const { preVote, leaseBased, electionTicks } = core.settings
   if (core.role !== 'follower' || core.leader === noMember || !preVote || leaseBased) return
-  const skipped = Math.min(electionTicks, core.electionTimeoutTicks - ticksAfterLoss)
+  const skipped = Math.min(electionTicks, core.electionTimeoutTicks - minTicksAfterLeaderExit)
   core.electionElapsed = Math.max(core.electionElapsed, skipped)
   core.logEvent('info', 'the leader has exited', { leader: core.leader })
 }
@@ -113,14 +113,14 @@ export function onVoteRequest(core: Core, message: Message): void {
   }
   core.logEvent('info', 'rejected a vote request', { candidate: from, lastTerm: logTerm, lastIndex: index })
   const rejection = newMessage({ type: response, to: from, term: core.term, reject: true })
-  if (!hasVote(core)) {
+  if (!isVoter(core)) {
     rejection.index = core.log.committed
     rejection.logTerm = core.log.knownTerm(core.log.committed)
   }
   core.send(rejection)
 }
 
-function hasVote({ tracker, id }: Core): boolean {
+function isVoter({ tracker, id }: Core): boolean {
   const own = tracker.get(id)
   return own !== undefined && !own.isLearner
 }

@@ -37,8 +37,8 @@ export function checkVoterRemoval(activity: VoterActivity, id: MemberId): string
   if (!voters.includes(id)) return undefined // removing a learner does not affect the quorum
   const n = voters.length
   if (n === 1) return 'it is the only voter'
-  const old = oldQuorumProblem(activity)
-  if (old !== undefined) return old
+  const blocker = checkCurrentQuorum(activity)
+  if (blocker !== undefined) return blocker
   const remaining = active.size - (active.has(id) ? 1 : 0)
   if (remaining >= majoritySize(n - 1)) return undefined
   return `${remaining} active voters would remain of ${n - 1}, ${majoritySize(n - 1)} are needed`
@@ -46,8 +46,8 @@ export function checkVoterRemoval(activity: VoterActivity, id: MemberId): string
 
 /** Checks the promotion of a learner, which is assumed to be active. */
 export function checkPromotionQuorum(activity: VoterActivity): string | undefined {
-  const old = oldQuorumProblem(activity)
-  if (old !== undefined) return old
+  const blocker = checkCurrentQuorum(activity)
+  if (blocker !== undefined) return blocker
   const after = activity.active.size + 1
   const voters = activity.voters.length + 1
   if (after >= majoritySize(voters)) return undefined
@@ -57,10 +57,10 @@ export function checkPromotionQuorum(activity: VoterActivity): string | undefine
 /** Adding a learner does not affect the quorum, but a cluster without a quorum should not get extra load. */
 export function checkLearnerAddition(activity: VoterActivity, learners: number): string | undefined {
   if (learners > 0) return 'another learner has not become a voter yet'
-  return oldQuorumProblem(activity)
+  return checkCurrentQuorum(activity)
 }
 
-function oldQuorumProblem({ voters, active }: VoterActivity): string | undefined {
+function checkCurrentQuorum({ voters, active }: VoterActivity): string | undefined {
   assert(active.size <= voters.length, 'the active voters are a subset of the voters', active.size, voters.length)
   const needed = majoritySize(voters.length)
   return active.size >= needed

@@ -93,10 +93,10 @@ export class RawNode {
     const core = this.#core
     const batch = Buffer.isBuffer(data) ? [data] : data
     if (batch.length === 0) return accepted
-    if (core.state.role === 'leader') return result(proposeData(core, core.state, batch))
+    if (core.state.role === 'leader') return toResult(proposeData(core, core.state, batch))
     const entries = batch.map((each): Entry => ({ term: 0, index: 0, type: 'normal', data: each }))
     if (!options?.classic && core.fast.proposer?.tryPropose(entries)) return accepted
-    return result(forwardProposal(core, core.id, entries))
+    return toResult(forwardProposal(core, core.id, entries))
   }
 
   /**
@@ -106,8 +106,8 @@ export class RawNode {
   proposeConfChange(change: ConfChange): ProposeResult {
     const core = this.#core
     const entries: Entry[] = [{ term: 0, index: 0, ...encodeConfChange(change) }]
-    if (core.state.role === 'leader') return result(proposeEntries(core, core.state, entries))
-    return result(forwardProposal(core, core.id, entries))
+    if (core.state.role === 'leader') return toResult(proposeEntries(core, core.state, entries))
+    return toResult(forwardProposal(core, core.id, entries))
   }
 
   /**
@@ -125,7 +125,7 @@ export class RawNode {
     if (isResponse(message.type) && !fromThread && this.#core.tracker.get(message.from) === undefined) {
       return unknownPeer
     }
-    return result(step(this.#core, message))
+    return toResult(step(this.#core, message))
   }
 
   /**
@@ -208,8 +208,8 @@ export class RawNode {
    * contexts unique.
    */
   readIndex(context: string): ProposeResult {
-    if (this.#core.leader === noMember) return result('noLeader')
-    return result(step(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: this.#core.id, context })))
+    if (this.#core.leader === noMember) return toResult('noLeader')
+    return toResult(step(this.#core, newMessage({ type: 'MsgReadIndex', to: noMember, from: this.#core.id, context })))
   }
 
   /** Asks the leader to transfer leadership to `to`. `BasicStatus.leadTransferee` and `leader` show the outcome. */
@@ -381,6 +381,6 @@ const accepted: { readonly ok: true } = Object.freeze({ ok: true })
 const misdirected: StepResult = Object.freeze({ ok: false, dropped: 'misdirected' })
 const unknownPeer: StepResult = Object.freeze({ ok: false, dropped: 'unknownPeer' })
 
-function result(dropped: DropReason | undefined): ProposeResult {
+function toResult(dropped: DropReason | undefined): ProposeResult {
   return dropped === undefined ? accepted : { ok: false, dropped }
 }

@@ -86,7 +86,7 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       : { kind: 'stale', why: 'another writer has updated the bootstrap record' }
   switch (step.kind) {
     case 'latch':
-      return writeMembership(withBootstrapRecord(membership, step.latch))
+      return writeMembership(withBootstrapRecord(membership, step.record))
     case 'forget':
       // Also clear the annotation, which is the fallback for a deleted ConfigMap.
       await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })

@@ -19,7 +19,7 @@ export type Step =
    */
   | { readonly kind: 'scale'; readonly from: number; readonly to: number }
   /** Writes the bootstrap record. `from` is the record as it was read, or undefined if there was none. */
-  | { readonly kind: 'latch'; readonly latch: BootstrapRecord; readonly from: BootstrapRecord | undefined }
+  | { readonly kind: 'latch'; readonly record: BootstrapRecord; readonly from: BootstrapRecord | undefined }
   /** Clears the bootstrap record at the operator's request, so that a new cluster can be bootstrapped. */
   | { readonly kind: 'forget'; readonly from: BootstrapRecord }
   /** Sends the bootstrap permit to the pod that has this volume. */

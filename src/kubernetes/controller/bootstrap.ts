@@ -86,7 +86,7 @@ function recordCluster(
 ): Decision | undefined {
   if (record?.phase === 'cluster') return undefined
   const before: BootstrapRecord = record ?? { phase: 'permit', nonce, slot: set.start, volumeId: '', clusterId: 0n }
-  return { step: { kind: 'latch', latch: { ...before, phase: 'cluster', clusterId }, from: record } }
+  return { step: { kind: 'latch', record: { ...before, phase: 'cluster', clusterId }, from: record } }
 }
 
 /**
@@ -107,7 +107,7 @@ function recordPermit(
   if (!allEmpty) return undefined
   const { volumeId } = firstPod.status
   const record: BootstrapRecord = { phase: 'permit', nonce, slot: set.start, volumeId, clusterId: 0n }
-  return { step: { kind: 'latch', latch: record, from: undefined } }
+  return { step: { kind: 'latch', record, from: undefined } }
 }
 
 function isEmpty({ byOrdinal }: ObservedState): boolean {

@@ -9,7 +9,7 @@ import { CertificateKeeper, type CertificateKeeperOptions } from './certificate-
 import type { KubeEvent, KubeSecret } from './kube.ts'
 
 const minuteMs = 60_000
-const lives = { certificateMs: 100 * minuteMs, authorityMs: 400 * minuteMs }
+const lifetimes = { certificateMs: 100 * minuteMs, authorityMs: 400 * minuteMs }
 const peerNames = ['*.k-peers.default.svc', 'localhost', '127.0.0.1']
 
 class World {
@@ -41,7 +41,7 @@ class World {
       logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
       statefulSet: 'k',
       hosts,
-      lives,
+      lifetimes,
     })
   }
 

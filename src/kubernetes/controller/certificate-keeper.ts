@@ -29,7 +29,7 @@ export interface CertificateKeeperOptions {
   readonly statefulSet: string
   /** The host names for each certificate. A side that is omitted is managed externally. */
   readonly hosts: Readonly<Partial<Record<CertificateSide, readonly string[]>>>
-  readonly lives: CertificateLifetimes
+  readonly lifetimes: CertificateLifetimes
 }
 
 const annotations = { since: 'keelson/trusted-since', renew: 'keelson/renew' } as const
@@ -111,9 +111,9 @@ export class CertificateKeeper {
     hosts: readonly string[],
     names: { readonly authority: string; readonly pair: string },
   ) {
-    const { clock, lives } = this.#options
+    const { clock, lifetimes } = this.#options
     try {
-      return planRenewal(stored, { ...lives, nowMs: clock.wallMs(), hosts })
+      return planRenewal(stored, { ...lifetimes, nowMs: clock.wallMs(), hosts })
     } catch (cause) {
       const why = errorMessage(cause)
       const text = `the Secrets ${names.authority} and ${names.pair} cannot be used: ${why}. Delete a Secret to have it recreated`
@@ -122,15 +122,15 @@ export class CertificateKeeper {
   }
 
   #issueCa(side: CertificateSide): Promise<KeyPair> {
-    const { statefulSet, entropy, lives } = this.#options
+    const { statefulSet, entropy, lifetimes } = this.#options
     // Each CA needs a unique subject, because two CAs are trusted at the same time during a rotation.
     const subject = `CN=${statefulSet} ${side} authority ${entropy.bytes(4).toString('hex')}`
-    return issueKeyPair({ subject, ...this.#validity(lives.authorityMs), purposes: ['authority'] })
+    return issueKeyPair({ subject, ...this.#validity(lifetimes.authorityMs), purposes: ['authority'] })
   }
 
   #issueCertificate(side: CertificateSide, hosts: readonly string[], issuer: KeyPair | undefined): Promise<KeyPair> {
-    const { statefulSet, lives } = this.#options
-    const validity = this.#validity(lives.certificateMs)
+    const { statefulSet, lifetimes } = this.#options
+    const validity = this.#validity(lifetimes.certificateMs)
     const purposes = ['server', 'client'] as const
     return issueKeyPair({
       subject: `CN=${statefulSet}-${side}`,

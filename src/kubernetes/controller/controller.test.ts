@@ -391,11 +391,11 @@ test('a deleted ConfigMap is recreated with its bootstrap record, and no permit 
   world.controller().start()
   await world.live(20)
   const kept = (key: string): string => (world as { readonly map?: KubeMembership }).map?.data[key] ?? ''
-  const latched = (): string | undefined => /"clusterId":"(\w+)"/.exec(kept('latch.json'))?.[1]
-  assert.equal(latched(), 'c1')
+  const recordedId = (): string | undefined => /"clusterId":"(\w+)"/.exec(kept('latch.json'))?.[1]
+  assert.equal(recordedId(), 'c1')
   world.map = undefined
   await world.live(20)
-  assert.equal(latched(), 'c1')
+  assert.equal(recordedId(), 'c1')
   assert.match(kept('status.yaml'), /MembershipSynced/)
   assert.deepEqual(
     world.steps.filter((step) => step.startsWith('permit')),

@@ -18,7 +18,7 @@ export interface InformerOptions<T, Cached> {
   readonly watch: KubeCallName
   readonly query?: ApiRequest['query']
   /** Converts an object for the cache. Returns undefined for an object of another workload, whose changes are ignored. */
-  readonly keep: (object: T) => Cached | undefined
+  readonly toCached: (object: T) => Cached | undefined
   readonly onChange: () => void
   readonly clock: Clock
   readonly entropy: Entropy
@@ -83,12 +83,12 @@ export class Informer<T extends KubernetesObject, Cached> {
   #run(signal: AbortSignal, from: 'list' | 'watch'): void {
     const { clock, entropy, logger, watch } = this.#options
     let canResume = false
-    const follow = async (): Promise<void> => {
+    const listAndWatch = async (): Promise<void> => {
       if (from === 'list') await this.#list(signal)
       canResume = true
       await this.#watch(signal)
     }
-    follow().catch((error: unknown) => {
+    listAndWatch().catch((error: unknown) => {
       if (signal.aborted) return
       this.#failures++
       const delayMs = backOffMs(this.#failures - 1, 1000, maxBackoffMs, entropy.below(1000) / 1000)
@@ -100,7 +100,7 @@ export class Informer<T extends KubernetesObject, Cached> {
 
   /** The cache is replaced only after the last page, so readers never see a partial list. */
   async #list(signal: AbortSignal): Promise<void> {
-    const { api, list, keep, onChange } = this.#options
+    const { api, list, toCached, onChange } = this.#options
     const cache = new Map<string | undefined, Cached>()
     let metadata: V1ListMeta & { readonly continue?: string } = {}
     do {
@@ -112,7 +112,7 @@ export class Informer<T extends KubernetesObject, Cached> {
       const page = await api.call<KubernetesListObject<T>>(list, { query, signal })
       signal.throwIfAborted()
       for (const object of page.items ?? []) {
-        const cached = keep(object)
+        const cached = toCached(object)
         if (cached !== undefined) cache.set(object.metadata?.name, cached)
       }
       metadata = page.metadata ?? {}
@@ -138,9 +138,9 @@ export class Informer<T extends KubernetesObject, Cached> {
 
   #onEvent({ type, object }: WatchEvent<T>): void {
     if (type === 'ERROR') throw new ApiError(object.code ?? 0, object.message ?? '')
-    const { keep, onChange } = this.#options
+    const { toCached, onChange } = this.#options
     this.#version = object.metadata?.resourceVersion ?? this.#version
-    if (type !== 'BOOKMARK' && this.#put(object, type === 'DELETED' ? undefined : keep(object))) onChange()
+    if (type !== 'BOOKMARK' && this.#put(object, type === 'DELETED' ? undefined : toCached(object))) onChange()
   }
 
   /** Returns true if the cache changed. */

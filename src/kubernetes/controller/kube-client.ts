@@ -44,9 +44,9 @@ export interface KubeClientOptions extends ApiConnectionOptions {
 }
 
 /** The status code for a JSON patch whose `test` operation fails. */
-const failedTest = 422
+const failedTestStatus = 422
 /** The status codes for a deletion if the object is gone or has been replaced by another with the same name. */
-const alreadyDeleted = [404, 409]
+const alreadyDeletedStatuses = [404, 409]
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
@@ -75,7 +75,7 @@ export class KubeClient implements Kube, KubeSecrets {
       list: 'listSet',
       watch: 'watchSet',
       query,
-      keep: (set: V1StatefulSet) => {
+      toCached: (set: V1StatefulSet) => {
         // The pods are listed again only if the selector differs from the current one.
         this.#pods.select(podSelector(set))
         return toKubeSet(set)
@@ -86,7 +86,7 @@ export class KubeClient implements Kube, KubeSecrets {
       list: 'listPods',
       watch: 'watchPods',
       query: { labelSelector: podSelector({}) },
-      keep: (pod: V1Pod) => (isPodOf(name, pod) ? toPod(pod) : undefined),
+      toCached: (pod: V1Pod) => (isPodOf(name, pod) ? toPod(pod) : undefined),
     })
     // Claims are listed without a label selector, because a claim that was created by hand, as for a restore, may lack
     // the StatefulSet's labels.
@@ -94,7 +94,7 @@ export class KubeClient implements Kube, KubeSecrets {
       ...shared,
       list: 'listClaims',
       watch: 'watchClaims',
-      keep: (claim: V1PersistentVolumeClaim) =>
+      toCached: (claim: V1PersistentVolumeClaim) =>
         nameWithoutOrdinal(claim).endsWith(`-${name}`) ? toClaim(claim) : undefined,
     })
   }
@@ -167,7 +167,7 @@ export class KubeClient implements Kube, KubeSecrets {
       { op: 'test', path, value: from },
       { op: 'replace', path, value: to },
     ]
-    return (await ignoreStatus([failedTest], this.#api.call('scaleSet', { name: this.#name, body }))) !== undefined
+    return (await ignoreStatus([failedTestStatus], this.#api.call('scaleSet', { name: this.#name, body }))) !== undefined
   }
 
   copySet(volume: VolumeSpec): Promise<string> {
@@ -179,12 +179,12 @@ export class KubeClient implements Kube, KubeSecrets {
   }
 
   async deletePod(name: string, uid: string): Promise<void> {
-    await ignoreStatus(alreadyDeleted, this.#api.call('deletePod', { name, body: { preconditions: { uid } } }))
+    await ignoreStatus(alreadyDeletedStatuses, this.#api.call('deletePod', { name, body: { preconditions: { uid } } }))
   }
 
   async deleteClaim({ name, uid }: KubeClaim): Promise<boolean> {
     const body = { preconditions: { uid } }
-    return (await ignoreStatus(alreadyDeleted, this.#api.call('deleteClaim', { name, body }))) !== undefined
+    return (await ignoreStatus(alreadyDeletedStatuses, this.#api.call('deleteClaim', { name, body }))) !== undefined
   }
 
   growClaim({ name, version }: KubeClaim, storage: string): Promise<boolean> {

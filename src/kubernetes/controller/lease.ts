@@ -39,7 +39,7 @@ export interface LeaderElectorOptions {
 export class LeaderElector {
   readonly #options: LeaderElectorOptions
   #lastObserved: { readonly version: string; readonly sinceMs: number } | undefined
-  #renewedMs = Number.NEGATIVE_INFINITY
+  #renewedAtMs = Number.NEGATIVE_INFINITY
   #leading = false
 
   constructor(options: LeaderElectorOptions) {
@@ -56,11 +56,11 @@ export class LeaderElector {
     const startMs = clock.monotonicMs()
     try {
       const acquired = await this.#acquire()
-      if (acquired) this.#renewedMs = startMs
+      if (acquired) this.#renewedAtMs = startMs
       this.#setLeading(acquired)
     } catch (error) {
       onError(error)
-      if (clock.monotonicMs() - this.#renewedMs >= renewDeadlineMs) this.#setLeading(false)
+      if (clock.monotonicMs() - this.#renewedAtMs >= renewDeadlineMs) this.#setLeading(false)
     }
   }
 

@@ -79,28 +79,28 @@ export class Observer {
     if (!synced) throw new Error('the API server has not listed everything yet')
     const membership = await kube.readMembership()
     const responses = set === undefined ? new Map<number, PodResponse>() : await this.#fetchStatuses(pods, set)
-    const found = await this.#fetchCluster(responses)
+    const leaderView = await this.#fetchCluster(responses)
     const bootstrapRecord = set && readBootstrapRecord(membership, set)
     const byOrdinal =
       set === undefined
         ? new Map<number, ObservedReplica>()
-        : this.#observeReplicas(set, pods, claims, responses, found?.cluster)
+        : this.#observeReplicas(set, pods, claims, responses, leaderView?.cluster)
     return {
       observed: {
         set: set && toObservedSet(this.#options.statefulSet, set),
         bootstrapRecord,
         byOrdinal,
-        cluster: found?.cluster,
+        cluster: leaderView?.cluster,
         nonce: entropy.bytes(8).toString('hex'),
         policy: this.#options.policy,
         recreating: getSavedSet(membership?.data) !== undefined,
-        refused: new Map(
+        rejections: new Map(
           [...this.#rejections].map(([key, { why, atMs }]) => [key, { why, forMs: clock.monotonicMs() - atMs }]),
         ),
       },
       membership,
       urls: new Map([...responses].map(([ordinal, { url }]) => [ordinal, url])),
-      leaderUrl: found?.leaderUrl,
+      leaderUrl: leaderView?.leaderUrl,
       pods,
     }
   }
@@ -159,9 +159,9 @@ export class Observer {
     cluster: ObservedCluster | undefined,
   ): Map<number, ObservedReplica> {
     const { clock, statefulSet, peerUrl } = this.#options
-    const podAt = new Map(pods.map((pod) => [parsePodName(pod.name)?.ordinal ?? -1, pod]))
+    const podsByOrdinal = new Map(pods.map((pod) => [parsePodName(pod.name)?.ordinal ?? -1, pod]))
     const claimPrefix = `${set.claimTemplate}-${statefulSet}-`
-    const claimAt = new Map(
+    const claimsByOrdinal = new Map(
       claims.flatMap((claim) => {
         const ordinal = parsePodName(claim.name)?.ordinal
         // Compare the whole name, because another StatefulSet's name may start with this one's.
@@ -169,13 +169,13 @@ export class Observer {
       }),
     )
     const memberOrdinals = cluster?.members.flatMap(({ ordinal }) => (ordinal === undefined ? [] : [ordinal])) ?? []
-    const ordinals = new Set([...desiredOrdinals(set), ...podAt.keys(), ...claimAt.keys(), ...memberOrdinals])
+    const ordinals = new Set([...desiredOrdinals(set), ...podsByOrdinal.keys(), ...claimsByOrdinal.keys(), ...memberOrdinals])
     ordinals.delete(-1)
     const replicas = new Map<number, ObservedReplica>()
     for (const ordinal of ordinals) {
-      const pod = podAt.get(ordinal)
-      const wire = responses.get(ordinal)?.status
-      const status = wire && this.#toStatus(wire)
+      const pod = podsByOrdinal.get(ordinal)
+      const response = responses.get(ordinal)?.status
+      const status = response && this.#toStatus(response)
       const member = cluster?.members.find((each) => each.ordinal === ordinal)
       const lost = member?.started === true && status?.phase === 'awaitingAdmission'
       const match = member?.isLearner === true ? cluster?.standing.get(member.id)?.match : undefined
@@ -186,11 +186,11 @@ export class Observer {
           `missing/${ordinal}`,
           pod === undefined && isDesiredOrdinal(set, ordinal) ? 'missing' : undefined,
         ),
-        claim: claimAt.get(ordinal),
+        claim: claimsByOrdinal.get(ordinal),
         status,
         lostForMs: this.#unchangedForMs(`lost/${ordinal}`, lost ? `${pod?.uid}/${status?.volumeId}/${member?.id}` : undefined),
         stuckForMs: this.#unchangedForMs(`stuck/${ordinal}`, match === undefined ? undefined : `${member?.id}/${match}`),
-        silentForMs: this.#unchangedForMs(`silent/${ordinal}`, status === undefined ? `${claimAt.get(ordinal)?.uid}` : undefined),
+        silentForMs: this.#unchangedForMs(`silent/${ordinal}`, status === undefined ? `${claimsByOrdinal.get(ordinal)?.uid}` : undefined),
         peerUrl: peerUrl(ordinal, set),
       })
     }
@@ -207,9 +207,9 @@ export class Observer {
     return 0
   }
 
-  #toStatus(wire: LifecycleStatusResponse): ObservedStatus {
-    const { reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = wire
-    const phase = phases[wire.phase] ?? 'starting'
+  #toStatus(response: LifecycleStatusResponse): ObservedStatus {
+    const { reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members } = response
+    const phase = phases[response.phase] ?? 'starting'
     const list = members.map((row) => this.#toMember(row))
     return { phase, reason, volumeId, clusterId, memberId, lastTerm, lastIndex, members: list }
   }

@@ -22,7 +22,7 @@ export interface ObservedState {
   /** True if a copy of the StatefulSet has been saved to replace it. */
   readonly recreating: boolean
   /** Steps that Kubernetes has rejected, by `rejectionKey`, and how long ago. */
-  readonly refused: ReadonlyMap<string, { readonly why: string; readonly forMs: number }>
+  readonly rejections: ReadonlyMap<string, { readonly why: string; readonly forMs: number }>
 }
 
 /** Optional controller behavior, enabled by flags. Each option needs additional RBAC permissions. */

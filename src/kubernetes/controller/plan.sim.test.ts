@@ -57,7 +57,7 @@ const steadySeconds = 5
 class World {
   now = 0
   replicas = 3
-  latch: BootstrapRecord | undefined
+  record: BootstrapRecord | undefined
   members: readonly Member[] = []
   readonly removed = new Set<bigint>()
   readonly volumes = new Map<number, Volume>()
@@ -208,11 +208,11 @@ class World {
     )
     return {
       set: this.#set(),
-      bootstrapRecord: this.latch,
+      bootstrapRecord: this.record,
       byOrdinal,
       cluster: this.#cluster(),
       recreating: false,
-      refused: new Map(),
+      rejections: new Map(),
       nonce: `nonce-${this.#id()}`,
       policy,
     }
@@ -265,8 +265,8 @@ class World {
     }
     switch (step.kind) {
       case 'latch':
-        if (JSON.stringify(show(step.from)) !== JSON.stringify(show(this.latch))) return 'refused'
-        this.latch = step.latch
+        if (JSON.stringify(show(step.from)) !== JSON.stringify(show(this.record))) return 'refused'
+        this.record = step.record
         return 'done'
       case 'permit':
         return this.#permit(step)
@@ -308,7 +308,7 @@ class World {
   #permit({ slot, volumeId, token }: Extract<Step, { kind: 'permit' }>): 'done' | 'refused' {
     const volume = this.volumes.get(slot)
     if (!this.isUp(slot) || volume?.id !== volumeId || volume.memberId !== 0n) return 'refused'
-    assert.equal(token, permitToken({ uid: 'u' }, this.latch ?? { nonce: '' }))
+    assert.equal(token, permitToken({ uid: 'u' }, this.record ?? { nonce: '' }))
     const clusterId = BigInt(this.#id())
     this.clusters.add(clusterId)
     Object.assign(volume, { clusterId, memberId: BigInt(1000 + this.#id()) })
@@ -332,8 +332,8 @@ class World {
   }
 }
 
-function show(latch: BootstrapRecord | undefined): unknown {
-  return latch === undefined ? null : { ...latch, clusterId: latch.clusterId.toString() }
+function show(record: BootstrapRecord | undefined): unknown {
+  return record === undefined ? null : { ...record, clusterId: record.clusterId.toString() }
 }
 
 type Disturbance =
@@ -472,7 +472,7 @@ test('the step of a controller that was paused between observing and acting is r
   const world = new World()
   world.replicas = 1
   assert.ok(settle(world, 60, () => asWanted(world)))
-  settle(world, 10, () => world.latch?.phase === 'cluster')
+  settle(world, 10, () => world.record?.phase === 'cluster')
   world.replicas = 2
   world.tick()
   const { step } = plan(world.observe())

@@ -17,7 +17,7 @@ import { recoveryCode } from './recover.ts'
 /** Summarizes a step as its kind and pod ordinal. */
 function word(step: Step | undefined): string {
   if (step === undefined) return 'nothing'
-  if (step.kind === 'latch') return `latch ${step.latch.phase}`
+  if (step.kind === 'latch') return `latch ${step.record.phase}`
   if (step.kind === 'scale') return `scale ${step.to}`
   if (!('slot' in step)) return step.kind
   return `${step.kind} ${step.slot}`
@@ -53,7 +53,7 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     replicas: 3,
     want: 'latch permit',
   },
-  { name: 'a recorded permit is sent to the first pod', slots: 'www', replicas: 3, latch: permit, want: 'permit 0' },
+  { name: 'a recorded permit is sent to the first pod', slots: 'www', replicas: 3, record: permit, want: 'permit 0' },
   {
     name: 'unresponsive pods with volumes newer than the StatefulSet do not block the bootstrap',
     slots: 'w..',
@@ -73,21 +73,21 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     name: 'an existing cluster on another pod is adopted',
     slots: 'wVw',
     replicas: 3,
-    latch: undefined,
+    record: undefined,
     want: 'latch cluster',
   },
   {
     name: 'once the permit has been used, the cluster id is recorded',
     slots: 'Lww',
     replicas: 3,
-    latch: permit,
+    record: permit,
     want: 'latch cluster',
   },
   {
     name: "if the permit's volume is gone, the operator must intervene",
     slots: 'www',
     replicas: 3,
-    latch: { ...permit, volumeId: 'another' },
+    record: { ...permit, volumeId: 'another' },
     want: 'nothing',
     notice: 'DataLost',
   },
@@ -95,7 +95,7 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     name: 'a recorded cluster whose volumes are all empty is not bootstrapped again',
     slots: 'www',
     replicas: 3,
-    latch: { ...permit, phase: 'cluster', clusterId },
+    record: { ...permit, phase: 'cluster', clusterId },
     want: 'nothing',
     notice: 'DataLost',
   },
@@ -103,7 +103,7 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     name: 'the operator abandons a cluster by naming its id',
     slots: 'www',
     replicas: 3,
-    latch: { ...permit, phase: 'cluster', clusterId },
+    record: { ...permit, phase: 'cluster', clusterId },
     set: { forgetCluster: clusterId.toString(16) },
     want: 'forget',
   },
@@ -111,7 +111,7 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     name: 'naming a different id abandons nothing',
     slots: 'www',
     replicas: 3,
-    latch: { ...permit, phase: 'cluster', clusterId },
+    record: { ...permit, phase: 'cluster', clusterId },
     set: { forgetCluster: 'c2' },
     want: 'nothing',
   },
@@ -133,7 +133,7 @@ const rows: (Drawing & { name: string; want: string; held?: RegExp; notice?: str
     name: 'the initial count is also set over old volumes, which one pod could not wake',
     slots: 'Vxx',
     replicas: 1,
-    latch: undefined,
+    record: undefined,
     policy: { initialReplicas: 3 },
     want: 'scale 3',
   },
@@ -675,7 +675,7 @@ test("an addLearner step names the pod's volume and the member list it was plann
 })
 
 test('a permit names its volume, and its token combines the StatefulSet uid and the nonce', () => {
-  const { step } = plan(draw({ slots: 'www', replicas: 3, latch: permit }))
+  const { step } = plan(draw({ slots: 'www', replicas: 3, record: permit }))
   assert.deepEqual(step, { kind: 'permit', slot: 0, volumeId: volumeOf(0), token: 'uid-1-n0' })
 })
 

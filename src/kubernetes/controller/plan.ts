@@ -114,12 +114,12 @@ const rules: readonly ((context: PlanContext) => Decision | undefined)[] = [
   removeOrphan,
   removeLost,
   replaceBeforeShrinking,
-  shrink,
+  removeSurplus,
   updatePeerUrl,
-  grow,
+  addMember,
   changeVolume,
   planRollingUpdate,
-  reclaim,
+  reclaimVolume,
 ]
 
 /**
@@ -161,7 +161,7 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
   const wanted = context.set.replicas
   if (wanted <= wantedVoters(context.pods)) return undefined
   const decision = context.pods.some((view) => view.wanted && replacingStates.has(view.state))
-    ? grow(context)
+    ? addMember(context)
     : undefined
   // Wait for a learner that is catching up. But if the quorum guard blocks the addition or promotion, do not let that
   // delay the removals.
@@ -176,7 +176,7 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
  * Removes dead members first, then learners, then the highest ordinal. The leader is last, after it has transferred
  * leadership.
  */
-function shrink(context: PlanContext): Decision | undefined {
+function removeSurplus(context: PlanContext): Decision | undefined {
   const surplus = context.pods.filter(({ state }) => state === 'surplusDead' || state === 'surplusLive')
   const isLeader = ({ member }: PodView): number => Number(member?.id === context.cluster.leader)
   const rank = ({ state, member }: PodView): number => (state === 'surplusDead' ? 0 : member?.isLearner ? 1 : 2)
@@ -201,7 +201,7 @@ function updatePeerUrl(context: PlanContext): Decision | undefined {
 }
 
 /** Promotes the learner if it has caught up. Otherwise adds a learner for the lowest vacant ordinal. */
-function grow(context: PlanContext): Decision | undefined {
+function addMember(context: PlanContext): Decision | undefined {
   const { cluster, pods, voters } = context
   const learner = pods.find(({ wanted, state, member }) => wanted && state === 'catchingUp' && member?.isLearner)
   if (learner?.member !== undefined) return promote(context, learner, learner.member.id)
@@ -230,7 +230,7 @@ function changeVolume(context: PlanContext): Decision | undefined {
  * Deletes a volume once the member list confirms that no member uses it. This applies to the volume of a scaled-down
  * pod, and to that of a pod that has long been unschedulable.
  */
-function reclaim(context: PlanContext): Decision | undefined {
+function reclaimVolume(context: PlanContext): Decision | undefined {
   const { observed, cluster, pods } = context
   const isReclaimable = (view: PodView): boolean =>
     view.state === 'absent'

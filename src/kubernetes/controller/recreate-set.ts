@@ -35,8 +35,8 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
   if (volume.storageClass !== '') spec.storageClassName = volume.storageClass
   // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks that
   // only after authorization, validation and admission, so the conflict shows that the real create would succeed.
-  await succeedsUnlessConflict(api.call('createSet', { query: { dryRun: 'All' }, body: asNew(copy) }))
-  await succeedsUnlessConflict(api.call('deleteSet', { name, body: { ...deletion(copy), dryRun: ['All'] } }))
+  await succeedsUnlessConflict(api.call('createSet', { query: { dryRun: 'All' }, body: withoutServerMetadata(copy) }))
+  await succeedsUnlessConflict(api.call('deleteSet', { name, body: { ...deleteOptions(copy), dryRun: ['All'] } }))
   return JSON.stringify(copy)
 }
 
@@ -45,7 +45,7 @@ export async function recreateSet(api: Api, name: string, saved: string): Promis
   const copy = JSON.parse(saved) as V1StatefulSet
   const live = await ignoreStatus([404], api.call<V1StatefulSet>('readSet', { name }))
   if (live === undefined) {
-    await succeedsUnlessConflict(api.call('createSet', { body: asNew(copy) }))
+    await succeedsUnlessConflict(api.call('createSet', { body: withoutServerMetadata(copy) }))
     return 'underWay'
   }
   const { uid, resourceVersion, managedFields } = copy.metadata ?? {}
@@ -57,16 +57,16 @@ export async function recreateSet(api: Api, name: string, saved: string): Promis
   }
   if (live.metadata?.deletionTimestamp !== undefined) return 'underWay'
   if (live.metadata?.resourceVersion !== resourceVersion) return 'outdated'
-  await ignoreStatus([404, 409], api.call('deleteSet', { name, body: deletion(copy) }))
+  await ignoreStatus([404, 409], api.call('deleteSet', { name, body: deleteOptions(copy) }))
   return 'underWay'
 }
 
-function deletion({ metadata }: V1StatefulSet): object {
+function deleteOptions({ metadata }: V1StatefulSet): object {
   const { uid, resourceVersion } = defined(metadata, 'the copy has metadata')
   return { propagationPolicy: 'Orphan', preconditions: { uid, resourceVersion } }
 }
 
-function asNew(copy: V1StatefulSet): object {
+function withoutServerMetadata(copy: V1StatefulSet): object {
   const { name, labels, annotations, ownerReferences, finalizers } = copy.metadata ?? {}
   return { ...copy, metadata: { name, labels, annotations, ownerReferences, finalizers } }
 }

@@ -62,7 +62,7 @@ export function planRenewal(
 ): { readonly toIssue: 'authority' | 'certificate' | undefined; readonly trusted: TrustBundle } {
   const { nowMs, hosts } = options
   const authority = pair && new X509Certificate(pair.cert)
-  if (authority === undefined || isDue(authority, nowMs)) return { toIssue: 'authority', trusted }
+  if (authority === undefined || isRenewalDue(authority, nowMs)) return { toIssue: 'authority', trusted }
   const known = certificatesIn(trusted.pem).filter(({ validTo }) => Date.parse(validTo) > nowMs)
   const others = known.filter(({ fingerprint256 }) => fingerprint256 !== authority.fingerprint256)
   const isNew = others.length === known.length || Number.isNaN(trusted.sinceMs)
@@ -70,7 +70,7 @@ export function planRenewal(
   const certificate = findUsableCertificate(stored.pair, known, nowMs)
   // Without a usable certificate the members cannot connect anyway, so do not wait for the CA to reach them.
   if (certificate === undefined) return { toIssue: 'certificate', trusted: next }
-  const due = stored.renewalRequested || isDue(certificate, nowMs) || !coversHosts(certificate, hosts)
+  const due = stored.renewalRequested || isRenewalDue(certificate, nowMs) || !coversHosts(certificate, hosts)
   // A member that accepts the current certificate also accepts a new one from the same CA.
   const isCaPropagated = certificate.verify(authority.publicKey) || nowMs - next.sinceMs >= propagationMs(options)
   return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
@@ -81,7 +81,7 @@ function certificatesIn(pem: string): readonly X509Certificate[] {
   return pieces.map((piece) => new X509Certificate(piece))
 }
 
-function isDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
+function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)]
   return nowMs >= from + ((to - from) * 2) / 3
 }

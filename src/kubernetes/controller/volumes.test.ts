@@ -83,10 +83,10 @@ const rows: readonly Row[] = [
 
 for (const { name, slots = 'LVV', refusal, step: want, says, ...drawing } of rows) {
   test(`volumes: ${name}`, () => {
-    const refused = new Map(
+    const rejections = new Map(
       refusal === undefined ? [] : [0, 1, 2].map((slot) => [`claim-${slot}/1.5Gi`, { why: refusal, forMs: 0 }]),
     )
-    const { step, conditions } = plan({ ...draw({ slots, replicas: slots.length, ...drawing }), refused })
+    const { step, conditions } = plan({ ...draw({ slots, replicas: slots.length, ...drawing }), rejections })
     assert.equal(step !== undefined && 'slot' in step ? `${step.kind} ${step.slot}` : step?.kind, want)
     const synced = conditions.find(({ type }) => type === 'VolumesSynced')
     if (says !== undefined) assert.match(`${synced?.reason} ${synced?.message}`, says)

@@ -58,7 +58,7 @@ function findMismatches(observed: ObservedState, pods: readonly PodView[]): Clai
  */
 function isSatisfied(claim: KubeClaim, wanted: VolumeSpec): boolean {
   const { volume, capacity = volume.size } = claim
-  return !isInfeasible(claim) && (fits(volume, wanted) || fits({ ...volume, size: capacity }, wanted))
+  return !isInfeasible(claim) && (satisfiesSpec(volume, wanted) || satisfiesSpec({ ...volume, size: capacity }, wanted))
 }
 
 function isInfeasible({ expansion }: KubeClaim): boolean {
@@ -79,7 +79,7 @@ function grownSize(claim: KubeClaim): string {
   return (isInfeasible(claim) ? claim.capacity : undefined) ?? claim.volume.size
 }
 
-function fits(volume: VolumeSpec, wanted: VolumeSpec): boolean {
+function satisfiesSpec(volume: VolumeSpec, wanted: VolumeSpec): boolean {
   return describeClassOrModeMismatch(volume, wanted) === undefined && !isSmaller(volume.size, wanted.size)
 }
 
@@ -107,17 +107,17 @@ function describeClassOrModeMismatch(volume: VolumeSpec, wanted: VolumeSpec): st
   return has === wants ? undefined : `its access mode is ${has}, not ${wants}`
 }
 
-function getRejectionReason({ refused }: ObservedState, step: Step | undefined): string | undefined {
-  return step && refused.get(rejectionKey(step))?.why
+function getRejectionReason({ rejections }: ObservedState, step: Step | undefined): string | undefined {
+  return step && rejections.get(rejectionKey(step))?.why
 }
 
-function isDue({ refused }: ObservedState, step: Step): boolean {
-  return (refused.get(rejectionKey(step))?.forMs ?? retryRejectedMs) >= retryRejectedMs
+function isRetryDue({ rejections }: ObservedState, step: Step): boolean {
+  return (rejections.get(rejectionKey(step))?.forMs ?? retryRejectedMs) >= retryRejectedMs
 }
 
 /** Plans an expansion even without a quorum, because full volumes may be the reason that the quorum was lost. */
 export function growVolume(observed: ObservedState, pods: readonly PodView[]): Step | undefined {
-  return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isDue(observed, growth))?.growth
+  return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isRetryDue(observed, growth))?.growth
 }
 
 /** Plans the next step towards replacing the volumes that cannot be changed in place. */
@@ -126,9 +126,9 @@ export function replaceVolume(context: PlanContext): Step | undefined {
   if (!observed.policy.replaceVolumes || set.volumes === undefined) return undefined
   const toReplace = findMismatches(observed, pods).filter(({ replaceReason }) => replaceReason !== undefined)
   if (toReplace.some(wouldShrink)) return undefined
-  if (toReplace.length > 0 && !fits(set.volumes.template, set.volumes.wanted)) {
+  if (toReplace.length > 0 && !satisfiesSpec(set.volumes.template, set.volumes.wanted)) {
     const step: Step = { kind: 'copySet', volume: set.volumes.wanted }
-    return isDue(observed, step) ? step : undefined
+    return isRetryDue(observed, step) ? step : undefined
   }
   const inProgress = pods.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
   if (inProgress !== undefined) return releaseClaim(context, inProgress)
@@ -147,7 +147,7 @@ export function replaceVolume(context: PlanContext): Step | undefined {
  * it, and replacing it would loop forever.
  */
 function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): boolean {
-  return set?.volumes !== undefined && fits(set.volumes.template, set.volumes.wanted) && claim.createdMs > set.createdMs
+  return set?.volumes !== undefined && satisfiesSpec(set.volumes.template, set.volumes.wanted) && claim.createdMs > set.createdMs
 }
 
 /**
@@ -169,11 +169,11 @@ function isUnscheduled({ seen: { pod, status } }: PodView): boolean {
 
 /** True if all other members are voters, keep their claims, and are not about to be restarted by a rolling update. */
 function canTakeOffline({ set, pods, voters }: PlanContext, target: PodView): boolean {
-  const stays = (view: PodView): boolean =>
+  const isStable = (view: PodView): boolean =>
     isReadyVoter(view, voters) && view.seen.pod?.revision === set.updateRevision && view.seen.claim?.deleting === false
   // Voters beyond the desired ordinals also count towards the quorum, and replacing the member requires a quorum.
   const othersActive = voters.voters.every((id) => id === target.member?.id || voters.active.has(id))
-  const othersStay = pods.every((view) => view === target || (view.wanted ? stays(view) : view.member === undefined))
+  const othersStay = pods.every((view) => view === target || (view.wanted ? isStable(view) : view.member === undefined))
   return set.replicas >= votersMin && othersActive && othersStay
 }
 

@@ -80,7 +80,7 @@ export interface ControllerConfig {
   readonly certificates:
     | {
         readonly hosts: { readonly peer?: readonly string[]; readonly client?: readonly string[] }
-        readonly lives: { readonly certificateMs: number; readonly authorityMs: number }
+        readonly lifetimes: { readonly certificateMs: number; readonly authorityMs: number }
       }
     | undefined
   readonly policy: {
@@ -239,13 +239,13 @@ function certificateSettings(values: Values): ControllerConfig['certificates'] {
   if (invalid !== undefined) {
     throw new Error(`${JSON.stringify(invalid)} is not a valid certificate host: want a name, *.name or an IP address`)
   }
-  const lives = { certificateMs: values['certificate-duration'], authorityMs: values['authority-duration'] }
-  if (lives.certificateMs < certificateMinMs) throw new Error('--certificate-duration must be at least one minute')
-  if (lives.authorityMs < 3 * lives.certificateMs) {
+  const lifetimes = { certificateMs: values['certificate-duration'], authorityMs: values['authority-duration'] }
+  if (lifetimes.certificateMs < certificateMinMs) throw new Error('--certificate-duration must be at least one minute')
+  if (lifetimes.authorityMs < 3 * lifetimes.certificateMs) {
     throw new Error('--authority-duration must be at least three times --certificate-duration')
   }
   if (peer.length + client.length === 0) return undefined
-  return { hosts: { ...(peer.length > 0 && { peer }), ...(client.length > 0 && { client }) }, lives }
+  return { hosts: { ...(peer.length > 0 && { peer }), ...(client.length > 0 && { client }) }, lifetimes }
 }
 
 function helpText(): string {

@@ -160,7 +160,7 @@ export class AuthStore {
   disable(): void {
     if (!this.#enabled) return
     this.#setEnabled(false)
-    this.#changed()
+    this.#bumpRevision()
   }
 
   /** The request carries only a hash, never the password itself. */
@@ -172,7 +172,7 @@ export class AuthStore {
     if (password === undefined) return 'NoPasswordUser'
     this.#counts.add('users', 1)
     this.#putUser(name, { name: Buffer.from(name), password, roles: [], options: { noPassword } })
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -181,7 +181,7 @@ export class AuthStore {
     if (!this.#users.delete(name)) return 'UserNotFound'
     this.#counts.add('users', -1)
     this.#ops.push({ key: nameKey('users', name), value: undefined })
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -191,7 +191,7 @@ export class AuthStore {
     const password = user.options?.noPassword ? Buffer.alloc(0) : parseHash(hashedPassword)
     if (password === undefined) return 'NoPasswordUser'
     this.#putUser(name, { ...user, password })
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -202,7 +202,7 @@ export class AuthStore {
     if (role !== rootName && !this.#roles.has(role)) return 'RoleNotFound'
     if (user.roles.includes(role)) return undefined
     this.#putUser(name, { ...user, roles: withRole(user.roles, role) })
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -212,7 +212,7 @@ export class AuthStore {
     if (user === undefined) return 'UserNotFound'
     if (!user.roles.includes(role)) return 'RoleNotGranted'
     this.#putUser(name, { ...user, roles: user.roles.filter((held) => held !== role) })
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -221,7 +221,7 @@ export class AuthStore {
     if (this.#roles.has(name)) return 'RoleAlreadyExist'
     this.#counts.add('roles', 1)
     this.#putRole(name, [])
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -235,7 +235,7 @@ export class AuthStore {
       if (!user.roles.includes(name)) continue
       this.#putUser(holder, { ...user, roles: user.roles.filter((held) => held !== name) })
     }
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -249,7 +249,7 @@ export class AuthStore {
     const role = this.#roles.get(name)
     if (role === undefined) return 'RoleNotFound'
     this.#putRole(name, (allowSameRange ? withPermission : withOnlyPermission)(role.keyPermission, permission))
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -263,7 +263,7 @@ export class AuthStore {
       name,
       role.keyPermission.filter((each) => !isSame(each)),
     )
-    this.#changed()
+    this.#bumpRevision()
     return undefined
   }
 
@@ -351,7 +351,7 @@ export class AuthStore {
     this.#ops.push({ key: enabledKey, value: enabled ? Buffer.alloc(0) : undefined })
   }
 
-  #changed(): void {
+  #bumpRevision(): void {
     this.#setRevision(this.#revision + 1)
   }
 

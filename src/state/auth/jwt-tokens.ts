@@ -57,7 +57,7 @@ export class JwtTokens implements TokenProvider {
     this.#method = options.signMethod
     this.#header = encodeJson({ alg: options.signMethod, typ: 'JWT' })
     this.#ttlMs = options.ttlSeconds * 1000
-    this.#signer = openSigner(options)
+    this.#signer = createSigner(options)
   }
 
   newPrefix(): string {
@@ -77,7 +77,7 @@ export class JwtTokens implements TokenProvider {
   identify(token: string, { wallMs }: Now): Caller | undefined {
     let claims = this.#verified.get(token)
     if (claims === undefined) {
-      claims = this.#check(token, wallMs)
+      claims = this.#verifyToken(token, wallMs)
       if (claims === undefined) return undefined
       const [oldest] = this.#verified.keys()
       if (this.#verified.size >= maxVerifiedTokens && oldest !== undefined) this.#verified.delete(oldest)
@@ -100,7 +100,7 @@ export class JwtTokens implements TokenProvider {
     }
   }
 
-  #check(token: string, wallMs: number): Claims | undefined {
+  #verifyToken(token: string, wallMs: number): Claims | undefined {
     const [header, payload, signature, ...more] = token.split('.')
     if (header === undefined || payload === undefined || signature === undefined || more.length > 0) return undefined
     const headerFields = decodeJson(header)
@@ -140,7 +140,7 @@ function decodeJson(part: string): Record<string, unknown> | undefined {
 
 const curves: Readonly<Record<string, string>> = { 256: 'prime256v1', 384: 'secp384r1', 512: 'secp521r1' }
 
-function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
+function createSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
   const family = signMethod.slice(0, 2)
   const bits = signMethod.slice(2)
   const hash = `sha${bits}`
@@ -155,9 +155,9 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       return { sign, verify }
     }
     case 'RS':
-      return keySigner(openKeys('RSA', 'rsa', publicKey, privateKey), hash, {})
+      return keySigner(parseKeys('RSA', 'rsa', publicKey, privateKey), hash, {})
     case 'PS': {
-      const keys = openKeys('RSA', 'rsa', publicKey, privateKey)
+      const keys = parseKeys('RSA', 'rsa', publicKey, privateKey)
       return keySigner(
         keys,
         hash,
@@ -166,7 +166,7 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       )
     }
     case 'ES': {
-      const keys = openKeys('ECDSA', 'ec', publicKey, privateKey)
+      const keys = parseKeys('ECDSA', 'ec', publicKey, privateKey)
       const curve = keys.public.asymmetricKeyDetails?.namedCurve
       if (curve !== curves[bits]) {
         throw new Error(`auth: ${signMethod} needs a key on the curve ${curves[bits]}, this one is on ${curve}`)
@@ -174,7 +174,7 @@ function openSigner({ signMethod, publicKey, privateKey }: JwtOptions): Signer {
       return keySigner(keys, hash, { dsaEncoding: 'ieee-p1363' })
     }
     default:
-      return keySigner(openKeys('Ed25519', 'ed25519', publicKey, privateKey), undefined, {})
+      return keySigner(parseKeys('Ed25519', 'ed25519', publicKey, privateKey), undefined, {})
   }
 }
 
@@ -202,7 +202,7 @@ function keySigner(
   }
 }
 
-function openKeys(
+function parseKeys(
   name: string,
   type: string,
   publicPem: Buffer | undefined,

@@ -130,8 +130,8 @@ export function checkLeasePermission(
 ): Reason | undefined {
   if (auth.checkAdmin(caller) === undefined) return undefined
   const grants = auth.grantsFor(caller)
-  if (typeof grants === 'string') return leases.everyKey(id, noKey) ? undefined : grants
+  if (typeof grants === 'string') return leases.everyKey(id, rejectEveryKey) ? undefined : grants
   return grants === undefined || leases.everyKey(id, grants.allowsKey[access]) ? undefined : 'PermissionDenied'
 }
 
-const noKey = (): boolean => false
+const rejectEveryKey = (): boolean => false

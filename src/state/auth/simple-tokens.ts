@@ -14,7 +14,7 @@ const ttlSecondsDefault = 300
 
 interface StoredToken {
   readonly user: string
-  untilMs: number
+  expiresMs: number
 }
 
 export class SimpleTokens implements TokenProvider {
@@ -24,11 +24,11 @@ export class SimpleTokens implements TokenProvider {
 
   /**
    * @param ttlSeconds how long a token stays valid after its last use. 0 means five minutes.
-   * @param below returns a cryptographically random integer below a limit
+   * @param randomBelow returns a cryptographically random integer below a limit
    */
-  constructor(ttlSeconds: number, below: (limit: number) => number) {
+  constructor(ttlSeconds: number, randomBelow: (limit: number) => number) {
     this.#ttlMs = (ttlSeconds > 0 ? ttlSeconds : ttlSecondsDefault) * 1000
-    this.#randomBelow = below
+    this.#randomBelow = randomBelow
   }
 
   get size(): number {
@@ -40,7 +40,7 @@ export class SimpleTokens implements TokenProvider {
   }
 
   recordLogin(login: Login, { monotonicMs }: Now): void {
-    this.#tokens.set(formatToken(login), { user: login.user, untilMs: monotonicMs + this.#ttlMs })
+    this.#tokens.set(formatToken(login), { user: login.user, expiresMs: monotonicMs + this.#ttlMs })
   }
 
   issue(login: Login): string {
@@ -50,11 +50,11 @@ export class SimpleTokens implements TokenProvider {
   identify(token: string, { monotonicMs }: Now, revision: number): Caller | undefined {
     const stored = this.#tokens.get(token)
     if (stored === undefined) return undefined
-    if (stored.untilMs < monotonicMs) {
+    if (stored.expiresMs < monotonicMs) {
       this.#tokens.delete(token)
       return undefined
     }
-    stored.untilMs = monotonicMs + this.#ttlMs
+    stored.expiresMs = monotonicMs + this.#ttlMs
     return { username: stored.user, revision }
   }
 
@@ -73,7 +73,7 @@ export class SimpleTokens implements TokenProvider {
   }
 
   expire({ monotonicMs }: Now): void {
-    for (const [token, { untilMs }] of this.#tokens) if (untilMs < monotonicMs) this.#tokens.delete(token)
+    for (const [token, { expiresMs }] of this.#tokens) if (expiresMs < monotonicMs) this.#tokens.delete(token)
   }
 }
 

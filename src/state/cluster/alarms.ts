@@ -33,7 +33,7 @@ export class Alarms {
 
   /** Sets an alarm and returns it, even if it was already set. */
   activate(memberId: bigint, alarm: AlarmType): readonly Alarm[] {
-    const body = rowBody(memberId, alarm)
+    const body = encodeAlarmKey(memberId, alarm)
     if (!this.#active.has(body)) {
       this.#active.set(body, { memberId, alarm })
       this.#counts.add('alarms', 1)
@@ -44,7 +44,7 @@ export class Alarms {
 
   /** Clears one member's alarm and returns it, or returns an empty list if it was not set. There are no wildcards. */
   deactivate(memberId: bigint, alarm: AlarmType): readonly Alarm[] {
-    const body = rowBody(memberId, alarm)
+    const body = encodeAlarmKey(memberId, alarm)
     if (!this.#active.delete(body)) return []
     this.#counts.add('alarms', -1)
     this.#ops.push({ key: spaceKey('alarms', body), value: undefined })
@@ -75,21 +75,21 @@ export class Alarms {
     for await (const rows of engine.scan(spaceRange('alarms'))) {
       for (const { key } of rows) {
         const body = keyWithoutPrefix('alarms', key)
-        this.#active.set(body, parseBody(body))
+        this.#active.set(body, decodeAlarmKey(body))
       }
       this.#counts.add('alarms', rows.length)
     }
   }
 }
 
-function rowBody(memberId: bigint, alarm: AlarmType): string {
+function encodeAlarmKey(memberId: bigint, alarm: AlarmType): string {
   const body = Buffer.allocUnsafe(12)
   body.writeBigUInt64BE(BigInt.asUintN(64, memberId), 0)
   body.writeInt32BE(alarm, 8)
   return body.toString('latin1')
 }
 
-function parseBody(body: string): Alarm {
+function decodeAlarmKey(body: string): Alarm {
   const bytes = Buffer.from(body, 'latin1')
   assert(bytes.length === 12, 'an alarm row has a member and a type', bytes.length)
   // A type from a newer version is kept as is. It blocks nothing here, and can be cleared.

@@ -92,19 +92,19 @@ export type Reconfiguration =
 export function checkStrictReconfig(
   members: Members,
   change: Reconfiguration,
-  reach: PeerConnectivity,
+  connectivity: PeerConnectivity,
 ): Reason | undefined {
   const voters = members.members().filter(({ isLearner }) => !isLearner)
-  const steady = voters.filter(({ id }) => reach.isStablyConnected(id)).length
+  const stablyConnected = voters.filter(({ id }) => connectivity.isStablyConnected(id)).length
   switch (change.kind) {
     case 'addVoter':
-      return checkStartedQuorum(voters, 0) ?? checkHealthyQuorum(voters.length, steady)
+      return checkStartedQuorum(voters, 0) ?? checkHealthyQuorum(voters.length, stablyConnected)
     case 'addLearner':
-      return checkHealthyQuorum(voters.length, steady)
+      return checkHealthyQuorum(voters.length, stablyConnected)
     case 'promote':
       return checkStartedQuorum(voters, 1)
     case 'remove':
-      return checkQuorumAfterRemoval(voters, steady, change.id, reach)
+      return checkQuorumAfterRemoval(voters, stablyConnected, change.id, connectivity)
   }
 }
 
@@ -117,21 +117,21 @@ function checkStartedQuorum(voters: readonly Member[], newcomersStarted: 0 | 1):
   return started >= majoritySize(votersAfter) ? undefined : 'MemberNotEnoughStarted'
 }
 
-function checkHealthyQuorum(voters: number, steady: number): Reason | undefined {
-  return voters < 2 || steady >= majoritySize(voters + 1) ? undefined : 'Unhealthy'
+function checkHealthyQuorum(voters: number, stablyConnected: number): Reason | undefined {
+  return voters < 2 || stablyConnected >= majoritySize(voters + 1) ? undefined : 'Unhealthy'
 }
 
 function checkQuorumAfterRemoval(
   voters: readonly Member[],
-  steady: number,
+  stablyConnected: number,
   id: bigint,
-  reach: PeerConnectivity,
+  connectivity: PeerConnectivity,
 ): Reason | undefined {
   const remaining = voters.filter((voter) => voter.id !== id)
   if (remaining.length === voters.length) return undefined // a learner can always be removed
   if (remaining.filter(isStarted).length < majoritySize(remaining.length)) return 'MemberNotEnoughStarted'
-  if (!reach.isConnected(id)) return undefined // removing a dead voter does not weaken the quorum
-  return steady - 1 >= majoritySize(remaining.length) ? undefined : 'Unhealthy'
+  if (!connectivity.isConnected(id)) return undefined // removing a dead voter does not weaken the quorum
+  return stablyConnected - 1 >= majoritySize(remaining.length) ? undefined : 'Unhealthy'
 }
 
 /** A member has started once it has published its name. */

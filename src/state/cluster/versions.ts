@@ -61,10 +61,10 @@ export function decideClusterVersion(known: KnownVersions): string | undefined {
   const plain = (text: string | undefined): string | undefined => (text === undefined ? undefined : stripLevel(text))
   const version = decideVersion({ ...known, cluster: plain(cluster), members: members.map(plain) }) ?? cluster
   if (version === undefined) return undefined
-  const common = Math.min(neededLevel, ...members.map((text) => decodeLevel(text ?? '')))
+  const commonLevel = Math.min(neededLevel, ...members.map((text) => decodeLevel(text ?? '')))
   const decided = encodeVersion(
     version,
-    downgradeTarget === '' ? Math.max(common, decodeLevel(cluster ?? '')) : ProtocolLevel.Initial,
+    downgradeTarget === '' ? Math.max(commonLevel, decodeLevel(cluster ?? '')) : ProtocolLevel.Initial,
   )
   return decided === cluster ? undefined : decided
 }

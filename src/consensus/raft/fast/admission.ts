@@ -54,7 +54,7 @@ export class FastPathAdmission {
 
   onResponse({ from, fast }: Message): void {
     this.#responses.set(from, { on: fast, tick: this.#leading.ticks })
-    if (!fast) this.closeIfDue()
+    if (!fast) this.reviewIfOpen()
   }
 
   /** Re-evaluates whether the fast path is open. */
@@ -64,7 +64,7 @@ export class FastPathAdmission {
     this.reason = reason
   }
 
-  closeIfDue(): void {
+  reviewIfOpen(): void {
     if (this.isOpen) this.review()
   }
 
@@ -77,9 +77,9 @@ export class FastPathAdmission {
     const sample = this.#sample
     if (won) sample.won++
     if (++sample.seen < sample.size) return
-    const paysOff = 2 * sample.won >= sample.seen
-    this.#sample = { size: paysOff ? sampleProposals : trialProposals, seen: 0, won: 0 }
-    if (!paysOff) this.#pause()
+    const isWorthwhile = 2 * sample.won >= sample.seen
+    this.#sample = { size: isWorthwhile ? sampleProposals : trialProposals, seen: 0, won: 0 }
+    if (!isWorthwhile) this.#pause()
     else if (sample.size === sampleProposals) this.#pauseHeartbeats = Math.ceil(this.#pauseHeartbeats / 2)
   }
 

@@ -42,7 +42,7 @@ export class FastCommitter {
    */
   onProposal({ index, entries }: Message): DropReason | undefined {
     const core = this.#core
-    this.admission.closeIfDue()
+    this.admission.reviewIfOpen()
     const fits =
       this.admission.allowsSlots && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
     const ids = entries.map((entry) => (fits ? this.#idOf(entry) : undefined))
@@ -72,7 +72,7 @@ export class FastCommitter {
     const classic = log.committed
     for (const [index, id] of this.#ids) {
       if (index > classic) {
-        if (index !== log.committed + 1 || !this.isQuorum((voter) => this.#holds(voter, index, id))) break
+        if (index !== log.committed + 1 || !this.isQuorum((voter) => this.#voterHolds(voter, index, id))) break
         log.commitTo(index)
         this.#counters.commits++
       }
@@ -95,7 +95,7 @@ export class FastCommitter {
     return commit >= this.#leading.pendingConfIndex
   }
 
-  #holds(voter: MemberId, index: Index, id: string): boolean {
+  #voterHolds(voter: MemberId, index: Index, id: string): boolean {
     if ((this.#core.tracker.get(voter)?.match ?? 0) >= index) return true
     const ballot = this.#ballots.get(index)?.get(voter)
     return ballot?.id === id && this.knowsConfiguration(ballot)

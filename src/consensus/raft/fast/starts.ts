@@ -12,11 +12,11 @@ import type { Log } from '../log.ts'
 export class TermStartEntries {
   readonly #log: Log
   /** An upper bound on the index of recovered entries, so that most commits need not read the log. */
-  #recoveredUpTo: Index
+  #maxRecoveredIndex: Index
 
   constructor(log: Log) {
     this.#log = log
-    this.#recoveredUpTo = log.lastIndex
+    this.#maxRecoveredIndex = log.lastIndex
   }
 
   /** If `entries` end inside a start, extends them to the end of that start, ignoring the message size limit. */
@@ -39,7 +39,7 @@ export class TermStartEntries {
   admit(entries: readonly Entry[]): readonly Entry[] {
     const recovered = entries.findLast(isRecovered)
     if (recovered === undefined) return entries
-    this.#recoveredUpTo = Math.max(this.#recoveredUpTo, recovered.index)
+    this.#maxRecoveredIndex = Math.max(this.#maxRecoveredIndex, recovered.index)
     return entries.slice(0, entries.findLastIndex((entry) => !isRecovered(entry)) + 1)
   }
 
@@ -52,7 +52,7 @@ export class TermStartEntries {
    * the index that reads must wait for.
    */
   committable(index: Index): Index {
-    if (index > this.#recoveredUpTo) return index
+    if (index > this.#maxRecoveredIndex) return index
     let whole = index
     while (whole > this.#log.committed && this.#log.entry(whole)?.mark === 'recovered') whole--
     return whole
@@ -61,7 +61,7 @@ export class TermStartEntries {
   /** True if the log has recovered entries that are not known to be committed. */
   hasUncommitted(): boolean {
     const log = this.#log
-    return log.some({ from: log.committed + 1, to: Math.min(log.lastIndex, this.#recoveredUpTo) + 1 }, isRecovered)
+    return log.some({ from: log.committed + 1, to: Math.min(log.lastIndex, this.#maxRecoveredIndex) + 1 }, isRecovered)
   }
 }
 
