@@ -1,4 +1,4 @@
-/** Admission of peer requests: applies the rules of `handshake.ts`, and counts and logs rejections. */
+/** Decides whether to accept a peer request. Applies the rules of `handshake.ts`, and counts and logs rejections. */
 import type { IncomingMessage } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'

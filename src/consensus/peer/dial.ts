@@ -23,8 +23,8 @@ export interface DialOptions {
 const keepAliveProbeMs = 15_000
 
 /**
- * Sent even on single-use connections, which the client then closes. With `Connection: close`, a server that rejects a
- * partly sent request would reset the connection, and the response would be lost.
+ * Every request asks for keep-alive, and the client closes a single-use connection itself. With `Connection: close`, a
+ * server that rejects a partly sent request would reset the connection, and the response would be lost.
  */
 const keepAlive = { connection: 'keep-alive' }
 

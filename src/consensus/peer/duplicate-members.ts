@@ -2,8 +2,8 @@
  * Detects two processes that run as the same member, as after cloning a virtual machine or a volume.
  *
  * Every process has a random instance ID, which it sends when it opens or accepts a stream. A restart changes the ID
- * once. Two copies keep replacing each other's streams, so the ID alternates. The copy that responds at the member's
- * peer URL is kept.
+ * once. Two copies keep replacing each other's streams, so the ID alternates. Streams are accepted only from the copy
+ * that responds at the member's peer URL.
  */
 
 /**
@@ -28,7 +28,7 @@ export class DuplicateMembers {
     this.#instanceAtPeerUrl.set(id, instance)
   }
 
-  /** Records a stream from `instance`. True if another running process holds the member's peer URL. */
+  /** Records a stream from `instance`. Returns true if a different process responds at the member's peer URL. */
   isDuplicate(id: bigint, instance: string): boolean {
     const history = this.#histories.get(id) ?? { current: instance, previous: undefined, alternations: 0 }
     this.#histories.set(id, history)

@@ -11,8 +11,8 @@ import { crc32c } from '../../base/crc32c.ts'
 
 /**
  * `message` is a Raft message. `ping` carries a number that the receiver immediately echoes in a `pong`. `progress`
- * reports how many bytes of the stream the receiver has read, because a ping can be stuck behind data for a long time.
- * Numbers are f64le.
+ * reports how many bytes of the stream the receiver has read, which shows that the receiver is alive while a ping is
+ * stuck behind data. Numbers are f64le.
  */
 export const FrameKind = { message: 1, ping: 2, pong: 3, progress: 4 } as const
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind]

@@ -14,7 +14,7 @@ export interface MessageCodec<M> {
 }
 
 export interface PeerRpc {
-  /** `anyone` also admits callers that are not members, or not yet. The handler's `from` is then 0n. */
+  /** `anyone` also admits non-members, such as a member that is joining. For them, the handler's `from` is 0n. */
   readonly from: 'members' | 'anyone'
   /**
    * Requires every caller to prove that it knows the cluster secret, if there is one. Members-only calls always require

@@ -9,7 +9,7 @@ export function discardBody(request: IncomingMessage, clock: Clock, ms: number):
   if (request.complete) return
   const { socket } = request
   request.on('error', () => socket.destroy())
-  // Add a listener as well, because a stream that has been iterated does not flow without one.
+  // `resume` alone is not enough: a stream that has been iterated flows only if it has a `data` listener.
   request.on('data', () => undefined).resume()
   const deadline = clock.setTimer(ms, () => socket.destroy())
   const onDone = (): void => {

@@ -1,4 +1,4 @@
-/** The incoming streams from all peers. Only the newest stream of each kind is kept per member. */
+/** The incoming streams from all peers. A member's new stream replaces its previous stream of the same kind. */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'

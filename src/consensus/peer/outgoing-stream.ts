@@ -32,9 +32,9 @@ interface OpenState {
   lastReceivedMs: number
   writtenBytes: number
   /**
-   * The stream offset at which the outstanding ping ends, or undefined if there is none. It detects a receiver that has
-   * read a corrupt length and treats everything after it, including the ping, as one long frame: bytes keep flowing,
-   * but no message is delivered.
+   * The stream offset at which the outstanding ping ends, or undefined if there is none. A receiver that has read a
+   * corrupt length treats all later bytes, including the ping, as one long frame. Such a receiver is detected when it
+   * reports progress beyond this offset without having sent a pong.
    */
   pingEnd: number | undefined
   /** How long that ping has been outstanding with no pending writes and no progress reported. */
@@ -65,8 +65,8 @@ export interface OutgoingStreamOptions {
   /** Creates an unsent upgrade request to the peer's next URL. */
   readonly dial: () => ClientRequest
   /**
-   * Called with each response. Returns true if it is a rejection with a new challenge, in which case the request is
-   * retried immediately.
+   * Called with each response. Returns true if the response is a rejection with a new authentication challenge (see
+   * `proof.ts`), in which case the request is retried immediately.
    */
   readonly recordChallenge: (response: IncomingMessage) => boolean
   /** Validates the upgrade response. Returns a reason to disconnect, or undefined to accept it. */
@@ -179,7 +179,7 @@ export class OutgoingStream {
       this.#scheduleRetry({ reason: describeError(error), status: 0, connectionRefused: false })
       return
     }
-    // The DNS lookup has its own timeout. A lookup that exceeds it continues, and the next attempt uses its result.
+    // The DNS lookup has its own timeout. A lookup that times out keeps running, and the next attempt uses its result.
     const failAfterLimit = (what: string): Timer =>
       clock.setTimer(limits.connectMs, () => request.destroy(new Error(`${what} within ${limits.connectMs} ms`)))
     const needsLookup = request.host !== 'localhost' && isIP(request.host) === 0
@@ -304,7 +304,8 @@ export class OutgoingStream {
       return
     }
     open.pingEnd = undefined
-    // Reset the backoff only now, so that a peer that accepts and immediately closes is not redialed in a tight loop.
+    // Reset the backoff on a pong instead of on connecting, so that a peer that accepts and immediately closes is not
+    // redialed in a tight loop.
     backOff.reset()
     onRoundTrip(Math.max(0, open.lastReceivedMs - value) / 1000)
   }
@@ -405,6 +406,7 @@ function writeTogether(socket: Duplex, frames: readonly Buffer[], bytes: number)
   }
 }
 
+/** Falls back to the error code, because a failed connection to several addresses has no message. */
 function describeError(error: unknown): string {
   return error instanceof Error ? error.message || ((error as NodeJS.ErrnoException).code ?? error.name) : String(error)
 }

@@ -1,6 +1,6 @@
 /**
- * An HTTP/1.1 client for small requests to other members: `POST /keelson/rpc/NAME` and a few JSON endpoints. It also
- * works for a non-member, which is how a new member joins.
+ * An HTTP/1.1 client for small requests to other members: `POST /keelson/rpc/NAME` and a few JSON endpoints.
+ * Non-members can use it too, for example to join the cluster.
  */
 import { Agent, type ClientRequest, type IncomingMessage } from 'node:http'
 import { errorMessage } from '../../base/error-message.ts'
@@ -55,7 +55,7 @@ export interface PeerClientOptions {
   readonly addressOf?: (host: string) => string | undefined
   /** The caller's identity. Defaults to a non-member. */
   readonly identity?: PeerIdentity
-  /** Authenticates each call. Without it, calls carry no proof. */
+  /** If set, each call carries a proof that the caller knows the cluster secret. */
   readonly proofs?: PeerAuthenticator
   /** Maximum size of a response body. */
   readonly maxResponseBytes?: number

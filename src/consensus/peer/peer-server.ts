@@ -122,8 +122,8 @@ export class PeerServer {
   }
 
   /**
-   * Serves both plaintext and TLS, chosen by the first byte of each connection, for clusters that migrate from one to
-   * the other.
+   * Serves both plaintext and TLS, chosen by the first byte of each connection, for clusters that are enabling or
+   * disabling peer TLS.
    */
   #dualProtocolServer(text: string): NetServer {
     const [plain, secure] = [this.#plainServer(), this.#tlsServer(text)]
@@ -233,8 +233,8 @@ export function rejectRequest(response: ServerResponse, { status, text }: PeerRe
 }
 
 /**
- * There is no overall request timeout, because a snapshot can take arbitrarily long. The short phases have their own
- * timeouts.
+ * There is no overall request timeout, because a snapshot can take arbitrarily long. Headers and idle connections have
+ * their own timeouts.
  */
 const serverOptions: ServerOptions = {
   requestTimeout: 0,

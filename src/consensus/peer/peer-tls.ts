@@ -13,8 +13,8 @@ export interface PeerTls {
   /** Replaces OpenSSL's verification of the members that connect. */
   readonly verifyClient?: ChainCheck
   /**
-   * Returns a reason to reject a verified member, if there is one. Requests on the connection wait while a promise is
-   * pending.
+   * Returns a reason to reject a member whose certificate is valid, or undefined to accept it. If the result is a
+   * promise, requests on the connection wait for it.
    */
   refuse?(certificate: PeerCertificate, remoteAddress: string): string | undefined | Promise<string | undefined>
 }

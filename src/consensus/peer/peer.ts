@@ -94,8 +94,8 @@ export class Peer {
   }
 
   /**
-   * URLs that the peer has announced itself. They are tried after its URLs in the member list, and dropped when those
-   * change.
+   * Sets the new URLs that the peer has announced in a handshake. They are tried after the peer's URLs in the member
+   * list, and are dropped when the listed URLs change.
    */
   setMovedUrls(urls: readonly string[]): void {
     this.#movedUrls = urls

@@ -1,10 +1,10 @@
 /**
  * Challenge-response authentication of peer requests, for clusters that have a shared secret.
  *
- * Each process generates a random challenge at startup and includes it in all its responses. A request carries an HMAC
- * of its path, its body and the receiver's challenge. The proof is therefore useless at any other member or after a
- * restart, and does not depend on clocks. A caller that does not know the challenge yet learns it from a 401 response
- * and retries.
+ * Each process generates a random challenge at startup and includes it in all its responses. A request carries a proof:
+ * an HMAC of its path, its body and the receiver's challenge. The proof is therefore useless at any other member or
+ * after a restart, and does not depend on clocks. A caller that does not know the challenge yet learns it from a 401
+ * response and retries.
  *
  * A member that has no secret, or runs a release without proofs, sends no challenge in its responses. Only such a
  * member may send requests without a proof, and only until it starts sending challenges.

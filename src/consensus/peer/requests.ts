@@ -30,10 +30,7 @@ export interface PeerRequestsOptions {
   readonly handlers: Pick<PeerHandlers<unknown>, 'members' | 'versions' | 'rpc' | 'onSnapshot' | 'onSnapshotReceived'>
 }
 
-/**
- * Calls up to this size, which includes most calls between members, are accepted even when the shared budget is
- * exhausted.
- */
+/** Calls up to this size are accepted even when `callsBytesMax` is reached. Most calls between members are smaller. */
 const smallCallBytes = 64 * 1024
 
 /** The body is within its own limit, but all concurrent bodies together exceed their budget. */

@@ -2,7 +2,7 @@
  * Signs membership calls with a secret that the members and the controller share.
  *
  * With mutual TLS between members, callers are authenticated before a call is read, and no secret is needed. Without
- * it, the secret is what prevents anyone who can reach the peer port from removing a member.
+ * mutual TLS or a secret, anyone who can reach the peer port could remove a member.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { RequestError } from '../../base/errors.ts'

@@ -13,14 +13,17 @@ export interface ReceiveSnapshotOptions {
   readonly response: ServerResponse
   readonly clock: Clock
   readonly limits: PeerLimits
-  /** Resolves once the snapshot is installed. It may install only after iterating `pieces` to the end. */
+  /** Resolves once the snapshot is installed. Installation may start only after `pieces` is read to the end. */
   readonly install: (meta: Buffer, pieces: AsyncIterable<Buffer>) => Promise<void>
   /** True if another snapshot has been rejected because this one is in progress. */
   readonly isBlockingAnother: () => boolean
   readonly onBytes: (bytes: number) => void
 }
 
-/** Notifies the sender of the outcome. Resolves with the error, or undefined on success. */
+/**
+ * Receives and installs the snapshot, and sends the outcome to the sender. Resolves with the error, or undefined on
+ * success.
+ */
 export async function receiveSnapshot(options: ReceiveSnapshotOptions): Promise<Error | undefined> {
   const { request, response, clock, limits } = options
   const reader = new SnapshotReader({ pieceBytesMax: limits.pieceBytesMax })

@@ -97,8 +97,8 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
 }
 
 /**
- * Detects a stalled transfer. A receiver that loses power does not close the connection, whereas a live one sends a 102
- * response on every probe interval.
+ * Detects a stalled transfer. A receiver that loses power does not close the connection, so the sender relies on the
+ * 102 response that a live receiver sends every `probeMs`.
  */
 function checkStalled(
   { clock, limits, activeSinceMs }: SendSnapshotOptions,

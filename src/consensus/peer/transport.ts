@@ -335,7 +335,10 @@ export class PeerTransport<M> {
     return dial(parsePeerUrl(url), { method: 'POST', path, headers: this.#proofs.requestHeaders(url, path), tls })
   }
 
-  /** Checks that an upgrade response comes from a member of this cluster. The peer has already checked this member. */
+  /**
+   * Checks that an upgrade response comes from a member of this cluster. The peer has already checked this member's
+   * handshake.
+   */
   #checkUpgradeResponse(id: bigint, { headers }: IncomingMessage): string | undefined {
     if (headers.upgrade !== streamProtocol)
       return `unexpected upgrade protocol in the response: ${headers.upgrade ?? 'none'}`
@@ -391,7 +394,10 @@ export class PeerTransport<M> {
     }
   }
 
-  /** Dials back a member that has connected. It is probably reachable, and responses need an outgoing stream. */
+  /**
+   * Dials back a member that has connected. That member is probably reachable, and responses to it need an outgoing
+   * stream.
+   */
   #dialBack({ memberId, peerUrls }: Handshake): void {
     const peer = this.#peers.get(memberId)
     if (peer !== undefined && !this.#unknownPeers.has(memberId)) {

@@ -16,8 +16,7 @@ export const streamProtocol = 'keelson-peer/1'
 export const progressHeader = 'keelson-progress'
 
 /**
- * The challenge is sent in the responses of a member that requires proofs, and the proof in requests to it. See
- * `proof.ts`.
+ * A member that requires authentication sends a challenge in responses, and expects a proof in requests (`proof.ts`).
  */
 export const challengeHeader = 'keelson-challenge'
 export const proofHeader = 'keelson-proof'

@@ -90,7 +90,7 @@ export class Core {
    */
   electionTimeoutTicks: number
 
-  /** Number of terms entered since the last message from a leader. Each represents a failed election. */
+  /** Number of terms entered since the last message from a leader. Each such term is a failed election. */
   leaderlessTerms = 0
 
   /** Messages that can be sent immediately. */
@@ -141,8 +141,8 @@ export class Core {
   /**
    * Ticks without a leader after which this member campaigns. The timeout doubles with each failed election, because
    * votes wait for disk writes: with slow disks, each new candidate would otherwise preempt the previous one just
-   * before its votes arrive, forever. The timeout doubles only with pre-vote. Without it, a partitioned member also
-   * fails one election after another, and a longer timeout would only delay its recovery.
+   * before its votes arrive, forever. The timeout doubles only with pre-vote. Without pre-vote, a partitioned member
+   * also fails one election after another, and a longer timeout would only delay its recovery.
    */
   get campaignTimeoutTicks(): number {
     const doubled = this.settings.preVote ? this.leaderlessTerms - 1 : 0

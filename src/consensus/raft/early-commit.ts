@@ -1,7 +1,8 @@
 /**
  * Early commit. With two or three voters, the leader and any one follower form a majority. A follower that has stored an
- * entry of the leader's term, and knows that the leader has stored it, therefore knows that it is committed, one round
- * trip before the leader could report it. A leader that passes on this knowledge *offers* the entry.
+ * entry of the leader's term, and knows that the leader has stored it, therefore knows that the entry is committed, one
+ * round trip before the leader could report the commit. An *offer* is the leader's notification that it has stored the
+ * entry.
  *
  * Invariants:
  * 1. The leader offers an entry only after its own write is durable.
@@ -9,7 +10,7 @@
  * 3. A client may see a write before the leader knows that it is committed. The leader therefore responds to a read only
  *    after it has committed everything that it had offered when the read arrived. Those entries were sent before the
  *    read's heartbeats, so the wait is short.
- * 4. Nothing is offered until the start of the leader's term and its latest configuration change are applied. The
+ * 4. Nothing is offered until the first entry of the leader's term and the latest config change are applied. The
  *    majority is thus computed from the current voters, and no follower applies a change that the leader does not know
  *    to be committed. A follower that applied its own removal would exit while the leader still needed its response.
  *
@@ -30,11 +31,11 @@ export function isPairMajority(voters: Joint<MemberId>): boolean {
 export interface LeaderView {
   readonly voters: () => Joint<MemberId>
   readonly committed: () => Index
-  /** True if the leader has applied the start of its term and its latest configuration change. */
+  /** True if the leader has applied the first entry of its term and its latest configuration change. */
   readonly isSettled: () => boolean
 }
 
-/** Decides which followers may receive offers, and delays reads until the offers are committed. Lasts one term. */
+/** Decides which followers may receive offers, and delays reads until the offers are committed. Valid for one term. */
 export class EarlyCommitLeader {
   /** The highest index offered. Followers may have applied entries up to here. */
   lastIndex: Index = 0

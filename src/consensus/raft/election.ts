@@ -127,10 +127,10 @@ function isVoter({ tracker, id }: Core): boolean {
 
 /**
  * Advances the commit index from a vote rejection. A member that is no longer a voter includes its commit index in the
- * rejection, because the candidate is using an old configuration and might otherwise be stuck in it.
+ * rejection, because the candidate is using an old configuration and might otherwise never learn the new one.
  *
  * Config changes take effect when they are applied, and a leader that removed itself and stepped down may be the only
- * member that knows the change is committed. For example, with voters 1 and 2, member 2 is removed and applies the
+ * member that knows that the change is committed. For example, with voters 1 and 2, member 2 is removed and applies the
  * change, but 1 never learns of the commit. Member 1 then needs the vote of 2, which has the longer log and cannot
  * campaign itself. An entry committed on 2 is also committed on 1 if 1's log contains it.
  */

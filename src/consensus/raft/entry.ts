@@ -48,7 +48,7 @@ export interface Entry {
  */
 export type EntryMark = 'fast' | 'recovered'
 
-/** Fast-path evidence, stored alongside the log: in `term`, this member accepted `data` for `index`. */
+/** Records that this member accepted `data` for `index` in `term` on the fast path. Stored alongside the log. */
 export interface Slot {
   readonly term: Term
   readonly index: Index

@@ -50,7 +50,7 @@ export function onAppend(core: Core, { from, term, logTerm, index, entries, comm
 /**
  * A leader never probes below the last entry that it shares with a follower. The fast path relies on this, because an
  * earlier entry may have a different term in each log (see "One entry with two terms" in docs/internals/fast-path.md).
- * It would look like a conflict, and the follower would truncate entries that it has acknowledged.
+ * Such an entry would look like a conflict, and the follower would truncate entries that it has acknowledged.
  *
  * The follower knows that an entry is shared if it has the leader's term or is part of the append.
  */

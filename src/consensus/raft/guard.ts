@@ -115,14 +115,15 @@ export function checkLearnerCaughtUp(
 ): string | undefined {
   if (standing?.steady !== true) return 'the leader has not been connected to it for five seconds'
   const { match } = standing
-  // Compare with the commit index, because under load more entries than this are in flight to every follower.
+  // Compare with the commit index, because under load every follower is more than `promotionLagEntries` behind the last
+  // index.
   if (match + promotionLagEntries >= commit && hasShareOfLog(match, lastIndex)) return undefined
   return `it is ${lastIndex - match} entries behind`
 }
 
 /**
- * Checks whether a member may stop temporarily. Members that shut down together ask the leader one at a time, so that
- * none of them counts on the others staying.
+ * Checks whether a member may stop temporarily. The leader checks members that shut down together one at a time, so
+ * that no member assumes that the others stay up.
  * @param leaving the members that have announced their shutdown and are still connected, excluding `id`
  */
 export function checkTemporaryLeave(

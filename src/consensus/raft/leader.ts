@@ -61,7 +61,7 @@ export function onAppendResponse(core: Core, leading: LeaderState, progress: Pro
 
 /**
  * The logs do not match at the append's previous entry. The follower's hint is the highest index at which they may
- * still match, and the leader's own log can only lower it; see `Log.findConflictByTerm`.
+ * still match, and the leader uses its own log to lower that index further; see `Log.findConflictByTerm`.
  */
 function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm, rejectHint }: Message): void {
   const followerHas = { term: logTerm, index: rejectHint }

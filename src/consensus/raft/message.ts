@@ -83,7 +83,7 @@ export interface Message {
   readonly fast: boolean
   /** `MsgFastVote` only. */
   readonly votes: readonly FastVote[]
-  /** In a granted `MsgVoteResp`: the voter's fast-path evidence. In `MsgStorageAppend`: see `Ready.slots`. */
+  /** In a granted `MsgVoteResp`: the voter's slots, for recovery. In `MsgStorageAppend`: see `Ready.slots`. */
   readonly slots: readonly Slot[]
 }
 

@@ -141,7 +141,7 @@ export class Progress {
 
   /**
    * True if sending `commit` may advance the follower's commit index. A follower can commit only entries before `next`,
-   * so once that much has been sent, a higher commit index is of no use to it.
+   * so a commit index beyond `next - 1` is of no use to that follower.
    */
   canBumpCommit(commit: Index): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1
@@ -192,8 +192,8 @@ export class Progress {
   }
 
   /**
-   * Stops appends until the follower responds again, because a probe is outstanding or it may need time after a
-   * snapshot.
+   * Stops appends until the follower responds again, because a probe is outstanding or the follower may still be
+   * installing a snapshot.
    */
   pause(): void {
     if (this.#state.at !== 'snapshot') this.#state.paused = true

@@ -67,8 +67,8 @@ function checkCanPropose(core: Core, leading: LeaderState): DropReason | undefin
 }
 
 /**
- * Enforces the limit on uncommitted bytes. The first proposal is accepted regardless of size. So is a proposal without
- * data, so that a leader's no-op entry and the exit from a joint configuration are never dropped.
+ * Enforces the limit on uncommitted bytes. The first proposal is accepted regardless of size. A proposal without data
+ * is always accepted, so that a leader's no-op entry and the exit from a joint configuration are never dropped.
  */
 function increaseUncommittedSize(core: Core, leading: LeaderState, bytes: number): DropReason | undefined {
   const total = leading.uncommittedBytes + bytes

@@ -232,7 +232,8 @@ export class RawNode {
 
   /**
    * Marks this member's storage as stalled or recovered. A stalled member neither campaigns nor accepts a leadership
-   * transfer: a new term that it could not persist would depose the others' leader as soon as the storage recovers.
+   * transfer: it could not persist the new term now, and that term would depose the current leader once the storage
+   * recovers.
    *
    * An existing candidate continues, and its requests are sent once its vote is durable. Otherwise no leader could be
    * elected when all members have slow storage. An existing leader also continues; see `transferLeader`.

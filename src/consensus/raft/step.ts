@@ -76,9 +76,9 @@ function onEarlierTerm(core: Core, message: Message): void {
   switch (type) {
     case 'MsgApp':
     case 'MsgHeartbeat':
-      // A member that advanced its term while partitioned cannot win, because voters with an active leader ignore it.
-      // The term in this response makes the leader step down, and the member rejoins in the next election. A learner
-      // cannot campaign at all, so it responds regardless of the settings.
+      // A member that advanced its term while partitioned cannot win, because voters with an active leader ignore its
+      // requests. The term in this response makes the leader step down, and the member rejoins in the next election. A
+      // learner cannot campaign at all, so it responds regardless of the settings.
       if (core.settings.checkQuorum || core.settings.preVote || !core.promotable) sendCurrentTerm(core, from)
       return
     case 'MsgPreVote':
@@ -87,7 +87,8 @@ function onEarlierTerm(core: Core, message: Message): void {
       return
     case 'MsgVote':
       // A candidate sends vote requests only to the voters in its configuration, so a voter that is not in it yet never
-      // learns the higher term from them. Send that voter the term, because it may be the only member that can win.
+      // receives a request with the higher term. Send that voter the term, because it may be the only member that can
+      // win.
       if (core.role === 'candidate' && !core.tracker.voters().includes(from)) {
         core.send(newMessage({ type: 'MsgVoteResp', to: from, term: core.term, reject: true }))
       }
@@ -110,9 +111,9 @@ function onEarlierTerm(core: Core, message: Message): void {
 /**
  * Sends this member's term to a stale leader, normally in an acknowledgement of index 0.
  *
- * If `to` has become leader again in the meantime, that acknowledgement would make it resend its log from the start.
- * Its log may hold this member's recovered entries under their original term, which would look like a conflict here and
- * truncate acknowledged entries. So while this member has uncommitted recovered entries, it sends the term in a
+ * If `to` has become leader again in the meantime, that acknowledgement would make `to` resend its log from the start.
+ * That log may hold this member's recovered entries under their original term, which would look like a conflict here
+ * and truncate acknowledged entries. So while this member has uncommitted recovered entries, it sends the term in a
  * rejection instead, which a current leader ignores.
  */
 function sendCurrentTerm(core: Core, to: MemberId): void {

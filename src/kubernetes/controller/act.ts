@@ -103,8 +103,8 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
       const { digest } = await lifecycle.members(getLeaderUrl())
       if (digest !== step.expected) return { kind: 'stale', why: 'the members have changed' }
       if (!(await kube.deleteClaim(step.claim))) return { kind: 'stale', why: 'the volume has already been deleted' }
-      // Kubernetes recreates a pending pod's missing claim when it reconciles the StatefulSet. The annotation triggers
-      // that now.
+      // Kubernetes recreates a pending pod's missing claim when it reconciles the StatefulSet. Changing an annotation
+      // triggers that reconciliation now.
       await kube.annotateSet({ [metadataKeys.volumeDeleted]: step.claim.uid })
       return done
     }
@@ -150,7 +150,7 @@ async function recreate({ membership }: Observation, kube: Kube): Promise<StepOu
   return state === 'done' ? done : { kind: 'stale', why: 'the StatefulSet has changed since it was copied' }
 }
 
-/** Describes how the live StatefulSet differs from the one that the plan was based on, or returns undefined. */
+/** Describes how the live StatefulSet differs from the planner's copy. Returns undefined if they match. */
 async function changedSince(
   set: ObservedSet | undefined,
   { kube, statefulSet }: ActOptions,

@@ -12,13 +12,19 @@ import type { PodView } from './pod-state.ts'
 
 export type RemovalCause = 'scaleDown' | 'dataLost' | 'corrupt' | 'unreachable' | 'orphan'
 
-/** `slot` is a pod ordinal. `expected` is the digest of the member list that the step was planned on. */
+/**
+ * `slot` is a pod ordinal. `expected` is the digest of the member list that the step was planned on. The `kind` strings
+ * appear in metrics, traces and the `Progressing` condition, so they must not change.
+ */
 export type Step =
   /**
    * Sets the initial replica count of a StatefulSet whose manifest omits it. Fails if the count is no longer `from`.
    */
   | { readonly kind: 'scale'; readonly from: number; readonly to: number }
-  /** Writes the bootstrap record. `from` is the record as it was read, or undefined if there was none. */
+  /**
+   * Writes the bootstrap record, which is stored as `latch.json`. `from` is the record as it was read, or undefined if
+   * there was none.
+   */
   | { readonly kind: 'latch'; readonly record: BootstrapRecord; readonly from: BootstrapRecord | undefined }
   /** Clears the bootstrap record at the operator's request, so that a new cluster can be bootstrapped. */
   | { readonly kind: 'forget'; readonly from: BootstrapRecord }
@@ -46,8 +52,12 @@ export type Step =
       readonly peerUrl: string
       readonly expected: string
     }
-  /** Deletes the pod, which the StatefulSet recreates from its current template. */
+  /**
+   * Deletes the pod, which the StatefulSet recreates from its current template. `forVolume` is set if the purpose is to
+   * release the pod's deleted claim.
+   */
   | { readonly kind: 'restart'; readonly slot: number; readonly podUid: string; readonly forVolume?: true }
+  /** `replaced` is set if the pod stays and gets a new volume. */
   | {
       readonly kind: 'deleteClaim'
       readonly slot: number
@@ -56,7 +66,9 @@ export type Step =
       readonly replaced?: true
     }
   | { readonly kind: 'growClaim'; readonly slot: number; readonly claim: KubeClaim; readonly size: string }
-  /** Saves a copy of the StatefulSet with this claim template. `recreateSet` then replaces the original with it. */
+  /**
+   * Saves a copy of the StatefulSet with this claim template. `recreateSet` then replaces the original with the copy.
+   */
   | { readonly kind: 'copySet'; readonly volume: VolumeSpec }
   | { readonly kind: 'recreateSet' }
   | { readonly kind: 'moveLeader'; readonly slot: number; readonly to: bigint }
@@ -144,7 +156,6 @@ export interface Condition {
   readonly message: string
 }
 
-/** The next step, which is currently blocked. */
 export interface BlockedStep {
   /**
    * What the step waits for: enough active voters (`quorum`), a member to join or catch up (`catchUp`), or the

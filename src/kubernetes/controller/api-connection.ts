@@ -7,7 +7,7 @@
  *
  * A 429 or 5xx response with `Retry-After` is retried after that delay, up to ten times as in client-go, within the
  * call's timeout. The delay also applies to later calls of the same kind, so that a caller's own retry loop cannot
- * bypass it.
+ * bypass the delay.
  */
 import { type IncomingMessage, request as plainRequest } from 'node:http'
 import { Agent, type RequestOptions, request as secureRequest } from 'node:https'
@@ -50,8 +50,8 @@ export class ApiError extends Error {
 const callTimeoutMs = 5_000
 const listTimeoutMs = 60_000
 /**
- * The API server is asked to close a watch after this time. A watch that lasts 1.5 times as long has lost its
- * connection.
+ * The API server is asked to close a watch after this time. If the watch is still open after `watchTimeoutMs`, its
+ * connection is assumed to be lost.
  */
 const watchSeconds = 30
 export const watchTimeoutMs = 1.5 * watchSeconds * 1000
@@ -203,7 +203,7 @@ export class ApiConnection {
   }
 }
 
-/** Stops waiting when the signal aborts. The work itself continues. */
+/** Rejects when the signal aborts, without canceling `work`. */
 function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason)
@@ -232,7 +232,7 @@ async function readErrorMessage(response: IncomingMessage): Promise<string> {
   }
 }
 
-/** Returns undefined if the API server responds with one of these status codes. */
+/** Awaits `call`. Returns undefined instead of throwing if the API server responds with one of `codes`. */
 export async function ignoreStatus<T>(codes: readonly number[], call: Promise<T>): Promise<T | undefined> {
   try {
     return await call

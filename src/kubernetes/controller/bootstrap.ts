@@ -8,9 +8,9 @@
  * 2. Send the permit to that pod, repeatedly if necessary.
  * 3. Once a cluster id appears, record it.
  *
- * If there is a record but no data, the controller waits until the operator names the cluster to forget. The record
- * also distinguishes a new StatefulSet from an existing one: the initial replica count is set only while there is no
- * record.
+ * If there is a record but no data, the controller waits until the operator abandons the cluster with the
+ * `keelson/forget-cluster` annotation. The record also distinguishes a new StatefulSet from an existing one: the
+ * initial replica count is set only while there is no record.
  */
 
 import { type Decision, warning } from './actions.ts'
@@ -65,7 +65,10 @@ export function bootstrap(
   return { notices: [warning('DataLost', bootstrapRecordName(record), message)] }
 }
 
-/** The name that the operator gives to abandon a cluster: its id, or the nonce of an unused bootstrap permit. */
+/**
+ * The value of the `keelson/forget-cluster` annotation that abandons this record: the cluster ID, or the nonce of an
+ * unused bootstrap permit.
+ */
 function bootstrapRecordName({ phase, clusterId, nonce }: BootstrapRecord): string {
   return phase === 'cluster' ? clusterId.toString(16) : nonce
 }
@@ -78,7 +81,7 @@ export function permitToken({ uid }: Pick<ObservedSet, 'uid'>, { nonce }: Pick<B
   return `${uid}-${nonce}`
 }
 
-/** Adopts an existing cluster, even one that this controller did not bootstrap. */
+/** Records the ID of a running cluster, even if this controller did not bootstrap that cluster. */
 function recordCluster(
   { bootstrapRecord: record, nonce }: ObservedState,
   set: ObservedSet,
@@ -110,6 +113,7 @@ function recordPermit(
   return { step: { kind: 'latch', record, from: undefined } }
 }
 
+/** True if no responding pod has data. */
 function isEmpty({ byOrdinal }: ObservedState): boolean {
   return [...byOrdinal.values()].every(({ status }) => status === undefined || status.phase === 'awaitingAdmission')
 }

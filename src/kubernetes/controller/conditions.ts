@@ -1,4 +1,8 @@
-/** Derives the Kubernetes conditions from a plan. Each is True, False or Unknown, with a one-word reason. */
+/**
+ * Derives the Kubernetes conditions from a plan. Each is True, False or Unknown, with a one-word reason. The reasons
+ * are part of the released status, so they must not change. `AllThere` means that no desired member is unavailable,
+ * `NoAnswer` that no leader responded, and `Nothing` that no step is running or blocked.
+ */
 
 import type { Condition, ConditionType, Plan } from './actions.ts'
 import type { ObservedState } from './observed.ts'
@@ -36,7 +40,7 @@ export function computeConditions(
   const lost = findMessage('QuorumLost')
   if (lost !== undefined) add('QuorumHealthy', false, 'QuorumLost', lost)
   else if (margin === undefined) conditions.push(unknownQuorum('NoAnswer'))
-  // A confirmed leader has a quorum, but the guard counts only voters that have been connected for a while.
+  // A confirmed leader has a quorum, but the quorum guard counts only voters that have been connected for a while.
   else if (margin < 0) conditions.push(unknownQuorum('Connecting'))
   else add('QuorumHealthy', true, 'Quorum', `active voters beyond a quorum: ${margin}`)
   add('ScaleHeld', held?.reason === 'quorum', held?.reason === 'quorum' ? 'Guard' : 'Nothing', held?.text)

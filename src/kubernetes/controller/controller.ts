@@ -1,7 +1,7 @@
 /**
  * The reconcile loop: observe, plan, act, report. It runs again immediately after a step, every second while a change
- * is in progress, and otherwise every ten seconds. Only the lease holder reconciles, but every replica responds to
- * intent requests from terminating pods.
+ * is in progress, and otherwise every ten seconds. Only the lease holder reconciles, but every controller replica
+ * responds to terminating pods that ask why they are being stopped (see `intent.ts`).
  */
 
 import { BrokenInvariant } from '../../base/assert.ts'
@@ -66,7 +66,7 @@ export class Controller {
   #rerunRequested = false
   #stopped = false
   #failures = 0
-  /** Why the current step is blocked, and since when. */
+  /** Why the next step is blocked, and since when. */
   #blocked: { readonly reason: string; readonly sinceMs: number } | undefined
   /** Terminating pods that were instructed to decommission, with the time of their first request. */
   readonly #decommissioning = new Map<number, number>()
@@ -128,7 +128,7 @@ export class Controller {
   trigger(): void {
     this.#trace?.onChange()
     if (this.#reconciling) this.#rerunRequested = true
-    // Keep a pass that is already due sooner. Otherwise a steady stream of changes would postpone it forever.
+    // Do not reschedule a pass that is due sooner, or a steady stream of changes would postpone it forever.
     else if (!this.leading || this.#dueMs > this.#options.clock.monotonicMs() + immediateMs) this.#schedule(immediateMs)
   }
 
@@ -276,7 +276,9 @@ export class Controller {
   }
 }
 
-/** Formats a step's fields for logging: IDs in hex, and objects by their name or their field names. */
+/**
+ * Formats a step's fields for logging: IDs in hex, and an object as its `name` or, without one, as a list of its keys.
+ */
 function toLogFields(step: Step): Record<string, unknown> {
   const { kind: _, ...rest } = step
   return Object.fromEntries(

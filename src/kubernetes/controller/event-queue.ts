@@ -1,7 +1,6 @@
 /**
- * Posts events to the API server in order, without blocking the caller. As in client-go, an event that is rejected or
- * throttled is dropped, one that gets no response is retried, and a full queue drops new events. Dropped events are
- * logged.
+ * Posts events to the API server in order, without blocking the caller. As in client-go, a rejected or throttled event
+ * is dropped, an event that gets no response is retried, and a full queue drops new events. Dropped events are logged.
  */
 import { V1MicroTime } from '@kubernetes/client-node'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
@@ -41,8 +40,8 @@ export class EventQueue {
       drop(`the queue is full (${maxQueuedEvents} events)`)
       return
     }
-    // Give each event a unique timestamp. It is part of the event's name, so the API server rejects a retry of an event
-    // that it has already stored.
+    // Give each event a unique timestamp. The timestamp is part of the event's name, so the API server rejects a retry
+    // of an event that it has already stored.
     this.#lastTimestampMs = Math.max(clock.wallMs(), this.#lastTimestampMs + 1)
     const body = this.#body(event, setUid, this.#lastTimestampMs)
     this.#waiting++

@@ -1,6 +1,6 @@
 /**
- * The controller's HTTP endpoints: intent requests from terminating pods (`POST /v1/intent`), health checks and
- * metrics.
+ * The controller's HTTP endpoints: health checks, metrics, and `POST /v1/intent`, with which a terminating pod asks why
+ * it is being stopped.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -19,8 +19,8 @@ export interface KubeCall {
     | 'leases'
   readonly verb: Verb
   /**
-   * True if the object's name is known in advance, so that a Role can restrict the call to it. `create` can never be
-   * restricted this way.
+   * True if the object's name is known in advance, so that a Role can restrict the call to it. RBAC cannot restrict
+   * `create` by name.
    */
   readonly named: boolean
   /** The call is made only if one of these controller flags is set. */

@@ -140,7 +140,7 @@ export class KubeClient implements Kube, KubeSecrets {
     const name = `${this.#name}${membershipSuffix}`
     if (previous === undefined) return this.#create('createMembership', { name }, { data })
     const before = defined(this.#stored.get(previous), 'the ConfigMap is read before it is updated')
-    // While the ConfigMap holds the copy of the StatefulSet, it must outlive the original.
+    // A ConfigMap that holds the copy of the StatefulSet must survive the original's deletion, so it has no owner.
     const metadata = getSavedSet(data) === undefined ? before.metadata : { ...before.metadata, ownerReferences: [] }
     return succeedsUnlessConflict(this.#api.call('updateMembership', { name, body: { ...before, metadata, data } }))
   }
@@ -214,8 +214,8 @@ export class KubeClient implements Kube, KubeSecrets {
   }
 
   /**
-   * Restores the owner reference. A deletion with `--cascade=orphan` removes it from the controller's objects, which
-   * would then outlive an uninstall.
+   * Restores a missing owner reference. Deleting the StatefulSet with `--cascade=orphan` removes the reference from the
+   * controller's objects, which would then outlive an uninstall.
    */
   async #restoreOwner<T extends KubernetesObject>(
     call: 'updateMembership' | 'updateSecret',
@@ -230,7 +230,10 @@ export class KubeClient implements Kube, KubeSecrets {
     return (await ignoreStatus([409], this.#api.call<T>(call, { name, body }))) ?? object
   }
 
-  /** Reads the StatefulSet live, because an object whose owner no longer exists is garbage-collected immediately. */
+  /**
+   * Returns the owner reference to the StatefulSet. Bypasses the informer's cache, because an object whose owner no
+   * longer exists is garbage-collected immediately.
+   */
   async #owners(): Promise<V1OwnerReference[] | undefined> {
     const set = await this.readSet()
     if (set === undefined || set.deleting) return undefined

@@ -10,15 +10,15 @@ export interface VolumeSpec {
 }
 
 /**
- * Why a pod is not running: it has not started (`pending`), or a container has failed (`ended`). `text` is a phrase
- * that follows the pod's name in a message.
+ * Why a pod is not running: the pod has not started (`pending`), or a container has failed (`ended`). `text` is a
+ * phrase that follows the pod's name in a message.
  */
 export interface PodProblem {
   readonly kind: 'pending' | 'ended'
   readonly text: string
 }
 
-/** `outdated` means that the StatefulSet changed after the copy was made, and is left in place. */
+/** The progress of `recreateSet`. `outdated`: the StatefulSet changed after it was copied, so it was not replaced. */
 export type Recreation = 'underWay' | 'done' | 'outdated'
 
 export interface KubeSet {
@@ -33,7 +33,7 @@ export interface KubeSet {
   readonly updateRevision: string
   /** Name of the first claim template; '' for none. */
   readonly claimTemplate: string
-  /** The volume spec of that template. */
+  /** The volume spec of the first claim template. */
   readonly volume?: VolumeSpec | undefined
   readonly annotations: Readonly<Record<string, string>>
 }
@@ -72,7 +72,7 @@ export interface StalledExpansion {
    * the volume has grown, but its file system has not.
    */
   readonly state: 'infeasible' | 'failing' | 'awaitingNode'
-  /** The size that the driver tried, which can lag behind the claim's request. */
+  /** The size that the driver last tried to reach. It may come from an earlier request of the claim. */
   readonly size: string
   /** The driver's error, or ''. */
   readonly message: string

@@ -2,9 +2,9 @@
  * Leader election among controllers, using a Lease (coordination.k8s.io).
  *
  * The election avoids duplicate work but is not needed for safety. Every step is safe to run concurrently with another
- * controller's, so a faulty clock at worst causes a "members have changed" rejection.
+ * controller's, so if a faulty clock lets two controllers lead, at worst a member rejects a step as outdated.
  *
- * Clocks are never compared: a standby measures on its own clock how long it has seen the Lease unchanged.
+ * Clocks are never compared: a standby controller uses its own clock to measure how long the Lease is unchanged.
  */
 import type { Clock } from '../../platform/io/clock.ts'
 

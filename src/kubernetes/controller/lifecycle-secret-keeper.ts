@@ -1,8 +1,8 @@
 /**
  * Creates the Secret NAME-lifecycle, with which members and controller sign their calls when there is no peer TLS.
  *
- * The chart cannot generate it: Argo CD and `helm template` render without a cluster, so every render would hold a new value.
- * Members read the secret once, at start, and reject peers that have another one. Therefore:
+ * The chart cannot generate the secret: Argo CD and `helm template` render without a cluster, so every render would
+ * hold a new value. Members read the secret once, at start, and reject peers that have a different secret. Therefore:
  *
  *  1. An existing Secret is never overwritten. If two controllers race, one creation fails and both use the winner's value.
  *  2. A deleted Secret is restored with the value that this controller last read.
@@ -65,7 +65,7 @@ export class LifecycleSecretKeeper {
     return found !== undefined
   }
 
-  /** False if another controller created it first, or the StatefulSet that would own it does not exist. */
+  /** Returns false if another controller created the Secret first, or if the StatefulSet does not exist. */
   async #create(): Promise<boolean> {
     const { kube, entropy } = this.#options
     const isRestored = this.#secret !== undefined

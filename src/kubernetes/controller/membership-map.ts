@@ -22,7 +22,7 @@ export const metadataKeys = {
 /** Appended to the name of the StatefulSet. */
 export const membershipSuffix = '-membership'
 export const leaseSuffix = '-controller'
-/** The labels of every membership ConfigMap. */
+/** The labels of the ConfigMap and the Secrets that the controller creates. */
 export const membershipLabels = { 'app.kubernetes.io/managed-by': 'keelson-controller' } as const
 
 const bootstrapRecordKey = 'latch.json'

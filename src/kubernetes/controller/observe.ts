@@ -64,8 +64,8 @@ export class Observer {
   }
 
   /**
-   * Records why Kubernetes rejected a step, or clears the record if `why` is undefined. A rejection cannot be observed
-   * again later, so it must be remembered.
+   * Records why Kubernetes rejected a step, or clears the record if `why` is undefined. The next pass cannot read a
+   * rejection from the API server, so it is kept in memory.
    */
   recordRejection(step: Step, why: string | undefined): void {
     if (why === undefined) this.#rejections.delete(rejectionKey(step))
@@ -164,7 +164,7 @@ export class Observer {
     const claimsByOrdinal = new Map(
       claims.flatMap((claim) => {
         const ordinal = parsePodName(claim.name)?.ordinal
-        // Compare the whole name, because another StatefulSet's name may start with this one's.
+        // Compare the whole name, because the claims of another StatefulSet may have a similar name.
         return ordinal !== undefined && claim.name === `${claimPrefix}${ordinal}` ? [[ordinal, claim] as const] : []
       }),
     )

@@ -2,8 +2,8 @@
  * Everything that the controller observes in one pass, as data: the StatefulSet, its pods and volumes, each pod's own
  * status, and the linearizable member list if there is a quorum.
  *
- * All of it can be observed again at any time. The controller remembers only how long it has been observing a condition
- * (`…ForMs`), and loses that on a restart.
+ * The controller can read all of this again at any time. It keeps only the durations (`…ForMs`) and `rejections` in
+ * memory, and these are reset when it restarts.
  */
 import type { ReplicaStatus } from '../../consensus/raft/guard.ts'
 import type { KubeClaim, PodProblem, VolumeSpec } from './kube.ts'
@@ -66,9 +66,9 @@ export interface ObservedSet {
   readonly volumes?: { readonly template: VolumeSpec; readonly wanted: VolumeSpec } | undefined
 }
 
-/** Records, outside the volumes, that a cluster was bootstrapped for this StatefulSet, and which one. */
+/** Records which cluster was bootstrapped for this StatefulSet. It is stored in a ConfigMap, outside the volumes. */
 export interface BootstrapRecord {
-  /** `permit`: only this volume may bootstrap a cluster. `cluster`: the cluster has been bootstrapped. */
+  /** `permit`: only the volume `volumeId` may bootstrap a cluster. `cluster`: the cluster has been bootstrapped. */
   readonly phase: 'permit' | 'cluster'
   readonly nonce: string
   /** The ordinal of the pod that gets the permit. */
@@ -143,12 +143,12 @@ export interface ObservedMember {
 
 export interface ObservedCluster {
   readonly clusterId: bigint
-  /** The digest of this member list. A change includes it and is rejected if the list has changed. */
+  /** The digest of this member list. A membership change carries the digest, and is rejected if the list differs. */
   readonly digest: string
   readonly members: readonly ObservedMember[]
   readonly leader: bigint
   readonly commit: number
-  /** The leader's view of each member, including itself. */
+  /** The connection state and match index of each member, including the leader, as the leader sees them. */
   readonly standing: ReadonlyMap<bigint, ReplicaStatus>
   /** Members with a CORRUPT alarm. */
   readonly corrupt: ReadonlySet<bigint>

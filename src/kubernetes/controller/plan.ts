@@ -43,9 +43,7 @@ import { recover } from './recover.ts'
 import { planRollingUpdate, replaceBroken } from './rolling-update.ts'
 import { checkVoterStillNeeded, growVolume, replaceVolume, volumeNotices } from './volumes.ts'
 
-/**
- * The removal of a terminating surplus pod can be postponed while the pod has more than this much grace period left.
- */
+/** A terminating surplus pod's removal may be postponed only while its remaining grace period is longer than this. */
 const minGraceLeftMs = 120_000
 /** A learner without progress for this long is reported but not removed. */
 const stuckAfterMs = 10 * 60_000
@@ -109,7 +107,7 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
   return {}
 }
 
-/** First match wins. */
+/** The rules in order of priority. The first rule that returns a decision ends the pass. */
 const rules: readonly ((context: PlanContext) => Decision | undefined)[] = [
   removeOrphan,
   removeLost,
@@ -173,8 +171,8 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
 }
 
 /**
- * Removes dead members first, then learners, then the highest ordinal. The leader is last, after it has transferred
- * leadership.
+ * Removes one surplus member: dead members first, then learners, then voters by descending ordinal. The leader is
+ * removed last, after it has transferred leadership.
  */
 function removeSurplus(context: PlanContext): Decision | undefined {
   const surplus = context.pods.filter(({ state }) => state === 'surplusDead' || state === 'surplusLive')
@@ -188,7 +186,8 @@ function removeSurplus(context: PlanContext): Decision | undefined {
 }
 
 /**
- * Updates a peer URL after its scheme, domain or Service has changed. The member list is updated before the pods are.
+ * Updates a peer URL after its scheme, domain or Service has changed. The member list changes first, and the pods
+ * restart later.
  */
 function updatePeerUrl(context: PlanContext): Decision | undefined {
   for (const { ordinal, wanted, member, seen } of context.pods) {
@@ -227,8 +226,8 @@ function changeVolume(context: PlanContext): Decision | undefined {
 }
 
 /**
- * Deletes a volume once the member list confirms that no member uses it. This applies to the volume of a scaled-down
- * pod, and to that of a pod that has long been unschedulable.
+ * Deletes a volume once the member list confirms that no member uses it. The volume must belong to a pod that was
+ * scaled down or has long been unschedulable.
  */
 function reclaimVolume(context: PlanContext): Decision | undefined {
   const { observed, cluster, pods } = context

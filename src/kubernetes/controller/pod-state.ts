@@ -1,7 +1,7 @@
 /**
  * Classifies one pod ordinal from three inputs: the member list, the status that the pod reports, and the StatefulSet's
- * spec. Every input can be read again, so a controller that starts mid-operation reaches the same result as its
- * predecessor.
+ * spec. No input depends on earlier passes, so a controller that starts in the middle of an operation gets the same
+ * result as the previous controller.
  */
 import { isDesiredOrdinal, type ObservedCluster, type ObservedMember, type ObservedReplica, type ObservedState } from './observed.ts'
 
@@ -21,7 +21,6 @@ export const podStates = [
   'orphan',
   /** A member whose volume was lost. */
   'dataLost',
-  /** A member whose data is corrupt. */
   'corrupt',
   /** The pod holds a removed member's data, and moves that data aside by itself. */
   'outcast',

@@ -1,6 +1,6 @@
 /**
- * Handles a cluster without a quorum: reports what is missing, and implements the two-step request to recover from a
- * single member.
+ * Handles a cluster without a quorum: reports what is missing, and handles the operator's request to rebuild the
+ * cluster from a single member.
  *
  * The quorum returns if the volumes come back, so recovery is never automatic. The operator names a pod, the controller
  * reports what would be lost and a confirmation code, and the operator confirms with that code.
@@ -47,7 +47,7 @@ export function recover(
   return set.recoverQuorum === undefined ? { notices } : handleRecoveryRequest(loss, set.recoverQuorum, notices)
 }
 
-/** Reports the required replica count if the current count is too low for a quorum of the existing voters. */
+/** Reports the required replica count if the StatefulSet has too few pods for a quorum of the existing voters. */
 function wakeNotice(set: ObservedSet, voters: readonly ObservedMember[]): Notice | undefined {
   const ordinals = voters.flatMap(({ ordinal }) => (ordinal === undefined ? [] : [ordinal])).sort((a, b) => a - b)
   const foreignCount = voters.length - ordinals.length

@@ -5,7 +5,7 @@
  *   save the copy in the ConfigMap  ->  delete the set  ->  create the copy  ->  drop the saved copy
  *
  * Any controller can resume from any point. The deletion is conditional on the resource version that was copied, so a
- * concurrent change makes it fail and the procedure starts over.
+ * concurrent change makes the deletion fail and the procedure starts over.
  */
 import type { V1StatefulSet } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
@@ -33,8 +33,9 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
   spec.resources = { ...spec.resources, requests: { storage: volume.size } }
   spec.accessModes = [...volume.accessModes]
   if (volume.storageClass !== '') spec.storageClassName = volume.storageClass
-  // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks that
-  // only after authorization, validation and admission, so the conflict shows that the real create would succeed.
+  // Dry-run both calls. The create returns a conflict, because the original still exists. The API server checks for a
+  // conflict only after authorization, validation and admission, so the conflict shows that the real create would
+  // succeed.
   await succeedsUnlessConflict(api.call('createSet', { query: { dryRun: 'All' }, body: withoutServerMetadata(copy) }))
   await succeedsUnlessConflict(api.call('deleteSet', { name, body: { ...deleteOptions(copy), dryRun: ['All'] } }))
   return JSON.stringify(copy)

@@ -6,7 +6,7 @@
  *   the old CA expires                        it is no longer trusted; its key was discarded when it was replaced
  *
  * A new CA signs only after its certificate has had time to reach every member (`propagationMs`). A member that has not
- * loaded it yet would reject the certificates that it issues.
+ * loaded the new CA yet would reject certificates signed by that CA.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIPv6, SocketAddress } from 'node:net'
@@ -107,8 +107,8 @@ function coversHosts({ subjectAltName = '' }: X509Certificate, hosts: readonly s
 }
 
 /**
- * Normalizes host names for comparison. A certificate spells `fd00::1` as `FD00:0:0:0:0:0:0:1`, and without this it
- * would be renewed endlessly.
+ * Normalizes host names for comparison. A certificate spells `fd00::1` as `FD00:0:0:0:0:0:0:1`, so without
+ * normalization it would be renewed endlessly.
  */
 function canonical(hosts: readonly string[]): string {
   const normalized = hosts.map((host) =>

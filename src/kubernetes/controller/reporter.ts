@@ -1,7 +1,7 @@
 /**
  * Reports the state to operators: events on the StatefulSet, conditions and members in the ConfigMap, a summary
- * annotation, and a role label on each pod. All of it is derived from the observation, is written only when it changes,
- * and can fail without harm.
+ * annotation, and a role label on each pod. Each report is derived from the observation and written only when it
+ * changes. A failed write is harmless.
  */
 import { parsePodName } from '../../base/stateful-set-pod.ts'
 import type { Clock } from '../../platform/io/clock.ts'
@@ -65,7 +65,7 @@ export class Reporter {
     this.#options.kube.postEvent({ type: 'Normal', reason, message })
   }
 
-  /** Reports each notice once, and again only if it has cleared in between. */
+  /** Reports each notice once. A notice that disappears and later returns is reported again. */
   #reportNotices(notices: readonly Notice[]): void {
     const { kube, logger } = this.#options
     const currentKeys = new Set<string>()

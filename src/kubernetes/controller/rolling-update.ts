@@ -2,7 +2,7 @@
  * Quorum-aware rolling updates for a StatefulSet with the OnDelete strategy: the controller deletes outdated pods, and
  * Kubernetes recreates them.
  *
- * Kubernetes' own rolling update considers only ordinals and readiness. This one differs in three ways:
+ * Kubernetes' own rolling update considers only ordinals and readiness. The controller's update differs in three ways:
  * - The next pod is deleted only after every member has rejoined and been in contact with the leader for a few seconds,
  *   so a broken template takes down at most one member.
  * - The leader restarts last, after transferring leadership.
@@ -21,7 +21,7 @@ function isOutdated({ updateRevision }: ObservedSet, { wanted, seen: { pod } }: 
   return wanted && pod !== undefined && !pod.terminating && updateRevision !== '' && pod.revision !== updateRevision
 }
 
-/** Restarts an outdated pod that is broken. This needs no quorum, because such a pod does not contribute to one. */
+/** Restarts an outdated pod that is broken. The quorum is not checked, because a broken pod does not vote. */
 export function replaceBroken(set: ObservedSet, pods: readonly PodView[]): Step | undefined {
   const broken = pods.find((view) => {
     const { pod, status, silentForMs } = view.seen

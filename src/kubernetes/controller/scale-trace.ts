@@ -24,7 +24,7 @@ export interface ScaleTraceOptions {
 
 export class ScaleTrace {
   readonly #options: ScaleTraceOptions
-  /** When the first change was observed after membership last converged. */
+  /** When the first change since membership last converged was observed. */
   #changeObservedMs: number | undefined
   /** The first pass that acted on the change, and the replica count it aimed for. */
   #firstPass: { readonly span: SpanParent; readonly desired: number } | undefined

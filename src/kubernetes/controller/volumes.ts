@@ -2,7 +2,7 @@
  * Reconciles volumes with the StatefulSet's annotations or, without annotations, with its claim template.
  *
  * A claim is expanded in place and never shrinks. A volume that is already large enough is left alone, whatever its
- * claim requests. A request is lowered only if the storage driver has reported it as infeasible.
+ * claim requests. A claim's requested size is lowered only if the storage driver has reported it as infeasible.
  *
  * A different class or access mode, or a larger size in a class that cannot expand, needs a new volume and
  * `--replace-volumes`. The StatefulSet first gets the new template. Then the controller deletes the claim and the pod
@@ -132,8 +132,9 @@ export function replaceVolume(context: PlanContext): Step | undefined {
   }
   const inProgress = pods.find(({ wanted, seen: { claim } }) => wanted && (claim === undefined || claim.deleting))
   if (inProgress !== undefined) return releaseClaim(context, inProgress)
-  // Delete an unbound claim first, such as one whose storage class does not exist. Otherwise choose by ordinal alone,
-  // so that a controller whose cache does not show its last deletion yet picks the same claim again, not a second one.
+  // Delete an unbound claim first, such as one whose storage class does not exist. Otherwise choose by ordinal alone.
+  // If the informer's cache does not show the last deletion yet, the same claim is then picked again, instead of a
+  // second one.
   const unbound = toReplace.find(
     ({ claim, view }) => claim.capacity === undefined && isUnscheduled(view) && !isFromDesiredTemplate(set, claim),
   )
@@ -143,8 +144,8 @@ export function replaceVolume(context: PlanContext): Step | undefined {
 }
 
 /**
- * True if the claim was created from the desired template. If it still differs, something such as a webhook modified
- * it, and replacing it would loop forever.
+ * True if the claim was created from the desired template. If such a claim still differs from the spec, something like
+ * a webhook has modified it, and every replacement would differ too.
  */
 function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): boolean {
   return set?.volumes !== undefined && satisfiesSpec(set.volumes.template, set.volumes.wanted) && claim.createdMs > set.createdMs

@@ -3,10 +3,9 @@
  * process waits in quarantine, outside the cluster. On termination it delays exit until stopping is safe.
  *
  *   volume                    action
- *   has a member's WAL        start without permission: recovery from a full power loss cannot depend on anything else
- *   marked as removed         have a quorum of its cluster confirm, move the data aside, then continue as if empty
- *   corrupt, or behind what   keep running, do not vote, report it; replace the data once a quorum removes the member
- *     it has acknowledged
+ *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
+ *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
+ *   corrupt or rolled back    report the problem and do not vote; replace the data once the member is removed
  *   empty                     write a volume ID and wait for admission
  */
 import { rm } from 'node:fs/promises'
@@ -35,10 +34,12 @@ import { newVolume, readVolume, type VolumeRecord, writeVolume } from './volume-
 export interface ManagedOptions {
   /** The pod name. */
   readonly slot: string
-  /** Tried in order. If empty, the termination intent is not queried. */
+  /** Tried in order. If empty, the pod does not ask the controller why it is being terminated. */
   readonly controllerUrls: readonly string[]
   readonly secret: Buffer | undefined
+  /** The pod's termination grace period. */
   readonly graceMs: number
+  /** How long a restart waits for the leader's permit. */
   readonly leaveTimeoutMs: number
   /** Peer URLs to query in addition to those found in DNS. */
   readonly peers: readonly string[]
@@ -90,7 +91,7 @@ export class ManagedPod {
   }
 
   /**
-   * Resolves with an opened but unstarted member as soon as one may run on this volume.
+   * Waits until a member may run on this volume, then opens it without starting it.
    * @param initialQuarantine a reason for quarantine that the previous start found
    */
   async openMember(initialQuarantine?: Quarantine): Promise<Host> {
@@ -198,7 +199,7 @@ export class ManagedPod {
   }
 
   /**
-   * Renames the member directory, which is kept until this pod is a voter again, and gives the volume a new identity.
+   * Renames the member directory and gives the volume a new ID. The old data is kept until this pod is a voter again.
    */
   async #setAside({ path, member }: DataDirectory, volume: VolumeRecord): Promise<void> {
     const { files, entropy, logger } = this.#options.host

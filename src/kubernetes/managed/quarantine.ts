@@ -4,7 +4,7 @@
  *
  *   empty     a bootstrap permit from the controller, or a member list entry with this volume's ID
  *   removed   confirmation from a quorum of its own cluster; the data is then moved aside and the volume gets a new ID
- *   corrupt   the same; until then the process must not vote
+ *   corrupt   confirmation of the removal, as above; until then the process must not vote
  *   foreign   none: an operator must intervene
  */
 import { defined } from '../../base/assert.ts'
@@ -68,7 +68,7 @@ export async function waitInQuarantine(options: QuarantineOptions): Promise<Admi
     onPermit = (token) => clock.setTimer(permitResponseDelayMs, () => resolve({ kind: 'permit', token }))
   })
   const transport = new PeerTransport<never>({
-    // Handshakes from members are rejected, because the member they expect is not running here yet.
+    // Handshakes from members are rejected, because the member that they expect is not running here yet.
     self: { memberId: 0n, clusterId: 0n, version, peerUrls: () => options.advertisePeerUrls },
     codec: {
       size: () => 0,

@@ -1,10 +1,10 @@
 /**
- * The leader grants terminating members permission to stop, one after another. Otherwise four members signalled in the
- * same second would each assume that the others stay up.
+ * The leader grants terminating members permission to stop, one after another. Otherwise several members that receive
+ * SIGTERM together would each assume that the others stay up.
  */
 import { checkTemporaryLeave, type VoterActivity } from '../../consensus/raft/guard.ts'
 
-/** A request expires after this long: the member has exited or its intent has changed. */
+/** A request expires after this long: the member has exited or no longer wants to restart. */
 const requestTtlMs = 5_000
 /** A permit expires after this long. By then the member has exited and shows as disconnected. */
 const permitTtlMs = 30_000

@@ -16,11 +16,11 @@ export type Intent = (typeof intents)[number]
 export interface SafeStopOptions {
   readonly clock: Clock
   readonly logger: Logger
-  /** Time between the termination signal and the kill. */
+  /** Time between SIGTERM and SIGKILL. */
   readonly graceMs: number
   /** How long a restart waits for a permit. */
   readonly leaveTimeoutMs: number
-  /** Resolves within a few seconds, to undefined if the controller does not respond. */
+  /** Resolves within a few seconds. The result is undefined if the controller does not respond. */
   readonly queryIntent: () => Promise<Intent | undefined>
   /**
    * Resolves within a few seconds to the reason that this member must keep running, or to undefined if it may stop or

@@ -69,9 +69,7 @@ export class AuthStore {
 
   // --- Permission checks ---
 
-  /**
-   * Returns the reason if `caller` may not read or write (key, rangeEnd). An undefined `caller` is an anonymous caller.
-   */
+  /** Returns the reason to deny `access` to the range, or undefined to allow it. An undefined `caller` is anonymous. */
   checkRangeAccess(
     caller: Caller | undefined,
     access: 'read' | 'write',
@@ -240,8 +238,8 @@ export class AuthStore {
   }
 
   /**
-   * @param allowSameRange whether a role may have several permissions for the same range. False while an early 0.1
-   * build is a member.
+   * @param allowSameRange whether a role may have several permissions for the same range. False below
+   * `ProtocolLevel.RepeatedPermissions`.
    */
   grantPermission(name: string, permission: Permission | undefined, allowSameRange = true): Reason | undefined {
     if (permission === undefined) return 'PermissionNotGiven'
@@ -292,7 +290,7 @@ export class AuthStore {
 
   // --- Persistence ---
 
-  /** Returns the writes since the last call, for the batch that carries the applied record. */
+  /** Returns the writes since the last call, to be stored in the same batch as the applied index. */
   takeOps(): WriteOp[] {
     const ops = this.#ops
     this.#ops = []
@@ -416,8 +414,8 @@ function parseHash(base64: string): Buffer | undefined {
 }
 
 /**
- * Matches etcd, including the resulting order. A permission replaces one for the same range only if that is the first
- * permission with its key. Otherwise it is added, and both apply.
+ * Adds a permission as etcd does, including the resulting order. Only the first existing permission with the same key
+ * is examined, and it is replaced if its range is the same. Otherwise the new permission is added, and both apply.
  */
 function withPermission(held: readonly Permission[], permission: Permission): Permission[] {
   const at = held.findIndex(({ key }) => key === permission.key)

@@ -1,8 +1,9 @@
 /**
  * JSON Web Tokens (RFC 7519) in the compact form of RFC 7515, signed and verified with Node's crypto module.
  *
- * The claims are etcd's: `username`, the auth store's `revision` at login, and `exp`. The revision is fixed, so any
- * change to users or roles makes the token stale. The algorithm is chosen by the operator, never by the token.
+ * The claims are etcd's: `username`, the auth store's `revision` at login, and `exp`. A token's revision cannot be
+ * updated, so any change to users or roles makes the token stale. The algorithm is chosen by the operator, never by the
+ * token.
  */
 import {
   constants,

@@ -5,6 +5,7 @@ export class MeasuredMap<Value> extends Map<string, Value> {
   heapBytes = 0
   readonly #stringsOf: (value: Value) => readonly string[]
 
+  /** @param stringsOf returns the strings of a record, whose number and length determine its size */
   constructor(stringsOf: (value: Value) => readonly string[]) {
     super()
     this.#stringsOf = stringsOf

@@ -1,6 +1,6 @@
 /**
- * The permissions that each command needs. Every member checks them when it applies the command, because they may have
- * changed since it was proposed.
+ * The permissions that each command needs. Every member checks them at apply time, because the caller's permissions may
+ * have changed since the command was proposed.
  */
 import type { Reason } from '../../base/errors.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
@@ -44,7 +44,10 @@ export function checkCommandPermission(
   }
 }
 
-/** Checks the compares and both branches, whichever is taken, so that a rejection reveals nothing about the keys. */
+/**
+ * Checks the compares and both branches, regardless of which branch would run, so that a rejection reveals nothing
+ * about the keys.
+ */
 export function checkTxnPermission(
   context: PermissionContext,
   caller: Caller | undefined,

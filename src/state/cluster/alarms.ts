@@ -62,7 +62,7 @@ export class Alarms {
     return false
   }
 
-  /** Returns the writes since the last call, for the batch that carries the applied record. */
+  /** Returns the writes since the last call, to be stored in the same batch as the applied index. */
   takeOps(): WriteOp[] {
     const ops = this.#ops
     this.#ops = []

@@ -77,7 +77,7 @@ function isPeerUrl(url: string): boolean {
 /** Reports which peers this member can reach. A member can always reach itself. */
 export interface PeerConnectivity {
   isConnected(id: bigint): boolean
-  /** True if connected for more than five seconds. A newer connection says little about health. */
+  /** True if connected for more than five seconds. A more recent connection does not prove that the peer is healthy. */
   isStablyConnected(id: bigint): boolean
 }
 

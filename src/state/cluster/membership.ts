@@ -5,7 +5,8 @@
  *   members          id                         keelson.raft.MemberRow: etcdserverpb.Member plus Keelson's own fields
  *   removedMembers   id                         empty: the id is reserved permanently
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
- *   cluster          replica                    keelson.replica.ReplicaState, once the cluster has followed or fed another
+ *   cluster          replica                    keelson.replica.ReplicaState, once the cluster has replicated from or
+ *   to another
  *
  * An invalid change (see `conf-changes.ts`) fails on every member and modifies nothing.
  */
@@ -216,8 +217,9 @@ export class Membership implements Members {
     // except at the initial protocol level: early 0.1 builds apply it, and all members must agree.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
-    // Such a leader may also propose a level below the current one. Above `defaultLevel`, ignore that proposal too,
-    // except during a downgrade. Release 0.1 would apply it, but never runs at those levels, so all members agree.
+    // The same leader may propose a lower protocol level. Ignore that proposal too if the current level is above
+    // `defaultLevel` and no downgrade is in progress. Release 0.1 would apply the proposal, but it never runs above
+    // `defaultLevel`, so all members agree.
     const lowersLevel = this.protocolLevel > defaultLevel && decodeLevel(version) < this.protocolLevel
     if (from !== undefined && lowersLevel && !this.downgrade.enabled) return { from, to: from }
     if (from === undefined) this.#counts.add('cluster', 1)
@@ -244,7 +246,7 @@ export class Membership implements Members {
     this.#ops.push({ key: replicaKey, value: isStored ? ReplicaState.encode(state) : undefined })
   }
 
-  /** Returns the writes made since the last call. They belong in the batch that carries the applied record. */
+  /** Returns the writes made since the last call. They must be stored in the same batch as the applied index. */
   takeOps(): WriteOp[] {
     const ops = this.#ops
     this.#ops = []

@@ -25,16 +25,16 @@ export const ProtocolLevel = {
 export const supportedLevel: number = Math.max(...Object.values(ProtocolLevel))
 
 /**
- * The level that every cluster reaches. The leader goes higher only for a feature that is in use, so that other clusters
- * can return to release 0.1 with a rolling restart.
+ * The level that every cluster reaches. The leader raises the level further only if a feature in use needs it, so that
+ * a cluster without such features can return to release 0.1 with a rolling restart.
  */
 export const defaultLevel: number = ProtocolLevel.ProposalIds
 
 const levelSuffix = / of a later release \(rules (\d{1,9})\)$/
 
 /**
- * Adds a level to a version, for the log and for storage. The suffix must not change: older members parse it, and early
- * 0.1 builds, which have no levels, fail to parse it, show it to the operator and exit instead of applying entries
+ * Adds a level to a version, for the log and for storage. The suffix must not change, because older members parse it.
+ * Early 0.1 builds have no levels and cannot parse it, so they print it and exit instead of applying entries
  * differently.
  */
 export function encodeVersion(version: string, level: number): string {

@@ -1,10 +1,13 @@
-/** The phases of a cluster that follows or feeds another cluster. See `docs/internals/replica.md`. */
+/**
+ * The phases of replication between clusters. A cluster *follows* a source by copying its changes, and *feeds* a target
+ * by sending its own changes. See `docs/internals/replica.md`.
+ */
 import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
 
 /** The state of a cluster that has never followed or fed another. It is not stored. */
 export const standaloneState: ReplicaState = ReplicaState.create({})
 
-/** The TTL for a lease that is named by a key, but was gone before its TTL could be read. */
+/** The TTL to assume if a copied key has a lease, but the source deleted that lease before its TTL was read. */
 export const unknownTtlSeconds = 60
 
 /** True if the cluster applies its clients' writes and expires leases. */
@@ -17,7 +20,7 @@ export function isCopying({ phase }: ReplicaState): boolean {
   return phase === ReplicaPhase.FOLLOWING || phase === ReplicaPhase.FENCING
 }
 
-/** True if the source has the current keys and leases. */
+/** True if the source, not this cluster, holds the current keys and leases. */
 export function hasSource(state: ReplicaState): boolean {
   return isCopying(state) || state.phase === ReplicaPhase.DIVERGED
 }
@@ -37,7 +40,7 @@ export function isPaused({ phase }: ReplicaState): boolean {
   return phase === ReplicaPhase.FENCING || phase === ReplicaPhase.DEMOTING
 }
 
-/** True if the cluster keeps its former source fenced. */
+/** True if the cluster has been promoted and keeps blocking writes on its former source. */
 export function isGuarding({ phase, endpoints }: ReplicaState): boolean {
   return phase === ReplicaPhase.PRIMARY && endpoints.length > 0
 }

@@ -1,5 +1,5 @@
 /**
- * Spreads out lease expiries on a new primary, so that no more leases expire in one second than can be revoked in that
+ * Spreads out lease expiries on a new leader, so that no more leases expire in one second than can be revoked in that
  * time. The excess moves to the next second with free capacity.
  */
 const expiriesPerSecond = 750

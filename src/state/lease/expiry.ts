@@ -1,7 +1,7 @@
 /**
  * Tracks when each lease expires. Only the primary (the leader) does this: the deadlines are not replicated, and other
- * members track nothing. Only the previous primary knew about renewals, so a new primary restarts the TTL of every
- * replicated lease.
+ * members track nothing. Renewals are not replicated either, so a new primary restarts the TTL of every replicated
+ * lease.
  *
  * A renewal only updates a deadline, and the heap is corrected when the old deadline is reached. A renewal therefore
  * costs one lookup regardless of the number of leases: one minute of 10,000 renewals per second over 100,000 leases
@@ -18,7 +18,7 @@ import type { Lease, Leases } from './leases.ts'
 /** An expired lease is returned again after this interval, in case the revoke proposal was lost. */
 const retryMs = 3000
 
-/** A lease is checkpointed only if it has more than this left and has not been renewed for at least as long. */
+/** A lease is checkpointed only if both its remaining time and the time since its last renewal reach this value. */
 const checkpointLeftMs = 5 * 60 * 1000
 
 interface TrackedLease extends ExpiryHeapEntry {
@@ -122,8 +122,8 @@ export class LeaseExpiryTracker {
     if (entry === undefined) return 'unknown'
     if (entry.expiresMs <= nowMs) return 'expired'
     const ttlMs = entry.ttlSeconds * 1000
-    // A renewal cancels any delay added by `ExpirySpreader`, but keeps the time that the previous primary may still
-    // grant.
+    // A renewal cancels any delay added by `ExpirySpreader`, but the lease must not expire before a renewal that the
+    // previous primary could still grant.
     entry.expiresMs = Math.max(nowMs + ttlMs, Math.min(entry.expiresMs, this.#overlapEndMs + ttlMs))
     if (entry.expiresMs < entry.at) this.#heap.move(entry, entry.expiresMs)
     return { renewed: entry.ttlSeconds }

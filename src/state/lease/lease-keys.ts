@@ -14,8 +14,8 @@ const setEntryHeapBytes = 40
 /**
  * The keys attached to one lease.
  *
- * Authorization checks, for every put and renewal, whether the user may write all of them. For large leases the number
- * of keys that fail each recent predicate is kept up to date, so that a check does not need a scan.
+ * Authorization checks, for every put and renewal, whether the user may write all of these keys. To avoid scanning a
+ * large lease each time, this class maintains the number of keys that fail each recently used predicate.
  */
 export class LeaseKeys implements Iterable<string> {
   /** The estimated heap size of the set and its keys. */

@@ -1,14 +1,14 @@
 /**
  * Replicated lease state: which leases exist, their granted TTLs, and the keys attached to them.
  *
- * Expiry times are not stored here. The primary tracks them (`expiry.ts`) and revokes an expired lease through the Raft
- * log, as a client would. Members that have applied the same entries therefore hold the same leases, regardless of
- * their clocks.
+ * Expiry times are not stored here. The primary, which is the Raft leader, tracks them (`expiry.ts`) and revokes an
+ * expired lease through the Raft log, as a client would. Members that have applied the same entries therefore hold the
+ * same leases, regardless of their clocks.
  *
  * Each lease is one row:
  *   | ttl seconds i64be | remaining seconds at the last checkpoint i64be |
  *
- * A key's own row records its lease, and restoring the key attaches it again.
+ * Attached keys are not stored here. Each key's own row names its lease, and the key is attached again on restore.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -180,7 +180,7 @@ export class Leases {
     return this.#entriesById.size
   }
 
-  /** Returns the writes made since the last call. They belong in the batch that carries the applied record. */
+  /** Returns the writes made since the last call. They must be stored in the same batch as the applied index. */
   takeOps(): WriteOp[] {
     const ops = this.#ops
     this.#ops = []

@@ -9,7 +9,7 @@ import { jointVoteResult } from '../quorum/joint.ts'
 import type { FastCounters, FastPathOptions, GateReason } from './options.ts'
 import { isFastQuorum } from './quorum.ts'
 
-/** Number of fast proposals per sample. The trial sample after a pause is smaller. */
+/** Number of fast proposals per sample. The first sample after a pause has `trialProposals`. */
 const sampleProposals = 32
 const trialProposals = 4
 const pauseHeartbeatsMax = 64
@@ -48,6 +48,7 @@ export class FastPathAdmission {
     return this.isOpen && this.#core.fast.usesOffers() && this.#responses.get(follower)?.on === true
   }
 
+  /** The members that report the fast path as disabled. */
   get lacking(): MemberId[] {
     return [...this.#core.tracker.progress.keys()].filter((id) => this.#responses.get(id)?.on === false)
   }
@@ -69,8 +70,8 @@ export class FastPathAdmission {
   }
 
   /**
-   * Records whether a fast proposal was committed by votes. If fewer than half of a sample are, the fast path pauses,
-   * with exponential backoff.
+   * Records whether a fast proposal was committed by votes. If votes commit fewer than half of a sample, the fast path
+   * pauses, with exponential backoff.
    */
   record(won: boolean): void {
     if (!this.allowsSlots) return
@@ -84,7 +85,8 @@ export class FastPathAdmission {
   }
 
   /**
-   * Returns the reason why a later leader might fail to recover an entry that is appended now and committed by votes.
+   * Returns a reason to close the fast path if a later leader might be unable to recover an entry that votes commit
+   * now.
    */
   safetyReason(): GateReason | undefined {
     const { id, log, term, tracker } = this.#core
@@ -98,7 +100,7 @@ export class FastPathAdmission {
     return undefined
   }
 
-  /** Returns the reason why the fast path would currently be wasted work. */
+  /** Returns a reason to close the fast path if it would currently not reduce latency. */
   costReason(): GateReason | undefined {
     const { id, log, tracker, settings } = this.#core
     const { ticks, transferee } = this.#leading

@@ -37,8 +37,8 @@ export class FastCommitter {
   }
 
   /**
-   * Appends the proposals at the next free indexes. They become fast entries if those are the slots they were proposed
-   * for.
+   * Appends the proposals at the next free indexes. They become fast entries only if the proposer predicted these
+   * indexes.
    */
   onProposal({ index, entries }: Message): DropReason | undefined {
     const core = this.#core

@@ -69,6 +69,7 @@ export class FastPath {
     this.recovery.reset()
   }
 
+  /** Called when this member becomes leader. */
   lead(leading: LeaderState): void {
     if (this.#options === undefined) return
     this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)

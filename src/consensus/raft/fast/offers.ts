@@ -5,7 +5,7 @@
  *                                --MsgFastOffer-->        once the leader's write is durable
  *
  * The offer is a message of its own, so the append leaves at once and both disks work in parallel. Holding the append
- * back until it is durable would save that message, but would add an fsync to every write.
+ * back until the leader's write is durable would save that message, but would add an fsync to every write.
  *
  * Only a follower that is waiting for its own proposals receives offers. Writes sent to the leader are never offered,
  * so they do not delay reads.
@@ -113,7 +113,7 @@ export class OfferReceiver {
 
   /**
    * An offer has no consistency check. But only the leader creates entries of the current term, so a log with such an
-   * entry equals the leader's log up to there (Raft paper 5.3).
+   * entry equals the leader's log up to that entry (Raft paper 5.3).
    */
   isFromLeader({ log, term }: Core, index: Index): boolean {
     return log.matches({ term, index })

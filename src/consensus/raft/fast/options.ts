@@ -7,7 +7,7 @@ export interface FastPathOptions {
   readonly window: number
   /** Larger proposals take the classic path. */
   readonly maxEntryBytes: number
-  /** Maximum number of this member's fast proposals that the leader has not placed yet. */
+  /** Maximum number of this member's fast proposals that the leader has not appended yet. */
   readonly maxInflight: number
   /** The leader closes the fast path if it has more uncommitted entries than this. */
   readonly maxPending: number
@@ -66,16 +66,16 @@ export function checkFastPathOptions(options: FastPathOptions): void {
 export type GateReason = 'starting' | 'transfer' | 'confChange' | 'members' | 'quorum' | 'near' | 'load' | 'contention'
 
 /**
- * `leader`: the leader has closed the fast path, and its own status gives the reason. `cooling`: this member recently
- * lost a slot.
+ * `leader`: the leader has closed the fast path, and its own status gives the reason. `cooling`: this member is backing
+ * off, because the leader recently gave its slot to another proposal.
  */
 export type ClosedReason = GateReason | 'off' | 'noLeader' | 'leader' | 'learner' | 'cooling'
 
 /** Counters since this member started. */
 export interface FastCounters {
   /**
-   * Proposals made by this member as a follower. `fast`: it got its slot, or was sent while the leader made offers.
-   * `dropped`: the term ended before the outcome was known.
+   * Proposals made by this member as a follower. `fast`: the proposal got its slot, or was sent while the leader made
+   * offers. `dropped`: the term ended before the outcome was known.
    */
   readonly proposals: Record<'fast' | 'classic' | 'lostSlot' | 'dropped', number>
   readonly votes: Record<'cast' | 'repeated' | 'occupied' | 'notReady', number>

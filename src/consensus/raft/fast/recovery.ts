@@ -72,8 +72,8 @@ export class FastRecovery {
   }
 
   /**
-   * Returns the old leader's choice if any voter knows it. Otherwise returns the proposal that would have a fast quorum
-   * if all voters that did not report had voted for it.
+   * Returns the old leader's entry at `index` if any voter reported it. Otherwise returns the proposal that would have
+   * a fast quorum if all voters that did not report had voted for it.
    */
   #possiblyCommitted(index: Index): Slot | undefined {
     const held = new Map<MemberId, Slot>()

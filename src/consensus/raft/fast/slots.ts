@@ -1,6 +1,6 @@
 /**
- * The fast-path evidence that a member stores alongside its log: at most one slot per index, kept until that index is
- * committed locally.
+ * The fast proposals that a member has accepted, stored alongside its log so that a new leader can recover them. There
+ * is at most one slot per index, kept until that index is committed locally.
  */
 import { type Entry, type EntryId, type Index, noSlots, type Slot } from '../entry.ts'
 import type { Log } from '../log.ts'

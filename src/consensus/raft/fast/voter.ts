@@ -1,6 +1,6 @@
 /**
  * Casts a follower's fast votes. The follower keeps the first proposal that it receives for a slot, and notifies the
- * leader once that is durable.
+ * leader once the slot is durable.
  */
 import type { Core } from '../core.ts'
 import { type Entry, type Index, noMember, type Slot } from '../entry.ts'
