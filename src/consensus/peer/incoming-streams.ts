@@ -94,7 +94,8 @@ export class IncomingStreams<M> {
   }
 
   #accept(handshake: Handshake, { kind, reportsProgress }: StreamRequest, socket: Duplex, head: Buffer): void {
-    const { clusterId, instance, proofs, log, clock, codec, limits, statsTable, onMessages, onHandshake } = this.#options
+    const { clusterId, instance, proofs, log, clock, codec, limits, statsTable, onMessages, onHandshake } =
+      this.#options
     const { memberId: from } = handshake
     const name = streamName(from, kind)
     const logFields = { 'remote-peer-id': hexId(from), 'stream-reader-type': kind }

@@ -169,7 +169,9 @@ export class PeerRequests {
         rejectRequest(response, { status: 503, text: 'another snapshot is already being received' })
       } else {
         this.#rejectedSnapshot = false
-        const done = this.#receiveSnapshot(request, response, handshake.memberId).finally(() => this.#incomingSnapshots.delete(done))
+        const done = this.#receiveSnapshot(request, response, handshake.memberId).finally(() =>
+          this.#incomingSnapshots.delete(done),
+        )
         this.#incomingSnapshots.set(done, request)
       }
     }

@@ -219,7 +219,8 @@ export class PeerTransport<M> {
     const url = this.#peers.get(to)?.urlFor('log') ?? ''
     if (url === '') throw new Error(`no address of member ${hexId(to)} is known`)
     if (this.#snapshotSends.has(to)) throw new Error(`a snapshot is already being sent to member ${hexId(to)}`)
-    if (this.#snapshotSends.size >= this.#limits.snapshotSendsInFlight) throw new Error('too many snapshots are being sent')
+    if (this.#snapshotSends.size >= this.#limits.snapshotSendsInFlight)
+      throw new Error('too many snapshots are being sent')
     const stats = this.#statsTable.of(to)
     const stop = new AbortController()
     const startMs = clock.monotonicMs()

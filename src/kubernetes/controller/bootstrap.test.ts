@@ -117,4 +117,3 @@ test('a permit names its volume, and its token combines the StatefulSet uid and 
   const { step } = plan(draw({ slots: 'www', replicas: 3, record: permit }))
   assert.deepEqual(step, { kind: 'permit', slot: 0, volumeId: volumeOf(0), token: 'uid-1-n0' })
 })
-

@@ -39,10 +39,7 @@ export function observedClusterIds(observed: ObservedState): ReadonlyMap<bigint,
 }
 
 /** Plans the next bootstrap step. Returns undefined if there is nothing to do or to report. */
-export function bootstrap(
-  observed: ObservedState,
-  set: ObservedSet,
-): Decision | undefined {
+export function bootstrap(observed: ObservedState, set: ObservedSet): Decision | undefined {
   const { bootstrapRecord: record, policy } = observed
   if (record === undefined && set.replicas === 1 && policy.initialReplicas > 1) {
     return { step: { kind: 'scale', from: 1, to: policy.initialReplicas } }

@@ -167,7 +167,9 @@ export class KubeClient implements Kube, KubeSecrets {
       { op: 'test', path, value: from },
       { op: 'replace', path, value: to },
     ]
-    return (await ignoreStatus([failedTestStatus], this.#api.call('scaleSet', { name: this.#name, body }))) !== undefined
+    return (
+      (await ignoreStatus([failedTestStatus], this.#api.call('scaleSet', { name: this.#name, body }))) !== undefined
+    )
   }
 
   copySet(volume: VolumeSpec): Promise<string> {

@@ -169,7 +169,12 @@ export class Observer {
       }),
     )
     const memberOrdinals = cluster?.members.flatMap(({ ordinal }) => (ordinal === undefined ? [] : [ordinal])) ?? []
-    const ordinals = new Set([...desiredOrdinals(set), ...podsByOrdinal.keys(), ...claimsByOrdinal.keys(), ...memberOrdinals])
+    const ordinals = new Set([
+      ...desiredOrdinals(set),
+      ...podsByOrdinal.keys(),
+      ...claimsByOrdinal.keys(),
+      ...memberOrdinals,
+    ])
     ordinals.delete(-1)
     const replicas = new Map<number, ObservedReplica>()
     for (const ordinal of ordinals) {
@@ -188,9 +193,18 @@ export class Observer {
         ),
         claim: claimsByOrdinal.get(ordinal),
         status,
-        lostForMs: this.#unchangedForMs(`lost/${ordinal}`, lost ? `${pod?.uid}/${status?.volumeId}/${member?.id}` : undefined),
-        stuckForMs: this.#unchangedForMs(`stuck/${ordinal}`, match === undefined ? undefined : `${member?.id}/${match}`),
-        silentForMs: this.#unchangedForMs(`silent/${ordinal}`, status === undefined ? `${claimsByOrdinal.get(ordinal)?.uid}` : undefined),
+        lostForMs: this.#unchangedForMs(
+          `lost/${ordinal}`,
+          lost ? `${pod?.uid}/${status?.volumeId}/${member?.id}` : undefined,
+        ),
+        stuckForMs: this.#unchangedForMs(
+          `stuck/${ordinal}`,
+          match === undefined ? undefined : `${member?.id}/${match}`,
+        ),
+        silentForMs: this.#unchangedForMs(
+          `silent/${ordinal}`,
+          status === undefined ? `${claimsByOrdinal.get(ordinal)?.uid}` : undefined,
+        ),
         peerUrl: peerUrl(ordinal, set),
       })
     }

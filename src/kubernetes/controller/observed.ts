@@ -129,9 +129,7 @@ export interface ObservedStatus {
 
 export interface ObservedMember {
   readonly id: bigint
-  /**
-   * Undefined if the peer URL is not a pod of this StatefulSet. The controller never changes such a member.
-   */
+  /** Undefined if the peer URL is not a pod of this StatefulSet. The controller never changes such a member. */
   readonly ordinal: number | undefined
   readonly isLearner: boolean
   /** True once the member has published its name. */

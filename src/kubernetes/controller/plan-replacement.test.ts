@@ -1,7 +1,6 @@
 import { idOf, podOf } from '../../../test/support/fixtures/controller.ts'
 import { testPlans } from '../../../test/support/fixtures/plan-cases.ts'
 
-
 testPlans([
   {
     name: 'a pod that is waiting for permission to restart is reported',
@@ -114,4 +113,3 @@ testPlans([
     want: 'update 1',
   },
 ])
-

@@ -231,4 +231,3 @@ test('a scale-up proceeds with one of three voters down, and is blocked with the
   const held = notices.find(({ reason }) => reason === 'ScaleHeld')
   assert.equal(held?.message, 'pod 3 cannot be added now: 1 of 3 voters are active, 2 are needed')
 })
-

@@ -4,7 +4,6 @@ import { type Drawing, draw } from '../../../test/support/fixtures/controller.ts
 import { testPlans } from '../../../test/support/fixtures/plan-cases.ts'
 import { plan } from './plan.ts'
 
-
 testPlans([
   // Paused, deleted or scaled to zero.
   { name: 'paused', slots: 'LVVVV', replicas: 3, set: { paused: true }, want: 'nothing' },
@@ -64,4 +63,3 @@ test('the conditions reflect the state of the cluster', () => {
   assert.equal(conditions({ slots: 'VVa', replicas: 3 })['QuorumHealthy'], 'Unknown')
   assert.equal(conditions({ slots: 'LaaVV', replicas: 3 })['ScaleHeld'], 'True')
 })
-

@@ -290,9 +290,7 @@ function summarize(
 ): Summary {
   const desired = set?.replicas ?? 0
   const synced =
-    cluster !== undefined &&
-    pods.every(({ state }) => settledStates.has(state)) &&
-    wantedVoters(pods) === desired
+    cluster !== undefined && pods.every(({ state }) => settledStates.has(state)) && wantedVoters(pods) === desired
   const learner = cluster?.members.find(({ isLearner }) => isLearner)
   const match = learner === undefined ? undefined : (cluster?.standing.get(learner.id)?.match ?? 0)
   return {
@@ -330,18 +328,10 @@ function statusNotices({ set, cluster }: ObservedState, pods: readonly PodView[]
     if (state === 'away' && seen.silentForMs >= awayAfterMs) {
       const where = seen.pod === undefined ? 'it does not exist' : `its node is ${seen.pod.node || 'not assigned yet'}`
       const force = seen.pod?.terminating === true ? ' If that node is permanently lost, force-delete the pod.' : ''
-      warn(
-        'MemberAway',
-        key,
-        `pod ${ordinal} is not responding; ${where}. The controller waits for it.${force}`,
-      )
+      warn('MemberAway', key, `pod ${ordinal} is not responding; ${where}. The controller waits for it.${force}`)
     }
     if (state === 'catchingUp' && seen.stuckForMs >= stuckAfterMs) {
-      warn(
-        'LearnerStuck',
-        key,
-        `the learner of pod ${ordinal} has made no progress for 10 minutes`,
-      )
+      warn('LearnerStuck', key, `the learner of pod ${ordinal} has made no progress for 10 minutes`)
     }
     if (state === 'dataLost') {
       warn('DataLost', key, `the volume of pod ${ordinal} is empty: its member will be replaced`)

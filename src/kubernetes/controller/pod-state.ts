@@ -3,7 +3,13 @@
  * spec. No input depends on earlier passes, so a controller that starts in the middle of an operation gets the same
  * result as the previous controller.
  */
-import { isDesiredOrdinal, type ObservedCluster, type ObservedMember, type ObservedReplica, type ObservedState } from './observed.ts'
+import {
+  isDesiredOrdinal,
+  type ObservedCluster,
+  type ObservedMember,
+  type ObservedReplica,
+  type ObservedState,
+} from './observed.ts'
 
 export const podStates = [
   /** Desired, but the pod does not respond yet. */

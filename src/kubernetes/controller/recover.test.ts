@@ -5,7 +5,6 @@ import { testPlans } from '../../../test/support/fixtures/plan-cases.ts'
 import { plan } from './plan.ts'
 import { recoveryCode } from './recover.ts'
 
-
 testPlans([
   {
     name: 'a lost quorum is not recovered automatically',
@@ -78,4 +77,3 @@ test('QuorumLost gives a ready-to-run command that names the pod with the newest
   const message = lost.notices.find(({ reason }) => reason === 'QuorumLost')?.message ?? ''
   assert.match(message, /: kubectl annotate statefulset k keelson\/recover-quorum=k-1$/)
 })
-

@@ -31,10 +31,7 @@ interface QuorumLoss {
   readonly voters: readonly ObservedMember[]
 }
 
-export function recover(
-  observed: ObservedState,
-  set: ObservedSet,
-): Decision | undefined {
+export function recover(observed: ObservedState, set: ObservedSet): Decision | undefined {
   const reachable = [...observed.byOrdinal].flatMap(([ordinal, { status }]): ReachableMember[] =>
     status !== undefined && status.memberId !== 0n && status.members.length > 0 ? [{ ordinal, status }] : [],
   )

@@ -131,7 +131,10 @@ function eventForStep(step: Step, plan: Plan): [reason: NoticeReason, message: s
       return ['PodUpdated', `pod ${step.slot} is restarting with the latest template`]
     case 'deleteClaim':
       if (step.replaced)
-        return ['VolumeReplaced', `${step.claim.name} is deleted: pod ${step.slot} gets a new volume and copies its data from the other members`]
+        return [
+          'VolumeReplaced',
+          `${step.claim.name} is deleted: pod ${step.slot} gets a new volume and copies its data from the other members`,
+        ]
       return ['VolumeDeleted', `pod ${step.slot} was removed: ${step.claim.name} is deleted`]
     case 'permit':
       return ['PermitGranted', `pod ${step.slot} bootstraps the cluster with volume ${step.volumeId}`]
@@ -142,14 +145,16 @@ function eventForStep(step: Step, plan: Plan): [reason: NoticeReason, message: s
     case 'remove': {
       const wasLearner = plan.pods.some(({ member }) => member?.id === step.memberId && member.isLearner)
       const left = `${plan.summary.voters - (wasLearner ? 0 : 1)} voters are left`
-      if (step.cause === 'scaleDown')
-        return ['MemberRemoved', `pod ${step.slot} was removed${id}: ${left}`]
+      if (step.cause === 'scaleDown') return ['MemberRemoved', `pod ${step.slot} was removed${id}: ${left}`]
       return ['MemberReplaced', `pod ${step.slot} gets a new member: the old one${id} was removed (${step.cause})`]
     }
     case 'update':
       return ['MemberUpdated', `pod ${step.slot} now has the peer URL ${step.peerUrl}${id}`]
     case 'moveLeader':
-      return ['LeaderMoved', `pod ${step.slot} is now the leader, because the pod of the previous leader is about to stop`]
+      return [
+        'LeaderMoved',
+        `pod ${step.slot} is now the leader, because the pod of the previous leader is about to stop`,
+      ]
     case 'recover':
       return ['QuorumRecovered', `pod ${step.slot} continues as the only member${id}`]
     case 'forget':

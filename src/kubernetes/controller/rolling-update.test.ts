@@ -115,4 +115,3 @@ testPlans([
     want: 'nothing',
   },
 ])
-

@@ -117,7 +117,8 @@ function isRetryDue({ rejections }: ObservedState, step: Step): boolean {
 
 /** Plans an expansion even without a quorum, because full volumes may be the reason that the quorum was lost. */
 export function growVolume(observed: ObservedState, pods: readonly PodView[]): Step | undefined {
-  return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isRetryDue(observed, growth))?.growth
+  return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isRetryDue(observed, growth))
+    ?.growth
 }
 
 /** Plans the next step towards replacing the volumes that cannot be changed in place. */
@@ -148,7 +149,11 @@ export function replaceVolume(context: PlanContext): Step | undefined {
  * a webhook has modified it, and every replacement would differ too.
  */
 function isFromDesiredTemplate(set: ObservedSet | undefined, claim: KubeClaim): boolean {
-  return set?.volumes !== undefined && satisfiesSpec(set.volumes.template, set.volumes.wanted) && claim.createdMs > set.createdMs
+  return (
+    set?.volumes !== undefined &&
+    satisfiesSpec(set.volumes.template, set.volumes.wanted) &&
+    claim.createdMs > set.createdMs
+  )
 }
 
 /**
@@ -182,10 +187,7 @@ function canTakeOffline({ set, pods, voters }: PlanContext, target: PodView): bo
  * Returns the reason that a scale-down must keep this voter, if any. A member whose claim is being deleted loses its
  * data with its pod, so the quorum must not depend on that member.
  */
-export function checkVoterStillNeeded(
-  { pods, voters }: PlanContext,
-  id: bigint,
-): string | undefined {
+export function checkVoterStillNeeded({ pods, voters }: PlanContext, id: bigint): string | undefined {
   const losingData = pods.filter(({ wanted, member, seen }) => wanted && member !== undefined && seen.claim?.deleting)
   const active = new Set([...voters.active].filter((voter) => !losingData.some(({ member }) => member?.id === voter)))
   if (losingData.length === 0 || checkVoterRemoval({ ...voters, active }, id) === undefined) return undefined

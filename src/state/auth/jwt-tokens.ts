@@ -203,12 +203,7 @@ function keySigner(
   }
 }
 
-function parseKeys(
-  name: string,
-  type: string,
-  publicPem: Buffer | undefined,
-  privatePem: Buffer | undefined,
-): Keys {
+function parseKeys(name: string, type: string, publicPem: Buffer | undefined, privatePem: Buffer | undefined): Keys {
   const parse = (kind: 'public' | 'private', open: () => KeyObject): KeyObject => {
     let key: KeyObject
     try {
@@ -219,7 +214,9 @@ function parseKeys(
     if (key.asymmetricKeyType !== type) throw new Error(`key is not a valid ${name} ${kind} key`)
     return key
   }
-  const priv = privatePem?.length ? parse('private', () => createPrivateKey({ key: privatePem, format: 'pem' })) : undefined
+  const priv = privatePem?.length
+    ? parse('private', () => createPrivateKey({ key: privatePem, format: 'pem' }))
+    : undefined
   const pub = publicPem?.length ? parse('public', () => createPublicKey({ key: publicPem, format: 'pem' })) : undefined
   if (priv === undefined) {
     if (pub === undefined) throw new Error('auth: missing key data')

@@ -5,8 +5,7 @@
  *   members          id                         keelson.raft.MemberRow: etcdserverpb.Member plus Keelson's own fields
  *   removedMembers   id                         empty: the id is reserved permanently
  *   cluster          id | version | downgrade   u64be | encoded version | target version, only during a downgrade
- *   cluster          replica                    keelson.replica.ReplicaState, once the cluster has replicated from or
- *   to another
+ *   cluster          replica                    keelson.replica.ReplicaState, only after cross-cluster replication
  *
  * An invalid change (see `conf-changes.ts`) fails on every member and modifies nothing.
  */
