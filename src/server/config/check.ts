@@ -24,9 +24,7 @@ const GiB = 1024 * MiB
  */
 export function checkValues(values: Values, given: FlagSource): readonly DeferredLogLine[] {
   const warnings: DeferredLogLine[] = []
-  const warn = (msg: string, fields: DeferredLogLine['fields'] = {}): void => {
-    warnings.push({ level: 'warn', msg, fields })
-  }
+  const warn: Warn = (msg, fields = {}) => void warnings.push({ level: 'warn', msg, fields })
   checkLogging(values)
   checkDiscovery(values, given)
   checkListening(values, given)
@@ -78,14 +76,18 @@ function checkDiscovery(values: Values, given: FlagSource): void {
   }
 }
 
+const listenFlags = [
+  'listen-peer-urls',
+  'listen-client-urls',
+  'listen-client-http-urls',
+  'listen-metrics-urls',
+  'listen-http-urls',
+] as const
+
+type ListenFlag = (typeof listenFlags)[number]
+
 function checkListening(values: Values, given: FlagSource): void {
-  for (const name of [
-    'listen-peer-urls',
-    'listen-client-urls',
-    'listen-client-http-urls',
-    'listen-metrics-urls',
-    'listen-http-urls',
-  ] as const) {
+  for (const name of listenFlags) {
     for (const url of values[name]) {
       const bindable = isSocket(url) || url.host === 'localhost' || isIpAddress(url.host)
       if (!bindable) throw invalidConfigError(`expected IP in URL for binding (${url.text})`)
@@ -112,27 +114,16 @@ function checkListening(values: Values, given: FlagSource): void {
   checkAddressConflict(values, 'listen-client-urls', 'listen-peer-urls')
   checkAddressConflict(values, 'listen-client-urls', 'listen-metrics-urls')
   checkAddressConflict(values, 'listen-peer-urls', 'listen-metrics-urls')
-  for (const other of [
-    'listen-client-urls',
-    'listen-client-http-urls',
-    'listen-peer-urls',
-    'listen-metrics-urls',
-  ] as const) {
-    checkAddressConflict(values, other, 'listen-http-urls')
-  }
+  checkAddressConflict(values, 'listen-client-urls', 'listen-http-urls')
+  checkAddressConflict(values, 'listen-client-http-urls', 'listen-http-urls')
+  checkAddressConflict(values, 'listen-peer-urls', 'listen-http-urls')
+  checkAddressConflict(values, 'listen-metrics-urls', 'listen-http-urls')
   for (const name of ['listen-http-urls', 'http-api-prefix'] as const) {
     if (values['http-api'].length === 0 && values[name].length > 0) {
       throw invalidConfigError(`--${name} needs --http-api to select the API: vault, meta, or both`)
     }
   }
 }
-
-type ListenFlag =
-  | 'listen-client-urls'
-  | 'listen-client-http-urls'
-  | 'listen-peer-urls'
-  | 'listen-metrics-urls'
-  | 'listen-http-urls'
 
 function checkAddressConflict(values: Values, a: ListenFlag, b: ListenFlag): void {
   for (const url of values[a]) {
@@ -167,10 +158,10 @@ function checkTimeouts(values: Values): void {
   if (election > 50_000) {
     throw invalidConfigError(`--election-timeout[${election}ms] is too long, and should be set less than 50000ms`)
   }
-  if (values['compact-hash-check-time'] <= 0) {
-    throw invalidConfigError(
-      `--compact-hash-check-time must be >0 (set to ${formatMs(values['compact-hash-check-time'])})`,
-    )
+  const hashCheckMs = values['compact-hash-check-time']
+  if (hashCheckMs <= 0) {
+    const shown = hashCheckMs === 0 ? '0s' : `${hashCheckMs}ms`
+    throw invalidConfigError(`--compact-hash-check-time must be >0 (set to ${shown})`)
   }
 }
 
@@ -179,10 +170,6 @@ function checkSizes(values: Values): void {
   if (bytes > hardMaxRequestBytes) {
     throw invalidConfigError(`--max-request-bytes=${bytes} is too large: the maximum is ${hardMaxRequestBytes} bytes`)
   }
-}
-
-function formatMs(ms: number): string {
-  return ms === 0 ? '0s' : `${ms}ms`
 }
 
 function checkGates(values: Values): void {
@@ -217,7 +204,7 @@ function checkTls(values: Values, warn: Warn): void {
   ]
   checkListenerTls('client', '', client, clientUrls, warn)
   checkListenerTls('peer', 'peer-', peer, values['listen-peer-urls'], warn)
-  const metrics = values['listen-metrics-urls'].find((url) => encrypted(url) && !canServeTls(client))
+  const metrics = values['listen-metrics-urls'].find((url) => isSecureScheme(url.scheme) && !canServeTls(client))
   if (metrics !== undefined) {
     const flags = '(--cert-file, --key-file)'
     throw startupConfigError(`client TLS key/cert ${flags} must be provided for metrics secure url ${metrics.text}`)
@@ -279,21 +266,17 @@ function checkListenerTls(
     throw invalidConfigError(`--${prefix}key-file=${tls.keyFile} and ${cert} must both be given, or neither`)
   }
   for (const url of urls) {
-    if (encrypted(url) && !canServeTls(tls)) {
+    if (isSecureScheme(url.scheme) && !canServeTls(tls)) {
       const flags = `(--${prefix}cert-file, --${prefix}key-file)`
       throw startupConfigError(`TLS key/cert ${flags} must be provided for ${side} url ${url.text} with HTTPS scheme`)
     }
-    if (encrypted(url)) continue
+    if (isSecureScheme(url.scheme)) continue
     const field = { [`${side}-url`]: url.text }
     if (tls.certFile !== '')
       warn('scheme is HTTP while key and cert files are present; ignoring key and cert files', field)
     if (tls.clientCertAuth) warn('scheme is HTTP while --client-cert-auth is enabled; ignoring client cert auth', field)
   }
   if (tls.autoTls && tls.certFile !== '') warn(`ignoring ${side} auto TLS since certs given`)
-}
-
-function encrypted(url: Url): boolean {
-  return isSecureScheme(url.scheme)
 }
 
 function canServeTls(tls: TlsConfig): boolean {

@@ -11,9 +11,9 @@ import { errorMessage } from '../../base/error-message.ts'
 import { buildConfig, type Config } from './config.ts'
 import { ConfigError, type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { readConfigFile } from './config-file.ts'
-import { type Environment, readEnvironment } from './environment.ts'
+import { type Environment, type GivenSetting, readEnvironment } from './environment.ts'
 import type { FlagKind } from './flag-kinds.ts'
-import { aliases, type FlagName, flags, isAlias, isFlagName, type Values } from './flags.ts'
+import { aliases, aliasesOf, type FlagName, flags, isAlias, isFlagName, type Values } from './flags.ts'
 import { scanFlags } from './go-flags.ts'
 import { helpText } from './help.ts'
 import { parseInitialCluster } from './initial-cluster.ts'
@@ -128,12 +128,8 @@ function fromFile(path: string, readFile: (path: string) => string, log: Deferre
     content = readFile(path)
   } catch (cause) {
     const missing = cause instanceof Error && 'code' in cause && cause.code === 'ENOENT'
-    throw invalidConfigError(
-      missing ? `open ${path}: no such file or directory` : `open ${path}: ${errorMessage(cause)}`,
-      {
-        cause,
-      },
-    )
+    const reason = missing ? 'no such file or directory' : errorMessage(cause)
+    throw invalidConfigError(`open ${path}: ${reason}`, { cause })
   }
   const file = readConfigFile(path, content)
   log.push({
@@ -152,35 +148,27 @@ function fromFile(path: string, readFile: (path: string) => string, log: Deferre
   return settings
 }
 
-/** One flag or variable: `--name` or `ETCD_NAME`. */
-interface Source {
-  readonly name: string
-  readonly text: string
-  readonly sourceName: string
-}
-
 function fromFlags(given: ReadonlyMap<string, string>, env: Environment, log: DeferredLogLine[]): Settings {
   const onCommandLine = new Set([...given.keys()].flatMap((name) => [name, ...equivalentNames(name)]))
   const { variables, gates, log: variableLog } = readEnvironment(env, onCommandLine)
   log.push(...variableLog)
   const sources = [...[...given].map(([name, text]) => ({ name, text, sourceName: `--${name}` })), ...variables]
   const settings = new Settings()
-  for (const source of sources.filter(({ name }) => isFlagName(name))) setFlag(settings, source, sources)
+  for (const source of sources) setFlag(settings, source, sources)
   if (gates.length > 0) {
     const given = sources.find(({ name }) => name === 'feature-gates')
     settings.set('feature-gates', joinGates(gates, given?.text), given?.sourceName ?? 'feature-gates')
   }
-  for (const source of sources.filter(({ name }) => isAlias(name))) setAlias(settings, source, log)
+  for (const source of sources) setAlias(settings, source, log)
   return settings
 }
 
 /** Returns the other names for the same setting: an alias's flag, or a flag's aliases. */
 function equivalentNames(name: string): string[] {
-  if (isAlias(name)) return [aliases[name].for]
-  return Object.keys(aliases).filter((alias) => isAlias(alias) && aliases[alias].for === name)
+  return isAlias(name) ? [aliases[name].for] : aliasesOf(name)
 }
 
-function setFlag(settings: Settings, { name, text, sourceName }: Source, all: readonly Source[]): void {
+function setFlag(settings: Settings, { name, text, sourceName }: GivenSetting, all: readonly GivenSetting[]): void {
   if (!isFlagName(name)) return
   const conflicting = all.find((other) => equivalentNames(name).includes(other.name) && other.text !== text)
   if (conflicting !== undefined) {
@@ -192,7 +180,7 @@ function setFlag(settings: Settings, { name, text, sourceName }: Source, all: re
 }
 
 /** Sets the flag that an alias stands for. A listen alias also sets the advertised URLs, unless they were given. */
-function setAlias(settings: Settings, { name, text, sourceName }: Source, log: DeferredLogLine[]): void {
+function setAlias(settings: Settings, { name, text, sourceName }: GivenSetting, log: DeferredLogLine[]): void {
   if (!isAlias(name)) return
   const { for: target, also } = aliases[name]
   settings.set(target, parseText(target, text), sourceName)

@@ -10,7 +10,7 @@ import type * as yaml from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
 import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
-import { type Alias, aliases, type FlagName, flags, isAlias } from './flags.ts'
+import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
 import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
 
@@ -19,9 +19,7 @@ const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')
 
 /** Maps each dotted path in the file to its flag. */
 const flagsByPath: ReadonlyMap<string, FlagName> = new Map(
-  (Object.keys(flags) as FlagName[])
-    .filter((name) => flags[name].file !== null)
-    .map((name) => [flags[name].file ?? name, name]),
+  flagNames.filter((name) => flags[name].file !== null).map((name) => [flags[name].file ?? name, name]),
 )
 
 /** Keys that contain nested keys. */
@@ -145,7 +143,7 @@ function findMisshapenValue(
 function checkShape(key: string, value: unknown): string | undefined {
   if (isPlaceholder(key) || hasPlaceholder(value))
     return 'this looks like a {{ template }} placeholder: render the file first'
-  if (value === null || value === '' || (Array.isArray(value) && value.length === 0)) return undefined
+  if (isEmpty(value)) return undefined
   if (sections.has(key)) return isMapping(value) ? undefined : 'want nested keys, as in "cert-file: server.crt"'
   const name = isAlias(key) ? aliases[key].for : flagsByPath.get(toCurrentName(key))
   if (name === 'c-raft-initial-topology' || (name === undefined && findReplacementGate(key) === undefined))
@@ -157,6 +155,10 @@ function checkShape(key: string, value: unknown): string | undefined {
   }
   const isSingleString = name !== undefined && flags[name].kind.word === 'string' && !listLikeStrings.has(name)
   return isSingleString && items.length > 1 ? `want one value, not a list of ${items.length}` : undefined
+}
+
+function isEmpty(value: unknown): boolean {
+  return (value ?? '') === '' || (Array.isArray(value) && value.length === 0)
 }
 
 function isMapping(value: unknown): value is object {
@@ -180,9 +182,7 @@ function isDeprecatedKey(key: string): boolean {
 function* leaves(node: object, prefix: string): Generator<[path: string, text: string | null]> {
   for (const [key, value] of Object.entries(node)) {
     const path = prefix + key
-    const isEmpty =
-      value === null || value === '' || value === undefined || (Array.isArray(value) && value.length === 0)
-    if (isEmpty) yield [path, null]
+    if (isEmpty(value)) yield [path, null]
     else if (path.toLowerCase() === 'c-raft-initial-topology') yield [path, topologyText(value)]
     else if (Array.isArray(value)) yield [path, value.join(',')]
     else if (typeof value === 'object') yield* leaves(value, `${path}.`)

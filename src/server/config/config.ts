@@ -9,7 +9,7 @@ import { checkValues, type FlagSource } from './check.ts'
 import type { DeferredLogLine } from './config-error.ts'
 import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
-import { type FlagName, flags, type Values } from './flags.ts'
+import { flagNames, flags, type Values } from './flags.ts'
 import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
 import { redact } from './secrets.ts'
@@ -46,7 +46,6 @@ export interface Config {
   /** An interval or timeout of 0 disables it. */
   readonly grpcKeepalive: { readonly minTimeMs: number; readonly intervalMs: number; readonly timeoutMs: number }
   readonly socketReusePort: boolean
-  readonly socketReuseAddress: boolean
   /** Not validated: call `checkInitialCluster` before using it. */
   readonly initialCluster: readonly InitialMember[]
   readonly initialClusterToken: string
@@ -193,7 +192,6 @@ function memberSettings(values: Values) {
     advertisePeerUrls: values['initial-advertise-peer-urls'],
     advertiseClientUrls: values['advertise-client-urls'],
     socketReusePort: values['socket-reuse-port'],
-    socketReuseAddress: values['socket-reuse-address'],
     clientTls: clientTls(values),
     peerTls: peerTls(values),
     tls: tlsLimits(values),
@@ -250,12 +248,10 @@ function discoverySettings(values: Values): Discovery | undefined {
   const domain = values['discovery-srv']
   if (domain !== '') return { by: 'dns', domain, serviceName: values['discovery-srv-name'] }
   if (values['discovery-endpoints'] === '') return undefined
-  const file = (name: 'discovery-cacert' | 'discovery-cert' | 'discovery-key'): string | undefined =>
-    values[name] === '' ? undefined : values[name]
   const tls = {
-    ca: file('discovery-cacert'),
-    cert: file('discovery-cert'),
-    key: file('discovery-key'),
+    ca: values['discovery-cacert'] || undefined,
+    cert: values['discovery-cert'] || undefined,
+    key: values['discovery-key'] || undefined,
     insecureSkipVerify: values['discovery-insecure-skip-tls-verify'],
   }
   const isPlain = values['discovery-insecure-transport'] && tls.ca === undefined && tls.cert === undefined
@@ -312,7 +308,7 @@ function tracing(values: Values): Config['tracing'] {
 /** Formats the settings for logging. Numbers, booleans and lists are kept, and durations use Go's format. */
 function effective(values: Values, initialCluster: readonly InitialMember[]): Config['effective'] {
   const fields: Record<string, unknown> = { 'etcd-version': serverVersion, 'keelson-version': keelsonVersion }
-  for (const name of Object.keys(flags) as FlagName[]) {
+  for (const name of flagNames) {
     if (flags[name].ignored || name.startsWith('discovery-')) continue
     const value: unknown = values[name]
     const kind = flags[name].kind as FlagKind<unknown>
@@ -331,7 +327,7 @@ function effective(values: Values, initialCluster: readonly InitialMember[]): Co
 
 /** Returns etcd's warnings for the ignored flags that were given. */
 function ignoredWarnings(given: FlagSource): DeferredLogLine[] {
-  return (Object.keys(flags) as FlagName[]).flatMap((name) => {
+  return flagNames.flatMap((name) => {
     const { warn } = flags[name]
     return warn === undefined || given(name) === undefined ? [] : [{ level: 'warn', msg: warn, fields: {} }]
   })

@@ -11,11 +11,12 @@ import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
 import { redact } from './secrets.ts'
 
-export interface Variable {
+/** A setting as it was written in a flag, a variable or the config file. */
+export interface GivenSetting {
   /** The flag or alias it sets. */
   readonly name: string
   readonly text: string
-  /** The name of the environment variable. */
+  /** The name as it was written, such as `--name` or `ETCD_NAME`. */
   readonly sourceName: string
 }
 
@@ -43,8 +44,8 @@ const serviceLink = /^KEELSON_(.*_)?(SERVICE_(HOST|PORT(_.*)?)|PORT(_\d+_(TCP|UD
 export function readEnvironment(
   env: Environment,
   onCommandLine: ReadonlySet<string>,
-): { variables: readonly Variable[]; gates: readonly string[]; log: readonly DeferredLogLine[] } {
-  const variables = new Map<string, Variable>()
+): { variables: readonly GivenSetting[]; gates: readonly string[]; log: readonly DeferredLogLine[] } {
+  const variables = new Map<string, GivenSetting>()
   const gates: string[] = []
   const log: DeferredLogLine[] = []
   // Process current names first, because they take precedence over etcd 3.5 names.
@@ -96,7 +97,7 @@ function strayQuotesWarning(sourceName: string, text: string): DeferredLogLine {
   return { level: 'warn', msg, fields: { 'variable-name': sourceName, 'variable-value': redact(sourceName, text) } }
 }
 
-function checkVariable(other: Variable | undefined, { name, text, sourceName }: Variable): void {
+function checkVariable(other: GivenSetting | undefined, { name, text, sourceName }: GivenSetting): void {
   if (other !== undefined && other.text !== text) {
     throw invalidConfigError(
       `${other.sourceName}=${redact(other.sourceName, other.text)} and ${sourceName}=${redact(sourceName, text)} disagree: set one of them`,

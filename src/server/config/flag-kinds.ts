@@ -17,31 +17,19 @@ export interface FlagKind<T> {
   readonly fileUnitMs?: number
 }
 
-const plain = { show: String }
+export const text: FlagKind<string> = { word: 'string', parse: (given) => given, show: String }
 
-export const text: FlagKind<string> = { word: 'string', parse: (given) => given, ...plain }
-
-export const bool: FlagKind<boolean> = { word: 'bool', parse: parseBool, ...plain }
+export const bool: FlagKind<boolean> = { word: 'bool', parse: parseBool, show: String }
 
 const safe = Number.MAX_SAFE_INTEGER
 
-export const int: FlagKind<number> = {
-  word: 'int',
-  parse: (given) => parseInteger(given, { min: -safe, max: safe }),
-  ...plain,
+function integer(word: string, min: number, max: number): FlagKind<number> {
+  return { word, parse: (given) => parseInteger(given, { min, max }), show: String }
 }
 
-export const uint: FlagKind<number> = {
-  word: 'uint',
-  parse: (given) => parseInteger(given, { min: 0, max: safe }),
-  ...plain,
-}
-
-export const uint32: FlagKind<number> = {
-  word: 'uint',
-  parse: (given) => parseInteger(given, { min: 0, max: 0xffff_ffff }),
-  ...plain,
-}
+export const int = integer('int', -safe, safe)
+export const uint = integer('uint', 0, safe)
+export const uint32 = integer('uint', 0, 0xffff_ffff)
 
 const byteUnits: { readonly [unit: string]: number } = { '': 1, KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 }
 
@@ -136,7 +124,7 @@ export const gates: FlagKind<string> = {
     parseFeatureGates(given)
     return given
   },
-  ...plain,
+  show: String,
 }
 
 /**
@@ -158,6 +146,6 @@ export function choice<const W extends string>(
       if (word === undefined) throw new Error(rejection(given))
       return word
     },
-    ...plain,
+    show: String,
   }
 }

@@ -6,12 +6,12 @@
  * have no effect.
  */
 import { fastPathLimits } from '../../consensus/raft/fast/options.ts'
-import type { FlagKind } from './flag-kinds.ts'
 import {
   bool,
   bytes,
   choice,
   duration,
+  type FlagKind,
   gates,
   int,
   list,
@@ -258,6 +258,8 @@ export const flags = {
 
 export type FlagName = keyof typeof flags
 
+export const flagNames = Object.keys(flags) as readonly FlagName[]
+
 /** The parsed values of all flags. */
 export type Values = { readonly [Name in FlagName]: (typeof flags)[Name] extends Flag<infer T> ? T : never }
 
@@ -304,6 +306,10 @@ export const controlFlags = {
 
 export function isFlagName(name: string): name is FlagName {
   return Object.hasOwn(flags, name)
+}
+
+export function aliasesOf(name: string): Alias[] {
+  return (Object.keys(aliases) as Alias[]).filter((alias) => aliases[alias].for === name)
 }
 
 export function isAlias(name: string): name is Alias {

@@ -1,5 +1,5 @@
 /** Renders `keelson --help` from the flag table. */
-import { type Alias, aliases, controlFlags, type Flag, type FlagName, flags, type Section } from './flags.ts'
+import { aliases, aliasesOf, controlFlags, type Flag, flagNames, flags, type Section } from './flags.ts'
 
 /** The title of each section, in display order. */
 export const sections: { readonly [section in Section]: string } = {
@@ -11,16 +11,6 @@ export const sections: { readonly [section in Section]: string } = {
   Maintenance: 'Maintenance',
   Profiling: 'JSON gateway, metrics and tracing',
   Keelson: 'Keelson extensions',
-}
-
-function inSection(section: Section): [name: string, flag: Flag<unknown>][] {
-  return (Object.keys(flags) as FlagName[])
-    .filter((name) => flags[name].section === section)
-    .map((name) => [name, flags[name] as Flag<unknown>])
-}
-
-function aliasesOf(name: string): Alias[] {
-  return (Object.keys(aliases) as Alias[]).filter((alias) => aliases[alias].for === name)
 }
 
 /** A flag's help text, followed by its aliases. */
@@ -46,17 +36,18 @@ export function helpText(): string {
     if (!name.startsWith('test.'))
       lines.push('', `  --${name}${kind.word === 'bool' ? '' : ` ${kind.word}`}`, `      ${text}`)
   }
-  for (const [section, title] of Object.entries(sections) as [Section, string][]) {
-    const shown = inSection(section).filter(([, flag]) => !flag.ignored)
+  for (const [section, title] of Object.entries(sections)) {
     lines.push('', `${title}:`)
-    for (const [name, flag] of shown) {
+    for (const name of flagNames) {
+      const flag = flags[name] as Flag<unknown>
+      if (flag.section !== section || flag.ignored) continue
       const value = flag.kind.show(flag.default)
       lines.push(`  --${name}${value === '' ? '' : ` '${value}'`}`, `      ${describeFlag(name, flag)}`)
     }
   }
-  const rest = Object.entries(flags).filter(([, flag]) => flag.ignored)
+  const ignored = flagNames.filter((name) => flags[name].ignored)
   lines.push('', 'Accepted for compatibility with etcd, but ignored:')
-  lines.push(...wrap(rest.map(([name]) => `--${name}`)))
+  lines.push(...wrap(ignored.map((name) => `--${name}`)))
   return `${lines.join('\n')}\n`
 }
 

@@ -7,7 +7,7 @@
 import { completeUrl, thisMachine } from '../../base/address.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { parseUrl, type Url } from './urls.ts'
+import { parseUrl, type Url, urlStrings } from './urls.ts'
 
 export interface InitialMember {
   readonly name: string
@@ -52,14 +52,12 @@ export function checkInitialCluster(
   { name, initialCluster, advertisePeerUrls }: Bootstrap,
   normalizeUrl: (url: string) => string = canonicalUrl,
 ): string | undefined {
-  for (const url of initialCluster.flatMap(({ peerUrls }) => peerUrls)) {
-    try {
-      parseUrl(url)
-    } catch (error) {
-      return `error setting up initial cluster: ${errorMessage(error)}`
-    }
-  }
   const all = initialCluster.flatMap(({ peerUrls }) => peerUrls)
+  try {
+    for (const url of all) parseUrl(url)
+  } catch (error) {
+    return `error setting up initial cluster: ${errorMessage(error)}`
+  }
   if (new Set(all).size !== all.length) {
     return `initial cluster ${formatInitialCluster(initialCluster)} has duplicate url`
   }
@@ -67,12 +65,7 @@ export function checkInitialCluster(
   if (own === undefined) {
     return `couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`
   }
-  return checkAdvertisedUrls(
-    name,
-    own.peerUrls,
-    advertisePeerUrls.map(({ text }) => text),
-    normalizeUrl,
-  )
+  return checkAdvertisedUrls(name, own.peerUrls, urlStrings(advertisePeerUrls), normalizeUrl)
 }
 
 function checkAdvertisedUrls(

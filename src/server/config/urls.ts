@@ -39,7 +39,11 @@ export function parseUrls(list: string, use: UrlUse = 'dial'): readonly Url[] {
 
 /** Formats the list in flag syntax. */
 export function formatUrlList(urls: readonly Url[]): string {
-  return urls.map(({ text }) => text).join(',')
+  return urlStrings(urls).join(',')
+}
+
+export function urlStrings(urls: readonly Url[]): string[] {
+  return urls.map(({ text }) => text)
 }
 
 /** True if `host` is an IP address rather than a name. */
