@@ -1,15 +1,22 @@
 /** TLS for the client URLs and the metrics URLs. */
 import { join } from 'node:path'
-import type { TlsOptions } from 'node:tls'
 import type { Clock } from '../../platform/io/clock.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
+import type { Url } from '../config/urls.ts'
 import { checkCertificateAddress } from './address-check.ts'
-import { describeFiles, type OnCertificate, openCredentials, requiresClientCertificate } from './credentials.ts'
+import {
+  type Credentials,
+  describeFiles,
+  type OnCertificate,
+  openCredentials,
+  requiresClientCertificate,
+} from './credentials.ts'
 import { ensureSelfSignedCertificate, type SelfSignedOptions } from './self-signed.ts'
+import type { WatchedFiles } from './watched-files.ts'
 
 export interface TlsDeps {
   readonly clock: Clock
@@ -19,7 +26,7 @@ export interface TlsDeps {
 
 export type ClientTls = ListenTls
 
-/** The TLS settings of a client port. */
+/** The TLS settings of a client port or a peer port. */
 export interface PortTls {
   readonly files: TlsConfig
   readonly limits: SharedTlsSettings
@@ -32,46 +39,44 @@ export interface PortTls {
  * @throws Error that names the flag and the unusable file
  */
 export function openClientTls(config: Config, deps: TlsDeps): Promise<ClientTls> {
-  const { clientTls, tls, dataDir, listenClientUrls, listenClientHttpUrls } = config
-  const urls = [
-    ...listenClientUrls,
-    ...listenClientHttpUrls,
-    ...config.listenHttpUrls,
-    ...config.listenMetricsUrls,
-    ...config.advertiseClientUrls,
-  ]
+  const { clientTls, tls, dataDir, advertiseClientUrls } = config
+  const urls = [...clientSideUrls(config), ...advertiseClientUrls]
   const selfSigned = { directory: join(dataDir, 'fixtures', 'client'), hosts: urlHosts(urls) }
   return openPortTls({ files: clientTls, limits: tls, selfSigned }, deps)
 }
 
 /** @throws Error that names the flag and the unusable file */
-export async function openPortTls(port: PortTls, { clock, log, onCertificate }: TlsDeps): Promise<ClientTls> {
+export async function openPortTls(port: PortTls, deps: TlsDeps): Promise<ClientTls> {
+  const credentials = await openPortCredentials('client', port, deps)
+  const options = () => credentials.current.server
+  if (!requiresClientCertificate(port.files)) return { options }
+  return { options, verifyClient: (presented) => credentials.current.verifyClient(presented) }
+}
+
+/** Loads the TLS files of a client port or a peer port. With automatic TLS, first generates any that are missing. */
+export async function openPortCredentials(
+  side: 'client' | 'peer',
+  port: PortTls,
+  { clock, log, onCertificate }: TlsDeps,
+): Promise<WatchedFiles<Credentials>> {
   const { limits } = port
   const wallMs = (): number => clock.wallMs()
-  const isSelfSigned = port.files.autoTls && port.files.certFile === ''
-  const pair = isSelfSigned
-    ? await ensureSelfSignedCertificate({
-        ...port.selfSigned,
-        validityYears: limits.selfSignedValidityYears,
-        forClient: false,
-        wallMs,
-        log,
-      })
+  const selfSigned = port.files.autoTls && port.files.certFile === ''
+  const validityYears = limits.selfSignedValidityYears
+  const pair = selfSigned
+    ? await ensureSelfSignedCertificate({ ...port.selfSigned, validityYears, forClient: side === 'peer', wallMs, log })
     : {}
   const files = { ...port.files, ...pair }
-  const credentials = await openCredentials({
-    files,
-    selfSigned: isSelfSigned,
-    prefix: '',
-    limits,
-    wallMs,
-    log,
-    onCertificate,
-  })
-  log.info('starting with client TLS', { 'tls-info': describeFiles(files), 'cipher-suites': limits.cipherSuites })
-  const options = (): TlsOptions => credentials.current.server
-  if (!requiresClientCertificate(files)) return { options }
-  return { options, verifyClient: (presented) => credentials.current.verifyClient(presented) }
+  const prefix = side === 'peer' ? 'peer-' : ''
+  const credentials = await openCredentials({ files, selfSigned, prefix, limits, wallMs, log, onCertificate })
+  log.info(`starting with ${side} TLS`, { 'tls-info': describeFiles(files), 'cipher-suites': limits.cipherSuites })
+  return credentials
+}
+
+/** All listen URLs that use the client TLS settings, including those for metrics. */
+export function clientSideUrls(config: Config): Url[] {
+  const { listenClientUrls, listenClientHttpUrls, listenHttpUrls, listenMetricsUrls } = config
+  return [...listenClientUrls, ...listenClientHttpUrls, ...listenHttpUrls, ...listenMetricsUrls]
 }
 
 /** As in etcd, a metrics listener also requires that a client connects from an address in its certificate. */

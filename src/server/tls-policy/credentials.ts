@@ -126,14 +126,12 @@ function checkPair(cert: NamedFile, key: NamedFile, options: SecureContextOption
   try {
     createSecureContext(options)
   } catch (cause) {
-    const isMismatch = opensslReason(cause) === 'key values mismatch'
+    const reason = opensslReason(cause)
+    const isMismatch = reason === 'key values mismatch'
     const advice = isMismatch ? ' (the key must belong to the first certificate in the file; CAs come after it)' : ''
-    throw new Error(
-      `${cert.flag} ${cert.path} and ${key.flag} ${key.path} cannot be used: ${opensslReason(cause)}${advice}`,
-      {
-        cause,
-      },
-    )
+    throw new Error(`${cert.flag} ${cert.path} and ${key.flag} ${key.path} cannot be used: ${reason}${advice}`, {
+      cause,
+    })
   }
 }
 

@@ -4,7 +4,8 @@ import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
-import { type ClientTls, metricsTls, openClientTls } from './client-tls.ts'
+import { urlStrings } from '../config/urls.ts'
+import { type ClientTls, clientSideUrls, metricsTls, openClientTls } from './client-tls.ts'
 import type { OnCertificate } from './credentials.ts'
 import { openPeerTls } from './peer-tls.ts'
 
@@ -21,15 +22,9 @@ export async function openTls(
   logger: Logger,
   onCertificate?: OnCertificate,
 ): Promise<Tls> {
-  const clientUrls = [
-    ...config.listenClientUrls,
-    ...config.listenClientHttpUrls,
-    ...config.listenHttpUrls,
-    ...config.listenMetricsUrls,
-  ]
   const peerUrls = [...config.listenPeerUrls, ...config.advertisePeerUrls, ...config.join]
   const others = config.initialCluster.flatMap((member) => member.peerUrls)
-  const client = urlStrings(clientUrls).some(isSecure)
+  const client = urlStrings(clientSideUrls(config)).some(isSecure)
     ? await openClientTls(config, { clock, log: logger.child('server/tls-policy/client-tls.ts'), onCertificate })
     : undefined
   return {
@@ -43,8 +38,4 @@ export async function openTls(
 
 function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url)
-}
-
-function urlStrings(urls: readonly { readonly text: string }[]): string[] {
-  return urls.map(({ text }) => text)
 }

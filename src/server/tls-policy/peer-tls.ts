@@ -7,38 +7,17 @@ import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Config } from '../config/config.ts'
 import { checkCertificateAddress } from './address-check.ts'
-import { type TlsDeps, urlHosts } from './client-tls.ts'
-import { describeFiles, openCredentials, requiresClientCertificate } from './credentials.ts'
+import { openPortCredentials, type TlsDeps, urlHosts } from './client-tls.ts'
+import { requiresClientCertificate } from './credentials.ts'
 import { selectLocalAddress } from './local-address.ts'
-import { ensureSelfSignedCertificate } from './self-signed.ts'
 
 /** @throws Error that names the flag and the unusable file */
-export async function openPeerTls(config: Config, { clock, log, onCertificate }: TlsDeps): Promise<PeerTls> {
-  const { peerTls, tls, dataDir, listenPeerUrls, advertisePeerUrls } = config
-  const wallMs = (): number => clock.wallMs()
-  const isSelfSigned = peerTls.autoTls && peerTls.certFile === ''
-  const pair = isSelfSigned
-    ? await ensureSelfSignedCertificate({
-        directory: join(dataDir, 'fixtures', 'peer'),
-        hosts: urlHosts([...listenPeerUrls, ...advertisePeerUrls]),
-        validityYears: tls.selfSignedValidityYears,
-        forClient: true,
-        wallMs,
-        log,
-      })
-    : {}
-  const files = { ...peerTls, ...pair }
-  const credentials = await openCredentials({
-    files,
-    selfSigned: isSelfSigned,
-    prefix: 'peer-',
-    limits: tls,
-    wallMs,
-    log,
-    onCertificate,
-  })
-  log.info('starting with peer TLS', { 'tls-info': describeFiles(files), 'cipher-suites': tls.cipherSuites })
-  const localAddress = chooseLocalAddress(config, log)
+export async function openPeerTls(config: Config, deps: TlsDeps): Promise<PeerTls> {
+  const { peerTls: files, tls: limits, dataDir, listenPeerUrls, advertisePeerUrls } = config
+  const hosts = urlHosts([...listenPeerUrls, ...advertisePeerUrls])
+  const selfSigned = { directory: join(dataDir, 'fixtures', 'peer'), hosts }
+  const credentials = await openPortCredentials('peer', { files, limits, selfSigned }, deps)
+  const localAddress = chooseLocalAddress(config, deps.log)
   const settings: PeerTls = {
     server: () => credentials.current.server,
     client: () => ({ ...credentials.current.client, ...(localAddress === undefined ? {} : { localAddress }) }),

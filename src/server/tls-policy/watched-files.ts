@@ -78,8 +78,6 @@ function readNamed({ flag, path }: NamedFile): Buffer {
   try {
     return readFileSync(path)
   } catch (cause) {
-    throw new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`, {
-      cause,
-    })
+    throw new Error(`${flag} ${path} cannot be read: ${errorMessage(cause)}`, { cause })
   }
 }
