@@ -3,6 +3,7 @@
  * few seconds.
  */
 
+import { isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
 import { realClock, type Timer } from '../../platform/io/clock.ts'
@@ -21,6 +22,7 @@ import { sendText } from '../../protocols/http/reply.ts'
 import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
 import type { Host } from '../member/host.ts'
+import { requiresClientCertificate } from '../tls-policy/credentials.ts'
 
 interface MountOptions {
   readonly config: Config
@@ -133,10 +135,8 @@ export function isConsoleEnabled(config: Config, mount: Mount): boolean {
 }
 
 function describeExposure(config: Config): Exposure {
-  const { clientCertAuth, trustedCaFile } = config.clientTls
-  const hasTls = clientUrls(config).some(({ scheme }) => scheme === 'https' || scheme === 'unixs')
-  // As in etcd, a trusted CA alone makes the port require client certificates.
-  const withTls = clientCertAuth || trustedCaFile !== '' ? 'certificate' : 'tls'
+  const hasTls = clientUrls(config).some(({ scheme }) => isSecureScheme(scheme))
+  const withTls = requiresClientCertificate(config.clientTls) ? 'certificate' : 'tls'
   return {
     clients: hasTls ? withTls : 'nothing',
     ownHosts: new Set(config.advertiseClientUrls.map(({ host }) => host)),

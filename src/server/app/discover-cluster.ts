@@ -81,12 +81,7 @@ async function discoverViaRegistry(
   await using client = createRegistryClient(registry)
 
   /** Reads the first `size` registered members, and the revision of the read. */
-  const readRegistry = async (): Promise<{
-    members: readonly string[]
-    isIn: boolean
-    size: number
-    revision: number
-  }> => {
+  const readRegistry = async () => {
     const sizeText = (await client.kv.get(`${directory}/_config/size`)).kvs[0]?.value.toString()
     if (sizeText === undefined) throw new RegistryError(`discovery: size key not found: ${directory}/_config/size`)
     const size = Number(sizeText)

@@ -10,12 +10,12 @@ import { createProbe } from '../../protocols/api/probe.ts'
 import { hostService, type Timers } from '../../protocols/api/service.ts'
 import { createServices, type Services } from '../../protocols/api/services.ts'
 import { createGateway, type GatewayOptions } from '../../protocols/http/gateway.ts'
-import type { PlainApi } from '../../protocols/http/handler.ts'
 import {
   createHttpHandler,
   createPlainHandler,
   createUpgradeHandler,
   type HttpHandlerOptions,
+  type PlainApi,
 } from '../../protocols/http/handler.ts'
 import { Profiles } from '../../protocols/http/profiles.ts'
 import { receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'

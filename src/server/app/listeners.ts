@@ -1,5 +1,6 @@
 /** A member's client and metrics listeners. */
 import type { RequestListener } from 'node:http'
+import { isSecureScheme } from '../../base/address.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
@@ -8,7 +9,6 @@ import type { Services } from '../../protocols/api/services.ts'
 import { ClientPort, canReusePort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
 import type { Url } from '../config/urls.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
-import { serveEarlyProbe } from './early-probe.ts'
 import type { Handlers } from './handlers.ts'
 import type { ProcessContext } from './process-context.ts'
 
@@ -66,8 +66,8 @@ export class Listeners {
       for (const url of urls) {
         bound.push(await listen(port, url, tls.client, 'client', logger, this.#logFields))
         logger.info('ready to serve client requests')
-        const what = { traffic, address: addressOf(url) }
-        if (url.scheme === 'https' || url.scheme === 'unixs') logger.info('serving client traffic securely', what)
+        const what = { traffic, address: url.path || `${url.host}:${url.port}` }
+        if (isSecureScheme(url.scheme)) logger.info('serving client traffic securely', what)
         else logger.info('serving client traffic insecurely; this is strongly discouraged!', what)
       }
     }
@@ -90,33 +90,25 @@ export class Listeners {
   }
 }
 
-/** Serves health probes on the metrics URLs before the member exists. */
-export class EarlyProbes {
-  readonly #port: ClientPort
-  readonly #listen: () => Promise<void>
-  #open = false
-
-  constructor({ config, tls, logger }: ProcessContext) {
-    this.#port = new ClientPort({
-      grpc: undefined,
-      http: serveEarlyProbe,
-      log: logger.child('server/app/run-server.ts'),
-    })
-    this.#listen = async () => {
-      for (const url of config.listenMetricsUrls) await listen(this.#port, url, tls.metrics, 'metrics', logger, {})
-    }
+/** Serves health probes on the metrics URLs until the returned function is first called. */
+export async function serveEarlyProbes({ config, tls, logger }: ProcessContext): Promise<() => Promise<void>> {
+  const port = new ClientPort({ grpc: undefined, http: respondNotReady, log: logger.child('server/app/run-server.ts') })
+  for (const url of config.listenMetricsUrls) await listen(port, url, tls.metrics, 'metrics', logger, {})
+  let isOpen = true
+  return async () => {
+    if (!isOpen) return
+    isOpen = false
+    await port.drain(0)
   }
+}
 
-  async listen(): Promise<void> {
-    this.#open = true
-    await this.#listen()
-  }
-
-  async close(): Promise<void> {
-    if (!this.#open) return
-    this.#open = false
-    await this.#port.drain(0)
-  }
+/** A process that is not a member yet is live, but not ready. */
+const respondNotReady: RequestListener = (request, response) => {
+  const [path = ''] = (request.url ?? '').split('?', 1)
+  const live = path === '/livez' || path.startsWith('/livez/')
+  const known = live || path === '/health' || path === '/readyz' || path.startsWith('/readyz/')
+  const text = live ? 'ok\n' : known ? 'waiting to be admitted to the cluster\n' : '404 page not found\n'
+  response.writeHead(live ? 200 : known ? 503 : 404, { 'content-type': 'text/plain; charset=utf-8' }).end(text)
 }
 
 const respondNotFound: RequestListener = (_request, response) => {
@@ -131,16 +123,11 @@ async function listen(
   logger: Logger,
   logFields: { readonly [key: string]: unknown },
 ): Promise<ListenAddress> {
-  const secure = url.scheme === 'https' || url.scheme === 'unixs'
   const bound = await port.listen(
     url.path === '' ? { host: url.host, port: url.port } : { path: url.path },
-    secure ? defined(tls, 'a secure URL has a TLS configuration') : undefined,
+    isSecureScheme(url.scheme) ? defined(tls, 'a secure URL has a TLS configuration') : undefined,
   )
   const address = 'path' in bound ? bound.path : `${bound.host}:${bound.port}`
   logger.info(`now serving ${what}`, { ...logFields, address: url.text, bound: address })
   return bound
-}
-
-function addressOf(url: Url): string {
-  return url.path === '' ? `${url.host}:${url.port}` : url.path
 }

@@ -9,10 +9,10 @@ import { startTracing, type Tracer } from '../../platform/telemetry/tracing.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { checkBootstrapConfig } from '../config/check-bootstrap.ts'
 import type { Config } from '../config/config.ts'
-import type { Url } from '../config/urls.ts'
+import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
-import { openTls } from '../tls-policy/open-tls.ts'
+import { openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { memoryLimits } from './heap-limit.ts'
 import { applyObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
@@ -32,8 +32,8 @@ export interface ProcessContext {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly tracer: Tracer | undefined
-  readonly tls: Awaited<ReturnType<typeof openTls>>
-  readonly access: Awaited<ReturnType<typeof openAccess>>
+  readonly tls: Tls
+  readonly access: HostOptions['access']
 }
 
 /** A running component. Components are listed in start order. */
@@ -129,8 +129,4 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
       onSnapshotReceived: (from, seconds) => metrics.snapshotReceiveDuration.with(hexId(from)).observe(seconds),
     },
   }
-}
-
-export function urlStrings(urls: readonly Url[]): string[] {
-  return urls.map(({ text }) => text)
 }

@@ -63,9 +63,8 @@ export class CRaftRuntime {
     metrics.craftOutboxBytes.with(region).value = regionLeader?.batcher.bytes ?? 0
     metrics.craftSentBytes.with(region).value = member.link.globalBytes
     metrics.craftRefused.with(region).value = member.link.rejected
-    for (const family of [metrics.craftRegionUp, metrics.craftRegionLag]) {
-      for (const { values } of [...family.entries()]) family.remove(values[0] ?? '')
-    }
+    metrics.craftRegionUp.clear()
+    metrics.craftRegionLag.clear()
     for (const other of describeRegions(member)) {
       metrics.craftRegionUp.with(other.name).value = Number(other.speaker !== 0n)
       metrics.craftRegionLag.with(other.name).value = Math.max(0, commit - other.commit)

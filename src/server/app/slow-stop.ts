@@ -26,12 +26,9 @@ export async function stopOrKill<T>(stopped: Promise<T>, options: SlowStopOption
   const { clock, logger, process, kill } = options
   const signals = ['SIGTERM', 'SIGINT'] as const
   const timer = clock.setTimer(slowMs, () => {
-    logger.warn(
-      'shutdown is slow, possibly because the disk is unresponsive: send another signal to exit immediately',
-      {
-        'data-loss': 'none: acknowledged writes are in the WAL',
-      },
-    )
+    const message =
+      'shutdown is slow, possibly because the disk is unresponsive: send another signal to exit immediately'
+    logger.warn(message, { 'data-loss': 'none: acknowledged writes are in the WAL' })
     for (const signal of signals) process.on(signal, kill)
   })
   try {

@@ -1,21 +1,16 @@
 import { hexId } from '../../base/bytes.ts'
-import { type ManagedOptions, ManagedPod, type Quarantine } from '../../kubernetes/managed/managed-pod.ts'
+import { ManagedPod, type Quarantine } from '../../kubernetes/managed/managed-pod.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
+import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
-import { EarlyProbes, Listeners } from './listeners.ts'
+import { Listeners, serveEarlyProbes } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
-import {
-  hostOptions,
-  openProcessContext,
-  type ProcessContext,
-  type RunningComponent,
-  urlStrings,
-} from './process-context.ts'
+import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
 import { checkFollowFlag, removeDownloads } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
 
@@ -87,9 +82,15 @@ async function awaitAdmission(
   options: HostOptions,
 ): Promise<Host> {
   const { config, started, shutdown, quarantine, onAdmitted } = startOptions
-  const early = new EarlyProbes(context)
   const stop = new AbortController()
-  const managed = createManagedPod(config, {
+  const managed = new ManagedPod({
+    slot: config.name,
+    controllerUrls: config.controllerUrls,
+    secret: readSecret(config.lifecycleSecretFile),
+    graceMs: config.terminationGraceMs,
+    leaveTimeoutMs: config.leaveTimeoutMs,
+    peers: urlStrings(config.join),
+    backup: config.restoreFrom === '' ? options.backup : () => loadBackup(config),
     host: options,
     signal: stop.signal,
     onRestart: (why) => shutdown.add({ kind: 'restart', why }),
@@ -98,29 +99,12 @@ async function awaitAdmission(
   started.push({ name: 'the managed pod', stop: async () => managed.close() })
   started.push({ name: 'the wait for admission', stop: async () => stop.abort() })
   // The wait can be long, so probes must report live but not ready in the meantime.
-  await early.listen()
-  started.push({ name: 'the early probes', stop: () => early.close() })
+  const stopProbes = await serveEarlyProbes(context)
+  started.push({ name: 'the early probes', stop: stopProbes })
   const host = await managed.openMember(quarantine)
-  await early.close()
+  await stopProbes()
   onAdmitted?.(managed)
   return host
-}
-
-/** @throws Error if the secret cannot be read */
-function createManagedPod(
-  config: Config,
-  rest: Pick<ManagedOptions, 'host' | 'signal' | 'onRestart' | 'onLostSignal'>,
-): ManagedPod {
-  return new ManagedPod({
-    slot: config.name,
-    controllerUrls: config.controllerUrls,
-    secret: readSecret(config.lifecycleSecretFile),
-    graceMs: config.terminationGraceMs,
-    leaveTimeoutMs: config.leaveTimeoutMs,
-    peers: urlStrings(config.join),
-    backup: config.restoreFrom === '' ? rest.host.backup : () => loadBackup(config),
-    ...rest,
-  })
 }
 
 /** Imports the backup reader lazily, because few members need it. */

@@ -16,6 +16,7 @@ import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import type { Observer } from '../../../protocols/api/service.ts'
 import { shortVersion } from '../../../state/cluster/versions.ts'
 import type { Config } from '../../config/config.ts'
+import { type FeatureGate, featureGates } from '../../config/feature-gates.ts'
 import { keelsonVersion, serverVersion } from '../../config/version.ts'
 import type { Host } from '../../member/host.ts'
 import type { Member } from '../../member/member.ts'
@@ -29,8 +30,8 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
   metrics.serverVersion.with(serverVersion).value = 1
   metrics.serverId.with(hexId(host.memberId)).value = 1
   metrics.memberInfo.with(hexId(host.clusterId), hexId(host.memberId), config.name, keelsonVersion).value = 1
-  for (const [name, on] of Object.entries(config.featureGates)) {
-    metrics.featureEnabled.with(name, featureGateStage(name)).value = on ? 1 : 0
+  for (const [name, { stage }] of Object.entries(featureGates)) {
+    metrics.featureEnabled.with(name, stage).value = Number(config.featureGates[name as FeatureGate])
   }
   // The member can be replaced at runtime, so each read looks up the current one. The value is 0 during a replacement.
   const of = (read: (member: Member) => number) => () => (host.running === undefined ? 0 : read(host.running))
@@ -102,13 +103,9 @@ export function refreshLabels(metrics: Metrics, host: Host): void {
   const own = hexId(member.memberId)
   for (const { values, cell } of metrics.knownPeers.entries()) if (values[0] === own) cell.value = 0
   for (const { id } of member.cluster.members()) metrics.knownPeers.with(own, hexId(id)).value = 1
-  const active = new Set(
-    member.maintenance.alarms().map(({ memberId, alarm }) => `${hexId(memberId)} ${AlarmTypeName[alarm]}`),
-  )
-  for (const { values, cell } of metrics.alarms.entries()) cell.value = active.has(values.join(' ')) ? 1 : 0
-  for (const key of active) {
-    const [id = '', name = ''] = key.split(' ')
-    metrics.alarms.with(id, name).value = 1
+  for (const { cell } of metrics.alarms.entries()) cell.value = 0
+  for (const { memberId, alarm } of member.maintenance.alarms()) {
+    metrics.alarms.with(hexId(memberId), `${AlarmTypeName[alarm]}`).value = 1
   }
   refreshPeerMetrics(metrics, host)
   refreshReplication(metrics, member)
@@ -241,10 +238,4 @@ export function grpcObserver(metrics: Metrics): Observer {
       }
     },
   }
-}
-
-/** Returns etcd's stage for a feature gate (`DefaultEtcdServerFeatureGates`). */
-function featureGateStage(gate: string): string {
-  if (gate === 'AllAlpha' || gate === 'AllBeta') return ''
-  return gate === 'TxnModeWriteWithSharedBuffer' || gate === 'FastLeaseKeepAlive' ? 'BETA' : 'ALPHA'
 }

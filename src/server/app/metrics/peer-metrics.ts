@@ -27,27 +27,16 @@ export function refreshPeerMetrics(metrics: Metrics, host: Host): void {
 
 const states = ['probe', 'replicate', 'snapshot'] as const
 
-/**
- * Reports the leader's view of each follower. A series is removed when this member is no longer the leader or no longer
- * tracks that follower.
- */
+/** Reports the leader's view of each follower. Other members export no series. */
 export function refreshReplication(metrics: Metrics, member: Member): void {
   const { progress, lastIndex } = member.consensus.fullStatus()
-  const known = new Set<string>()
+  for (const family of [metrics.raftPeerLag, metrics.raftPeerInflight, metrics.raftPeerState]) family.clear()
   for (const [peer, { match, inflightMessages, state }] of progress) {
     if (peer === member.memberId) continue
     const id = hexId(peer)
-    known.add(id)
     metrics.raftPeerLag.with(id).value = Math.max(0, lastIndex - match)
     metrics.raftPeerInflight.with(id).value = inflightMessages
     for (const each of states) metrics.raftPeerState.with(id, each).value = Number(each === state)
-  }
-  for (const { values } of [...metrics.raftPeerLag.entries()]) {
-    const [id = ''] = values
-    if (known.has(id)) continue
-    metrics.raftPeerLag.remove(id)
-    metrics.raftPeerInflight.remove(id)
-    for (const each of states) metrics.raftPeerState.remove(id, each)
   }
 }
 

@@ -11,18 +11,9 @@ import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 
 /** Only the leader contacts the remote cluster, so other members export only the phase. */
 export function refreshReplicaMetrics(metrics: Metrics, status: ReplicaStatus | undefined, isLeader: boolean): void {
-  const { replicaPhase, replicaRemoteUp, replicaLag, replicaLagRevisions, replicaClients, replicaLostRevisions } =
-    metrics
-  for (const family of [
-    replicaPhase,
-    replicaRemoteUp,
-    replicaLag,
-    replicaLagRevisions,
-    replicaClients,
-    replicaLostRevisions,
-  ]) {
-    family.clear()
-  }
+  const { replicaPhase, replicaRemoteUp, replicaLag, replicaLagRevisions, replicaClients } = metrics
+  for (const family of [replicaPhase, replicaRemoteUp, replicaLag, replicaLagRevisions, replicaClients]) family.clear()
+  metrics.replicaLostRevisions.clear()
   const remote = status && getRemoteRole(status)?.replace(' ', '_')
   if (status === undefined || remote === undefined) {
     // Only a feed that has stopped leaves a reason without a remote cluster.
@@ -37,7 +28,7 @@ export function refreshReplicaMetrics(metrics: Metrics, status: ReplicaStatus | 
     replicaLag.with(remote).value = lag.ms / 1000
     replicaLagRevisions.with(remote).value = lag.revisions
   }
-  if (status.guarding) replicaLostRevisions.with('former_source').value = countLostRevisions(status)
+  if (status.guarding) metrics.replicaLostRevisions.with('former_source').value = countLostRevisions(status)
   // An outdated or incomplete count could show 0 while clients remain.
   if (isRemoteReachable(status) && status.clients?.errors.length === 0) {
     replicaClients.with('watch_streams').value = status.clients.watchStreams
