@@ -230,3 +230,8 @@ export class RequestError extends Error {
     this.code = errorTable[reason].code
   }
 }
+
+/** Throws the `RequestError` for the result of a check that returns undefined on success. */
+export function throwIfFailed(reason: Reason | undefined): void {
+  if (reason !== undefined) throw new RequestError(reason)
+}

@@ -19,7 +19,11 @@ export function hasReplicaState(status: ReplicaStatus): boolean {
   return getRemoteRole(status) !== undefined || status.stopReason !== ''
 }
 
-export function isWaitingForTarget({ phase, remoteClusterId }: ReplicaStatus): boolean {
+/** True if a feed has been started, but has not accepted its target yet. */
+export function isWaitingForTarget({
+  phase,
+  remoteClusterId,
+}: Pick<ReplicaStatus, 'phase' | 'remoteClusterId'>): boolean {
   return phase === ReplicaPhase.FEEDING && remoteClusterId === 0n
 }
 

@@ -1,6 +1,5 @@
 import { RequestError } from '../../base/errors.ts'
-import type { FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
-import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
+import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
@@ -84,10 +83,8 @@ export class Maintenance implements MaintenancePort {
   }
 
   moveLeader(target: bigint, call: Call): Promise<void> {
-    return this.#leadership.transferTo(
-      target,
-      (call.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#parts.clock.monotonicMs(),
-    )
+    const leftMs = (call.deadlineMs ?? Number.POSITIVE_INFINITY) - this.#parts.clock.monotonicMs()
+    return this.#leadership.transferTo(target, leftMs)
   }
 
   storageVersion(): string | undefined {

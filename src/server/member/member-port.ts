@@ -12,7 +12,6 @@ import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { KeyspaceReader } from '../../state/mvcc/explore/keyspace-reader.ts'
-import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import type {
   DeleteRangeResult,
   PutResult,
@@ -44,6 +43,13 @@ export interface Call {
 
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
 export type Done<T> = (error: RequestError | undefined, result: T | undefined) => void
+
+/** Starts an operation that completes through a callback, and returns a promise for its result. */
+export function toPromise<T = void>(
+  start: (finish: (error: RequestError | undefined, result?: unknown) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result as T))))
+}
 
 /** On a replica, a read of `keys` also waits for the source, and a read of this `cluster`'s own state does not. */
 export type ReadScope = 'keys' | 'cluster'
@@ -179,20 +185,20 @@ export interface KeysPort {
   openWatch(sink: WatchSink): WatchStream
 }
 
+export interface LeaseTimeToLive {
+  /** Rounded down. */
+  readonly remainingSeconds: number
+  readonly grantedSeconds: number
+  readonly keys: readonly string[]
+}
+
 export interface LeasesPort {
   /** Returns a new lease id that is positive and unique in the cluster. */
   newId(): bigint
   /** Renews a lease on the primary. `ttlSeconds` is 0 if the lease does not exist. */
   renew(id: bigint, call: Call): Promise<{ readonly ttlSeconds: number }>
-  /** Returns undefined if the lease does not exist. `remainingSeconds` is rounded down. */
-  timeToLive(
-    id: bigint,
-    /** Whether to return the attached keys, which requires permission to read them. */
-    keys: boolean,
-    call: Call,
-  ): Promise<
-    { readonly remainingSeconds: number; readonly grantedSeconds: number; readonly keys: readonly string[] } | undefined
-  >
+  /** Undefined if the lease does not exist. `withKeys` also returns its keys, and needs permission to read them. */
+  timeToLive(id: bigint, withKeys: boolean, call: Call): Promise<LeaseTimeToLive | undefined>
   /** Returns all lease ids, sorted by remaining TTL. */
   ids(call: Call): readonly bigint[]
 }
@@ -284,5 +290,3 @@ export interface MemberPort {
   readonly cluster: ClusterPort
   readonly maintenance: MaintenancePort
 }
-
-export type { KeyValue }

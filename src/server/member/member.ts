@@ -18,7 +18,15 @@ import type { LinearReads, ReadOptions } from './loop/reads.ts'
 import type { StalledMember } from './loop/stalled-member.ts'
 import type { Maintenance } from './maintenance.ts'
 import type { MemberConfig, MemberParts } from './member-parts.ts'
-import type { Call, CommandRequest, CommandResults, Done, MemberPort, ReadScope } from './member-port.ts'
+import {
+  type Call,
+  type CommandRequest,
+  type CommandResults,
+  type Done,
+  type MemberPort,
+  type ReadScope,
+  toPromise,
+} from './member-port.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
@@ -201,8 +209,7 @@ export class Member implements MemberPort {
   onLeader({ leader, role, term }: { leader: bigint; role: Role; term: number }): void {
     const isLeader = role === 'leader'
     if (leader !== 0n) {
-      const elected = `raft.node: ${hexId(this.memberId)} elected leader ${hexId(leader)} at term ${term}`
-      this.#logger.info(elected)
+      this.#logger.info(`raft.node: ${hexId(this.memberId)} elected leader ${hexId(leader)} at term ${term}`)
     }
     this.#updateLeaderTasks(isLeader)
     if (isLeader) this.#services.versions.check()
@@ -246,12 +253,8 @@ export class Member implements MemberPort {
     if (regions !== undefined) regions.receive(from, bytes)
     else if (!this.#warnedAboutRegions) {
       this.#warnedAboutRegions = true
-      this.#logger.error(
-        'ignoring a member that runs with --enable-c-raft: give that flag to all members, or to none',
-        {
-          'remote-peer-id': hexId(from),
-        },
-      )
+      const message = 'ignoring a member that runs with --enable-c-raft: give that flag to all members, or to none'
+      this.#logger.error(message, { 'remote-peer-id': hexId(from) })
     }
   }
 
@@ -389,9 +392,7 @@ export class Member implements MemberPort {
     // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
     // the concurrency limit, and the initial members could no longer query each other.
     if (this.#timers.length === 0) return Promise.reject(new RequestError('NoLeader'))
-    return new Promise((resolve, reject) => {
-      this.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
-    })
+    return toPromise((finish) => this.consensus.linearize(finish))
   }
 
   /** The first index of the in-memory log. */

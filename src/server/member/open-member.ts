@@ -15,7 +15,7 @@ import { encodeVersion, ProtocolLevel, supportedLevel } from '../../state/cluste
 import { minTtlSeconds } from '../../state/lease/leases.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openEngine } from '../../storage/engine/open.ts'
-import { Wal, type WalOptions } from '../../storage/wal/wal.ts'
+import { type OpenedWal, Wal, type WalOptions } from '../../storage/wal/wal.ts'
 import { Access } from './access/access.ts'
 import { KeyReads } from './access/key-reads.ts'
 import { BackgroundTasks } from './background/background-tasks.ts'
@@ -113,12 +113,10 @@ export async function openMember(options: OpenMemberOptions): Promise<Member> {
   }
 }
 
-type OpenedLog = Awaited<ReturnType<typeof Wal.open>>
-
 /** The opened contents of the data directory. */
 interface Disk extends MemberIdentity {
   readonly engine: Engine
-  readonly log: OpenedLog
+  readonly log: OpenedWal
   readonly storage: MemoryStorage
 }
 
@@ -134,15 +132,12 @@ interface Assembly {
   readonly running: () => Member
 }
 
-async function readDisk(engine: Engine, log: OpenedLog, options: OpenMemberOptions): Promise<Disk> {
+async function readDisk(engine: Engine, log: OpenedWal, options: OpenMemberOptions): Promise<Disk> {
   const { logger } = options
   const { memberId, clusterId } = decodeIdentity(log.metadata)
   if (log.tornTail !== undefined) {
-    logger.warn('truncated a torn WAL record', {
-      file: log.tornTail.file,
-      offset: log.tornTail.offset,
-      bytes: log.tornTail.bytes,
-    })
+    const { file, offset, bytes } = log.tornTail
+    logger.warn('truncated a torn WAL record', { file, offset, bytes })
   }
   if (log.needsFastPath && !walOptions(options).fastPath) {
     logger.info('the WAL still contains undecided fast-path writes', {
@@ -209,7 +204,10 @@ function createTracing(
       observe,
     }),
   }
-  const about = (): Attributes => storeSpanAttributes(running().machine.store)
+  const about = (): Attributes => {
+    const { revision, compactRevision } = running().machine.store
+    return { 'keelson.mvcc.revision': revision, 'keelson.mvcc.compact_revision': compactRevision }
+  }
   return { spans, observe: observeWithSpans(observe, { tracer, nowMs, about }) }
 }
 
@@ -467,10 +465,6 @@ function createCatchUp(parts: MemberParts, leadership: Leadership): CatchUp {
   })
 }
 
-function storeSpanAttributes({ revision, compactRevision }: StateMachine['store']): Attributes {
-  return { 'keelson.mvcc.revision': revision, 'keelson.mvcc.compact_revision': compactRevision }
-}
-
 /** Formats member ids in hex, as all other log lines do. */
 function formatMemberIds(fields: LogFields): Record<string, unknown> {
   return Object.fromEntries(
@@ -483,7 +477,7 @@ export function stateMachineOptions({
   config,
   clock,
   observe,
-}: Pick<OpenMemberOptions, 'config' | 'clock'> & { readonly observe?: MemberObserver | undefined }) {
+}: Pick<OpenMemberOptions, 'config' | 'clock' | 'observe'>) {
   const { valueCacheBytes, watcherBytesMax } = createMemoryBudget(config)
   return {
     watcherBytesMax,
@@ -512,12 +506,7 @@ export function openStateEngine({ config, files }: Pick<OpenMemberOptions, 'conf
 }
 
 /** Returns the options for opening or creating this member's WAL. */
-export function walOptions(
-  options: Pick<
-    OpenMemberOptions,
-    'config' | 'files' | 'clock' | 'directory' | 'onFsync' | 'onWalWrite' | 'openRegions'
-  >,
-): WalOptions {
+export function walOptions(options: Omit<OpenMemberOptions, 'peers'>): WalOptions {
   return {
     files: options.files,
     clock: options.clock,

@@ -3,7 +3,7 @@
  * leaders of both tiers then reconcile their Raft configurations with it (`tiers/reconcile.ts`). A departing member is
  * first marked as leaving, and stays listed and running until no quorum depends on it.
  */
-import { type Reason, RequestError } from '../../base/errors.ts'
+import { RequestError, throwIfFailed } from '../../base/errors.ts'
 import { isRegionName, regionNameRule } from '../../base/topology.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
 import { hasShareOfLog } from '../../consensus/raft/guard.ts'
@@ -222,10 +222,6 @@ export class RegionChanges {
     if (region !== undefined) return region
     throw regionChangeError(`there is no region "${name}", only ${regions.map((each) => each.name).join(', ')}`)
   }
-}
-
-function throwIfFailed(reason: Reason | undefined): void {
-  if (reason !== undefined) throw new RequestError(reason)
 }
 
 function regionChangeError(reason: string): RequestError {

@@ -9,9 +9,8 @@ import type { Caller } from '../../state/auth/auth-store.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import { decodeRow } from '../../state/mvcc/row.ts'
 import { revisionRange } from '../../storage/engine/keyspace.ts'
-import type { Finish } from '../member/loop/proposals.ts'
 import type { Member } from '../member/member.ts'
-import type { CommandRequest } from '../member/member-port.ts'
+import { type CommandRequest, toPromise } from '../member/member-port.ts'
 import type { CopyResult } from '../member/state/replica-commands.ts'
 
 export interface WaitOptions {
@@ -150,8 +149,4 @@ export class LocalCluster {
     for await (const [row] of machine.engine.scan(scan)) return row && decodeRow(row.value).key
     return undefined
   }
-}
-
-function toPromise(start: (finish: Finish) => void): Promise<unknown> {
-  return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result))))
 }

@@ -10,17 +10,6 @@ export async function runUntilFailure(
   return await Promise.race(tasks.map((task) => task(scope.signal)))
 }
 
-/** Runs steps one at a time, in the order of the calls. */
-export class SerialQueue {
-  #tail: Promise<unknown> = Promise.resolve()
-
-  run<T>(step: () => Promise<T>): Promise<T> {
-    const result = this.#tail.then(step)
-    this.#tail = Promise.allSettled([result])
-    return result
-  }
-}
-
 const requestsInFlight = 64
 
 /** Sends one request per item, a limited number at a time. */

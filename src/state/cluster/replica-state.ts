@@ -30,11 +30,6 @@ export function isFeeding({ phase }: ReplicaState): boolean {
   return phase === ReplicaPhase.FEEDING || phase === ReplicaPhase.DEMOTING
 }
 
-/** True if a feed has been started, but has not accepted its target yet. */
-export function isAwaitingTarget(state: ReplicaState): boolean {
-  return isFeeding(state) && state.remoteClusterId === 0n
-}
-
 /** True during a promotion or a demotion, while writes wait. */
 export function isPaused({ phase }: ReplicaState): boolean {
   return phase === ReplicaPhase.FENCING || phase === ReplicaPhase.DEMOTING

@@ -9,29 +9,35 @@
  */
 
 import { openEnd } from '../../../base/bytes.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
 import { traceIds } from '../../../base/trace-ids.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { AuthStore, Caller } from '../../../state/auth/auth-store.ts'
-import { rootName } from '../../../state/auth/auth-store.ts'
+import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
 import {
   checkCommandPermission,
   checkLeasePermission,
   checkTxnPermission,
-  type PermissionContext,
 } from '../../../state/auth/permission-checks.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import type { Now, TokenProvider } from '../../../state/auth/tokens.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 import type { Leases } from '../../../state/lease/leases.ts'
-import type { TxnRequest } from '../../../state/mvcc/requests.ts'
+import type { RangeRequest, TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
-import type { AuthPort, Call, CommandRequest, Done, Identity, RequiredPermission } from '../member-port.ts'
+import {
+  type AuthPort,
+  type Call,
+  type CommandRequest,
+  type Done,
+  type Identity,
+  type RequiredPermission,
+  toPromise,
+} from '../member-port.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
 import { authLogLine } from './auth-log.ts'
 
@@ -59,12 +65,10 @@ export interface AccessOptions extends AccessConfig {
 export class Access implements AuthPort {
   readonly #options: AccessOptions
   readonly #auth: AuthStore
-  readonly #rules: PermissionContext
 
   constructor(options: AccessOptions) {
     this.#options = options
     this.#auth = options.auth
-    this.#rules = { auth: options.auth, leases: options.leases }
   }
 
   get enabled(): boolean {
@@ -144,9 +148,7 @@ export class Access implements AuthPort {
   }
 
   #catchUp(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#options.linearize((error) => (error === undefined ? resolve() : reject(error)))
-    })
+    return toPromise(this.#options.linearize)
   }
 
   // --- Requests ---
@@ -201,7 +203,7 @@ export class Access implements AuthPort {
    */
   #checkAsIfApplied(request: CommandRequest, who: Caller | undefined): Reason | undefined {
     if (!this.#auth.enabled) return undefined
-    const rejection = checkCommandPermission(this.#rules, who, request)
+    const rejection = checkCommandPermission(this.#options, who, request)
     if (rejection === undefined) return undefined
     const { alarms, isTooLarge } = this.#options
     return isTooLarge(request, who) ? 'RequestTooLarge' : (checkBlockingAlarm(alarms, request) ?? rejection)
@@ -222,15 +224,15 @@ export class Access implements AuthPort {
   }
 
   readTxn<T>(call: Call, request: TxnRequest, get: () => T | Promise<T>): T | Promise<T> {
-    return this.#read(call, (who) => checkTxnPermission(this.#rules, who, request), get)
+    return this.#read(call, (who) => checkTxnPermission(this.#options, who, request), get)
   }
 
   async *rangeStream<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => AsyncIterable<T>): AsyncGenerator<T> {
     if (this.#isTokenAhead(call)) await this.#catchUp()
     const who = this.#identifyCaller(call)
-    throwIfDenied(this.#auth.checkRangeAccess(who, 'read', key, rangeEnd))
+    throwIfFailed(this.#auth.checkRangeAccess(who, 'read', key, rangeEnd))
     yield* get()
-    throwIfDenied(this.#checkAuthRevision(who))
+    throwIfFailed(this.#checkAuthRevision(who))
   }
 
   /**
@@ -252,13 +254,13 @@ export class Access implements AuthPort {
   ): T | Promise<T> {
     const read = (): T | Promise<T> => {
       const who = this.#identifyCaller(call)
-      throwIfDenied(check(who))
+      throwIfFailed(check(who))
       const result = get()
       if (!(result instanceof Promise)) return result
       return result.then((value) => {
         const rejection = this.#checkAuthRevision(who)
         if (rejection !== undefined) discard?.(value)
-        throwIfDenied(rejection)
+        throwIfFailed(rejection)
         return value
       })
     }
@@ -286,7 +288,7 @@ export class Access implements AuthPort {
 
   #authorizeNow(call: Call, need: RequiredPermission): RequestError | undefined {
     try {
-      throwIfDenied(this.#checkPermission(this.#identifyCaller(call), need))
+      throwIfFailed(this.#checkPermission(this.#identifyCaller(call), need))
       return undefined
     } catch (error) {
       if (error instanceof RequestError) return error
@@ -313,7 +315,7 @@ export class Access implements AuthPort {
   async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', operation: () => Promise<T>): Promise<T> {
     const { revision } = this.#auth
     await this.require(call, 'authenticated')
-    throwIfDenied(checkLeasePermission(this.#rules, this.#identifyCaller(call), id, access))
+    throwIfFailed(checkLeasePermission(this.#options, this.#identifyCaller(call), id, access))
     const response = await operation()
     if (access === 'read' && this.#auth.enabled && this.#auth.revision !== revision) {
       throw new RequestError('AuthOldRevision')
@@ -324,8 +326,8 @@ export class Access implements AuthPort {
   /** @throws RequestError unless the caller may read all keys of all these leases */
   checkLeases(call: Call, ids: readonly bigint[]): void {
     const who = this.#identifyCaller(call)
-    throwIfDenied(this.#checkPermission(who, 'authenticated'))
-    for (const id of ids) throwIfDenied(checkLeasePermission(this.#rules, who, id, 'read'))
+    throwIfFailed(this.#checkPermission(who, 'authenticated'))
+    for (const id of ids) throwIfFailed(checkLeasePermission(this.#options, who, id, 'read'))
   }
 
   // --- Users and roles ---
@@ -336,12 +338,12 @@ export class Access implements AuthPort {
   }
 
   users(call: Call): readonly string[] {
-    throwIfDenied(this.#auth.checkAdmin(this.#identifyCaller(call)))
+    throwIfFailed(this.#auth.checkAdmin(this.#identifyCaller(call)))
     return this.#auth.userNames()
   }
 
   roles(call: Call): readonly string[] {
-    throwIfDenied(this.#auth.checkAdmin(this.#identifyCaller(call)))
+    throwIfFailed(this.#auth.checkAdmin(this.#identifyCaller(call)))
     return this.#auth.roleNames()
   }
 
@@ -349,7 +351,7 @@ export class Access implements AuthPort {
     const who = this.#identifyCaller(call)
     // Any user may query their own roles. As in etcd, an anonymous caller is the user with the empty name, which is
     // never found.
-    if ((who?.username ?? '') !== user) throwIfDenied(this.#auth.checkAdmin(who))
+    if ((who?.username ?? '') !== user) throwIfFailed(this.#auth.checkAdmin(who))
     const found = this.#auth.user(user)
     if (found === undefined) throw new RequestError('UserNotFound')
     return found.roles
@@ -357,7 +359,7 @@ export class Access implements AuthPort {
 
   permissionsOf(role: string, call: Call): readonly Permission[] {
     const who = this.#identifyCaller(call)
-    if (who === undefined || !this.#auth.hasRole(who.username, role)) throwIfDenied(this.#auth.checkAdmin(who))
+    if (who === undefined || !this.#auth.hasRole(who.username, role)) throwIfFailed(this.#auth.checkAdmin(who))
     const found = this.#auth.permissionsOf(role)
     if (found === undefined) throw new RequestError('RoleNotFound')
     return found
@@ -396,7 +398,7 @@ export class Access implements AuthPort {
 
   async verifyPassword(user: string, password: string, call: Call): Promise<void> {
     const identity = this.findIdentity(user)
-    throwIfDenied(await this.#checkPassword(user, password, call))
+    throwIfFailed(await this.#checkPassword(user, password, call))
     // The password may have changed during the comparison.
     if (this.recheck(identity, []) !== undefined) throw new RequestError('AuthFailed')
   }
@@ -414,14 +416,8 @@ export class Access implements AuthPort {
   }
 
   #login(name: string, simpleToken: string): Promise<{ readonly index: number; readonly revision: number }> {
-    return new Promise((resolve, reject) => {
-      const value = { name, simpleToken }
-      const finish: Finish = (error, result) => {
-        if (error === undefined) resolve(result as { readonly index: number; readonly revision: number })
-        else reject(error)
-      }
-      this.#options.propose({ case: 'authenticate', value }, finish, undefined)
-    })
+    const value = { name, simpleToken }
+    return toPromise((finish) => this.#options.propose({ case: 'authenticate', value }, finish, undefined))
   }
 
   /** True if the call has neither been canceled nor passed its deadline. */
@@ -468,18 +464,11 @@ export class Access implements AuthPort {
   }
 }
 
-interface KeyRange {
-  readonly key: string
-  readonly rangeEnd: string
-}
+type KeyRange = Pick<RangeRequest, 'key' | 'rangeEnd'>
 
 const bearer = 'Bearer '
 
 function extractToken(call: Call): string | undefined {
   const token = call.metadata('token') ?? call.metadata('authorization')
   return token?.startsWith(bearer) ? token.slice(bearer.length) : token
-}
-
-function throwIfDenied(rejection: Reason | undefined): void {
-  if (rejection !== undefined) throw new RequestError(rejection)
 }

@@ -1,8 +1,7 @@
-import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
+import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { createMemoryBudget, type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
-import { AlarmType } from '../member-port.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { CorruptionCheck } from './corruption-check.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
@@ -21,13 +20,12 @@ export class BackgroundTasks {
   #engineSizes: EngineSizes
 
   constructor(parts: MemberParts, isLeader: () => boolean) {
-    const { machine, clock, logger, observe } = parts
     this.#parts = parts
-    this.#engineSizes = machine.engine.sizes()
-    this.fullScans = new FullScanOperations({ machine, clock, logger, observe })
-    this.memory = new MemoryGuard(createMemoryBudget(parts.config), machine)
+    this.#engineSizes = parts.machine.engine.sizes()
+    this.fullScans = new FullScanOperations(parts)
+    this.memory = new MemoryGuard(createMemoryBudget(parts.config), parts.machine)
     this.space = createSpaceQuota(parts, isLeader, this.memory)
-    this.#reclaimer = createSpaceReclaimer(parts)
+    this.#reclaimer = new SpaceReclaimer(parts)
     this.#compactor = createCompactor(parts)
     this.corruption = createCorruptionCheck(parts, isLeader, this.fullScans)
   }
@@ -108,17 +106,6 @@ function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: M
     isMember,
     isAbsent: (id) => (isMember(id) ? !parts.peers.reach.isConnected(id) : machine.membership.isRemoved(id)),
     propose: (request, finish) => consensus.propose(request, finish),
-  })
-}
-
-function createSpaceReclaimer({ machine, consensus, logger }: MemberParts): SpaceReclaimer {
-  return new SpaceReclaimer({
-    engine: machine.engine,
-    logger,
-    droppedBytes: () => machine.store.stats.compactedBytes,
-    logicalBytes: () => machine.logicalBytes,
-    compactRevision: () => machine.store.compactRevision,
-    onFailure: (error) => consensus.onDiskFailure(error),
   })
 }
 

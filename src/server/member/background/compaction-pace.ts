@@ -11,18 +11,13 @@ import { WorkThrottle } from '../work-throttle.ts'
 /** The ratio of pause time to work time. */
 const pausePerWork = 4
 
-export function compactionPace(
-  clock: Clock,
-  {
-    batchRows,
-    pauseMs,
-    observe,
-  }: {
-    readonly batchRows: number
-    readonly pauseMs: number
-    readonly observe?: Pick<MemberObserver, 'onWork'> | undefined
-  },
-): CompactionPace {
+interface PaceOptions {
+  readonly batchRows: number
+  readonly pauseMs: number
+  readonly observe?: Pick<MemberObserver, 'onWork'> | undefined
+}
+
+export function compactionPace(clock: Clock, { batchRows, pauseMs, observe }: PaceOptions): CompactionPace {
   const pauses = new WorkThrottle(clock, pausePerWork)
   const pause = (signal: AbortSignal): Promise<void> => pauses.pause({ minMs: pauseMs, signal })
   if (observe === undefined) return { batchRows, pause }

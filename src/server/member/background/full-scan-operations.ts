@@ -2,20 +2,15 @@
  * Operations that read a member's entire state: hashing, defragmentation and backups. They are timed and counted while
  * they run.
  */
-import type { Clock } from '../../../platform/io/clock.ts'
-import type { Logger } from '../../../platform/telemetry/log.ts'
+import { crc32c } from '../../../base/crc32c.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { openEtcdSnapshot } from '../etcd-files/snapshot.ts'
+import type { MemberParts } from '../member-parts.ts'
 import type { HashKv, MaintenancePort } from '../member-port.ts'
-import type { MemberObserver, TimedWork } from '../observer.ts'
-import type { StateMachine } from '../state/state-machine.ts'
-import { hashEngine } from './engine-hash.ts'
+import type { TimedWork } from '../observer.ts'
 
-export interface FullScanOptions {
-  readonly machine: StateMachine
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly observe: MemberObserver | undefined
-}
+type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'>
 
 export class FullScanOperations {
   readonly #options: FullScanOptions
@@ -26,7 +21,7 @@ export class FullScanOperations {
     this.#options = options
   }
 
-  /** A CRC of this member's whole engine, for tests. */
+  /** A CRC of the whole engine, for tests. Members flush at different times, so only `hashKv` is comparable. */
   async hash(): Promise<number> {
     const { machine } = this.#options
     await machine.drain()
@@ -93,4 +88,15 @@ export class FullScanOperations {
     observe?.onWork(work, (clock.monotonicMs() - startMs) / 1000)
     return result
   }
+}
+
+async function hashEngine(engine: Engine): Promise<number> {
+  let hash = 0
+  await using view = engine.view()
+  for (const space of replicatedSpaces) {
+    for await (const chunk of view.scan(spaceRange(space))) {
+      for (const { key, value } of chunk) hash = crc32c(value, crc32c(key, hash))
+    }
+  }
+  return hash
 }

@@ -8,20 +8,8 @@
  * few times the bytes reclaimed.
  */
 
-import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { Engine } from '../../../storage/engine/engine.ts'
 import { revisionRange } from '../../../storage/engine/keyspace.ts'
-
-export interface SpaceReclaimerOptions {
-  readonly engine: Engine
-  readonly logger: Logger
-  /** Bytes dropped by compactions since startup. */
-  readonly droppedBytes: () => number
-  /** The current size of all rows. */
-  readonly logicalBytes: () => number
-  readonly compactRevision: () => number
-  readonly onFailure: (error: Error) => void
-}
+import type { MemberParts } from '../member-parts.ts'
 
 const MiB = 1 << 20
 /** Reclaiming less than this is not worth rewriting files. */
@@ -32,20 +20,21 @@ const droppedShareMin = 0.2
 const chunkBytes = 64 * MiB
 
 export class SpaceReclaimer {
-  readonly #options: SpaceReclaimerOptions
+  readonly #parts: MemberParts
   #reclaimedBytes = 0
   #running: Promise<void> | undefined
   #stopped = false
 
-  constructor(options: SpaceReclaimerOptions) {
-    this.#options = options
+  constructor(parts: MemberParts) {
+    this.#parts = parts
   }
 
   /** Called once a compaction's rows are deleted. */
   onCompacted(): void {
-    const { droppedBytes, logicalBytes, onFailure } = this.#options
-    const dropped = droppedBytes() - this.#reclaimedBytes
-    if (this.#running !== undefined || dropped < Math.max(droppedBytesMin, droppedShareMin * logicalBytes())) return
+    const { machine, consensus } = this.#parts
+    const dropped = machine.store.stats.compactedBytes - this.#reclaimedBytes
+    const isWorthwhile = dropped >= Math.max(droppedBytesMin, droppedShareMin * machine.logicalBytes)
+    if (this.#running !== undefined || !isWorthwhile) return
     this.#reclaimedBytes += dropped
     this.#running = this.#run().then(
       () => {
@@ -53,7 +42,7 @@ export class SpaceReclaimer {
       },
       (error: Error) => {
         this.#running = undefined
-        if (!this.#stopped) onFailure(error)
+        if (!this.#stopped) consensus.onDiskFailure(error)
       },
     )
   }
@@ -65,9 +54,9 @@ export class SpaceReclaimer {
   }
 
   async #run(): Promise<void> {
-    const { engine, logger, compactRevision } = this.#options
+    const { engine, logger, machine } = this.#parts
     const before = engine.sizes().totalBytes
-    const end = compactRevision() + 1
+    const end = machine.store.compactRevision + 1
     const chunks = Math.max(1, Math.ceil(before / chunkBytes))
     for (let chunk = 0; chunk < chunks && !this.#stopped; chunk++) {
       const from = Math.floor((end * chunk) / chunks)

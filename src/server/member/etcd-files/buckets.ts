@@ -8,11 +8,11 @@
  *   meta             consistent_index, term -> u64be; confState -> JSON; storageVersion; compaction markers
  */
 
+import { isWaitingForTarget } from '../../../base/replica-status.ts'
 import { AlarmMember } from '../../../generated/etcdserverpb/maintenance.ts'
 import { LeaseRow } from '../../../generated/keelson/etcd_files.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
-import { isAwaitingTarget } from '../../../state/cluster/replica-state.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { type Applied, RowCounter } from '../../../storage/engine/applied.ts'
@@ -57,10 +57,13 @@ export async function smallBuckets(
   await alarms.restore(view)
   const leases = new Leases(new RowCounter())
   await leases.restore(view)
-  const settings = await readSpace(view, 'authSettings')
+  const settings = new Map(
+    (await readSpace(view, 'authSettings')).map(({ key, value }) => [keyWithoutPrefix('authSettings', key), value]),
+  )
+  const authRevision = settings.get('revision')
   const markers = await readSpace(view, 'history')
   const { downgrade } = membership
-  const versions = isAwaitingTarget(membership.replica)
+  const versions = isWaitingForTarget(membership.replica)
     ? { cluster: feedTargetVersion, storage: feedTargetVersion }
     : { cluster: membership.version, storage: storageVersion }
   const buckets: Readonly<Record<string, readonly Row[]>> = {
@@ -68,13 +71,8 @@ export async function smallBuckets(
       .list()
       .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: emptyValue })),
     auth: [
-      row(
-        authKeys.enabled,
-        Buffer.of(settings.some(({ key }) => keyWithoutPrefix('authSettings', key) === 'enabled') ? 1 : 0),
-      ),
-      ...settings.flatMap(({ key, value }) =>
-        keyWithoutPrefix('authSettings', key) === 'revision' ? [row(authKeys.revision, value)] : [],
-      ),
+      row(authKeys.enabled, Buffer.of(settings.has('enabled') ? 1 : 0)),
+      ...(authRevision === undefined ? [] : [row(authKeys.revision, authRevision)]),
     ],
     authRoles: await withoutPrefix(view, sharedBuckets.authRoles),
     authUsers: await withoutPrefix(view, sharedBuckets.authUsers),
@@ -132,10 +130,8 @@ async function readSpace(view: EngineView, space: SpaceName): Promise<readonly R
 }
 
 async function withoutPrefix(view: EngineView, space: SpaceName): Promise<readonly Row[]> {
-  return (await readSpace(view, space)).map(({ key, value }) => ({
-    key: key.subarray(spaceKey(space, '').length),
-    value,
-  }))
+  const prefixBytes = spaceKey(space, '').length
+  return (await readSpace(view, space)).map(({ key, value }) => ({ key: key.subarray(prefixBytes), value }))
 }
 
 /** The id is inserted as a string of digits, because it does not fit in a JavaScript number. */

@@ -22,12 +22,12 @@ const revisionBytes = 17
 
 export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   readonly #file: Pick<OpenFile, 'close'>
-  readonly #bolt: BoltReader
+  readonly bolt: BoltReader
   readonly #meta: ReadonlyMap<string, Buffer>
 
   private constructor(file: Pick<OpenFile, 'close'>, bolt: BoltReader, meta: ReadonlyMap<string, Buffer>) {
     this.#file = file
-    this.#bolt = bolt
+    this.bolt = bolt
     this.#meta = meta
   }
 
@@ -62,17 +62,11 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
     const bolt = await BoltReader.open(file, bytes, onRead)
     if (!bolt.buckets.includes('key'))
       throw new BoltCorruptError('this bbolt file is not an etcd database: it has no "key" bucket')
-    const meta = (await readBucket(bolt, 'meta')).map(({ key, value }) => [key.toString(), value] as const)
-    return new EtcdDatabase(file, bolt, new Map(meta))
+    return new EtcdDatabase(file, bolt, await readNamedValues(bolt, 'meta'))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#file.close()
-  }
-
-  /** The underlying bbolt file. */
-  get bolt(): BoltReader {
-    return this.#bolt
   }
 
   /** The storage format version, such as `3.7.0`. Empty before etcd 3.6, which did not record it. */
@@ -89,7 +83,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
    * Returns the latest revision. After a restore that bumped the revision, this is a compaction marker above all keys.
    */
   async revision(): Promise<number> {
-    const last = await this.#bolt.last('key')
+    const last = await this.bolt.last('key')
     return Math.max(1, last === undefined ? 0 : Number(last.key.readBigUInt64BE()), this.compactRevision)
   }
 
@@ -109,7 +103,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
 
   /** Returns the contents of the `members` bucket, which can be stale: see `configuration.ts`. */
   async members(): Promise<readonly Member[]> {
-    return (await readBucket(this.#bolt, 'members')).map(({ key, value }) => parseMember(key.toString(), value))
+    return (await readBucket(this.bolt, 'members')).map(({ key, value }) => parseMember(key.toString(), value))
   }
 
   async *scan({ from, to }: KeyRange): AsyncGenerator<readonly Row[]> {
@@ -127,7 +121,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   #spaces(): readonly [SpaceName, () => AsyncIterable<readonly Row[]>][] {
     return [
       ['history', () => once(this.#compactionMarkers())],
-      ['leases', () => mapped(this.#bolt.scan('lease'), convertLeaseRow)],
+      ['leases', () => mapped(this.bolt.scan('lease'), convertLeaseRow)],
       ['roles', () => this.#scanWithPrefix('authRoles')],
       ['authSettings', () => this.#authSettings()],
       ['users', () => this.#scanWithPrefix('authUsers')],
@@ -160,13 +154,11 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
   }
 
   #scanWithPrefix(bucket: keyof typeof sharedBuckets): AsyncGenerator<readonly Row[]> {
-    return mapped(this.#bolt.scan(bucket), ({ key, value }) => ({ key: spaceKey(sharedBuckets[bucket], key), value }))
+    return mapped(this.bolt.scan(bucket), ({ key, value }) => ({ key: spaceKey(sharedBuckets[bucket], key), value }))
   }
 
   async *#authSettings(): AsyncGenerator<readonly Row[]> {
-    const settings = new Map(
-      (await readBucket(this.#bolt, 'auth')).map(({ key, value }) => [key.toString(), value] as const),
-    )
+    const settings = await readNamedValues(this.bolt, 'auth')
     const revision = settings.get(authKeys.revision)
     if (settings.get(authKeys.enabled)?.[0] === 1) {
       yield [{ key: spaceKey('authSettings', 'enabled'), value: Buffer.alloc(0) }]
@@ -176,7 +168,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
 
   async *#alarms(): AsyncGenerator<readonly Row[]> {
     const alarms = new Alarms(new RowCounter())
-    for (const { key } of await readBucket(this.#bolt, 'alarm')) {
+    for (const { key } of await readBucket(this.bolt, 'alarm')) {
       const { memberId, alarm } = AlarmMember.decode(key)
       if (alarm === 1 || alarm === 2) alarms.activate(memberId, alarm)
     }
@@ -190,6 +182,10 @@ export async function readBucket(bolt: BoltReader, bucket: string): Promise<Row[
   const rows: Row[] = []
   for await (const chunk of bolt.scan(bucket)) rows.push(...chunk)
   return rows
+}
+
+async function readNamedValues(bolt: BoltReader, bucket: string): Promise<ReadonlyMap<string, Buffer>> {
+  return new Map((await readBucket(bolt, bucket)).map(({ key, value }) => [key.toString(), value]))
 }
 
 async function* once(rows: readonly Row[]): AsyncGenerator<readonly Row[]> {

@@ -4,11 +4,10 @@
  * requests. The member continues alone, as with `--force-new-cluster`.
  */
 import type { Files } from '../../../platform/io/files.ts'
-import { readApplied } from '../../../storage/engine/applied.ts'
-import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
 import { bootstrapIndex } from '../start/bootstrap.ts'
 import type { DataDirectory } from '../start/data-directory.ts'
+import { inspectState } from '../start/interrupted-start.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 import { stateDirectories } from '../transfer/incoming-state.ts'
 
@@ -16,12 +15,8 @@ import { stateDirectories } from '../transfer/incoming-state.ts'
 export async function hasNoVoter(files: Files, { member, wal }: DataDirectory): Promise<boolean> {
   // A voter would have written entries beyond the bootstrap index.
   if ((await readLog(files, wal)).state.lastIndex > bootstrapIndex) return false
-  const { current } = stateDirectories(member)
-  const kind = await detectEngineKind(current, files)
-  if (kind === undefined) return false
-  await using engine = await openEngine({ kind, directory: current, files })
-  const applied = await readApplied(engine)
-  if (applied === undefined) return false
-  const { voters, learners } = decodeConfState(applied.confState)
+  const state = await inspectState(files, stateDirectories(member).current)
+  if (state === undefined) return false
+  const { voters, learners } = decodeConfState(state.confState)
   return voters.length === 0 && learners.length === 1
 }

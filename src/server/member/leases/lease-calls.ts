@@ -9,9 +9,7 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../generated/etcdserverpb/lease.ts'
-import type { Clock } from '../../../platform/io/clock.ts'
-import type { Leases } from '../../../state/lease/leases.ts'
-import type { LeasesPort } from '../member-port.ts'
+import type { LeasesPort, LeaseTimeToLive } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, leaseExpiredTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
@@ -22,24 +20,14 @@ import type { Lessor, LessorOptions } from './lessor.ts'
 const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
 const retryMs = 50
 
-type TimeToLive = Awaited<ReturnType<LeasesPort['timeToLive']>>
-
-export interface LeaseCallsOptions {
-  readonly clock: Clock
-  readonly leases: Leases
+export interface LeaseCallsOptions
+  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'mayLag' | 'source'> {
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
   /** Resolves once the keys attached to all leases match what reads see. */
   readonly leasesSettled: () => Promise<void>
-  /**
-   * Resolves once a quorum has confirmed the leader and all its committed entries are applied.
-   * @throws RequestError
-   */
-  readonly confirmLeader: () => Promise<void>
-  readonly mayLag: LessorOptions['mayLag']
   readonly stopping: () => boolean
-  readonly source?: LessorOptions['source']
 }
 
 export class LeaseCalls {
@@ -66,7 +54,7 @@ export class LeaseCalls {
   }
 
   /** Undefined if the lease does not exist. Its keys are listed only on request, since there may be millions. */
-  timeToLive(id: bigint, withKeys: boolean): Promise<TimeToLive> {
+  timeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
     const { leadership } = this.#options
     return this.#retryOnLeaderChange(async () => {
       if (leadership.isLeader) return this.localTimeToLive(id, withKeys)
@@ -98,7 +86,7 @@ export class LeaseCalls {
    * Serves a TTL query on the primary, including queries forwarded by other members.
    * @throws RequestError NoLeader if this member is not the primary
    */
-  async localTimeToLive(id: bigint, withKeys: boolean): Promise<TimeToLive> {
+  async localTimeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
     const { leases, lessor, leasesSettled, confirmLeader, mayLag } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
     if (!leases.exists(id) || lessor.hasRunOut(id) || mayLag?.()) await confirmLeader()

@@ -9,14 +9,13 @@
  * 3. A renewal is acknowledged only if a quorum recently confirmed this leader (`RecentQuorum`).
  * 4. A renewal clears the lease's checkpoint through the log before it is acknowledged.
  */
-import type { RequestError } from '../../../base/errors.ts'
-import { RequestError as Failure } from '../../../base/errors.ts'
+import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
-import type { CommandRequest } from '../member-port.ts'
+import { type CommandRequest, toPromise } from '../member-port.ts'
 import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 
@@ -171,7 +170,7 @@ export class Lessor {
     for (let confirmed = false; ; ) {
       const source = this.#options.source?.()
       if (source !== undefined) return source.renew(id)
-      if (!this.#expiry.primary) throw new Failure('NoLeader')
+      if (!this.#expiry.primary) throw new RequestError('NoLeader')
       const proposed = this.#checkpointing.get(id)
       if (proposed !== undefined || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {
         // A new primary would resume from the checkpoint, unaware of this renewal, and expire the lease early.
@@ -292,8 +291,8 @@ export class Lessor {
    * share the next entry.
    */
   #clearCheckpoint(id: bigint): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#toClear.push({ id, finish: (error) => (error === undefined ? resolve() : reject(error)) })
+    return toPromise((finish) => {
+      this.#toClear.push({ id, finish })
       this.#clearNext()
     })
   }
@@ -305,7 +304,7 @@ export class Lessor {
     const checkpoints = clears.map(({ id }) => ({ id, remainingTtl: 0 }))
     this.#options.propose({ case: 'leaseCheckpoint', value: { checkpoints } }, (error) => {
       this.#clearing = false
-      const failure = error?.reason === 'NotLeader' ? new Failure('NoLeader') : error
+      const failure = error?.reason === 'NotLeader' ? new RequestError('NoLeader') : error
       for (const { finish } of clears) finish(failure)
       this.#clearNext()
     })

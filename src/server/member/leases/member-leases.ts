@@ -1,6 +1,6 @@
 import type { Access } from '../access/access.ts'
 import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
-import type { Call, LeasesPort } from '../member-port.ts'
+import type { Call, LeasesPort, LeaseTimeToLive } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import { LeaseCalls } from './lease-calls.ts'
@@ -79,12 +79,12 @@ export class MemberLeases implements LeasesPort {
     return this.#auth.enabled ? this.#auth.withLease(call, id, 'write', renew) : renew()
   }
 
-  async timeToLive(id: bigint, keys: boolean, call: Call): ReturnType<LeasesPort['timeToLive']> {
-    const query = (): ReturnType<LeasesPort['timeToLive']> => this.calls.timeToLive(id, keys)
+  async timeToLive(id: bigint, withKeys: boolean, call: Call): Promise<LeaseTimeToLive | undefined> {
+    const query = () => this.calls.timeToLive(id, withKeys)
     if (!this.#auth.enabled) return query()
-    if (keys) {
+    if (withKeys) {
       const lease = await this.#auth.withLease(call, id, 'read', query)
-      // On a replica the keys come from the source, and this member may not have checked them all.
+      // On a replica the keys come from the source. `withLease` has checked only those that are already copied here.
       const unchecked = this.#source() === undefined ? [] : (lease?.keys ?? [])
       for (const key of unchecked) await this.#auth.require(call, { read: key, rangeEnd: '' })
       return lease

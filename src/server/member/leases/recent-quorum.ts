@@ -8,13 +8,9 @@
  * The check is needed because an isolated leader takes up to two election timeouts to step down, and after a leadership
  * transfer the successor starts immediately.
  */
-import type { Clock } from '../../../platform/io/clock.ts'
+import type { LessorOptions } from './lessor.ts'
 
-export interface RecentQuorumOptions {
-  readonly clock: Clock
-  readonly electionTimeoutMs: number
-  readonly confirmLeader: () => Promise<void>
-}
+type RecentQuorumOptions = Pick<LessorOptions, 'clock' | 'electionTimeoutMs' | 'confirmLeader'>
 
 export class RecentQuorum {
   readonly #options: RecentQuorumOptions

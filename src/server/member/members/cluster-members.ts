@@ -1,9 +1,9 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
 import { hexId } from '../../../base/bytes.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, throwIfFailed } from '../../../base/errors.ts'
 import { hasShareOfLog } from '../../../consensus/raft/guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
-import { checkPeerUrls, type Reconfiguration } from '../../../state/cluster/conf-changes.ts'
+import { checkPeerUrls } from '../../../state/cluster/conf-changes.ts'
 import type { Access } from '../access/access.ts'
 import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import type { Call, ClusterPort, MemberInfo } from '../member-port.ts'
@@ -45,7 +45,7 @@ export class ClusterMembers implements ClusterPort {
       clock,
       logger: parts.logger,
       strict: config.strictReconfigCheck,
-      ...(config.managed ? { guard: (change: Reconfiguration) => this.#checkGuard(change) } : {}),
+      guard: config.managed ? (change) => checkQuorumGuard(parts, change) : undefined,
       learnersMax: config.maxLearners,
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       newId: () => parts.proposals.newId(),
@@ -72,8 +72,7 @@ export class ClusterMembers implements ClusterPort {
     call: Call | undefined,
   ): ReturnType<ClusterPort['addMember']> {
     // As in etcd, invalid URLs are reported before permissions are checked.
-    const problem = checkPeerUrls(peerUrls.map((url) => url.trim()))
-    if (problem !== undefined) throw new RequestError(problem)
+    throwIfFailed(checkPeerUrls(peerUrls.map((url) => url.trim())))
     if (call !== undefined) await this.#auth.require(call, 'admin')
     return this.#changer.add(peerUrls, isLearner)
   }
@@ -100,37 +99,24 @@ export class ClusterMembers implements ClusterPort {
 
   /** Returns this member's view of its peers while it is the leader. */
   leaderView(): LeaderView | undefined {
-    return leaderView({
-      consensus: this.#parts.consensus,
-      membership: this.#parts.machine.membership,
-      reach: this.#parts.peers.reach,
-    })
-  }
-
-  #checkGuard(change: Reconfiguration): string | undefined {
-    const learners = this.#parts.machine.membership.members().filter(({ isLearner }) => isLearner).length
-    return checkQuorumGuard(this.leaderView(), change, {
-      learners,
-      termApplied: this.#parts.machine.appliedTerm === this.#parts.consensus.term,
-    })
+    return leaderView(this.#parts)
   }
 
   /** Called when a membership change is applied, or rejected at apply time. */
   onConfChange(changeId: bigint, failed: Reason | undefined): void {
-    const { membership } = this.#parts.machine
-    const isRemoved = membership.isRemoved(this.#parts.memberId)
+    const { machine, memberId, peers, logger } = this.#parts
+    const { membership } = machine
+    const isRemoved = membership.isRemoved(memberId)
     const staysOn = isRemoved && this.#lastVoterIsAnother()
     if (failed !== undefined || !staysOn) this.changes.onApplied(changeId, failed)
     if (failed !== undefined) return
-    this.#parts.peers.setMembers(membership.members())
-    this.#parts.logger.info('applied a configuration change through raft', {
-      'local-member-id': hexId(this.#parts.memberId),
+    peers.setMembers(membership.members())
+    logger.info('applied a configuration change through raft', {
+      'local-member-id': hexId(memberId),
       members: membership.members().map(({ id }) => hexId(id)),
     })
     if (staysOn)
-      this.#parts.logger.info(
-        'this member was removed, and will exit once the only remaining voter has stored the removal',
-      )
+      logger.info('this member was removed, and will exit once the only remaining voter has stored the removal')
     else if (isRemoved) this.#parts.onRemoved()
   }
 

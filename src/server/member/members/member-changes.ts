@@ -11,7 +11,8 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { SerialQueue } from '../../../base/serial-queue.ts'
 import { podFromPeerUrl } from '../../../base/stateful-set-pod.ts'
 import { traceIds } from '../../../base/trace-ids.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
@@ -48,7 +49,7 @@ export interface MemberChangesOptions {
   readonly logger: Logger
   readonly strict: boolean
   /** Returns the reason if the quorum guard blocks a change. If set, it replaces the strict check. */
-  readonly guard?: (change: Reconfiguration) => string | undefined
+  readonly guard?: ((change: Reconfiguration) => string | undefined) | undefined
   readonly learnersMax: number
   readonly requestTimeoutMs: number
   readonly newId: () => bigint
@@ -78,8 +79,7 @@ interface PendingChange {
 export class MemberChanges {
   readonly #options: MemberChangesOptions
   readonly #waiting = new Map<bigint, PendingChange>()
-  /** The last change requested on this member. The next one starts when it finishes. */
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #queue = new SerialQueue()
   /** Learner promotion counts. Failures are grouped by error message. */
   readonly promotions = { succeeded: 0, failed: new Map<string, number>() }
 
@@ -100,7 +100,7 @@ export class MemberChanges {
     if (kind === Kind.PROMOTE && !(await leadership.waitForLeader())) throw new RequestError('NoLeader')
     const needsLeader = kind === Kind.PROMOTE || (guard !== undefined && kind !== Kind.UPDATE)
     if (needsLeader && !leadership.isLeader) return this.#forward(change)
-    return this.#serialize(async () => {
+    return this.#queue.run(async () => {
       // The membership digest is compared again when the change is applied.
       if (change.expected !== '' && change.expected !== membership.digest) throw new RequestError('MembersChanged')
       const changed = await this.#executeLocally(change)
@@ -165,7 +165,7 @@ export class MemberChanges {
     const isLearner = change.kind === Kind.ADD_LEARNER
     const id = memberId(peerUrls, String(Math.floor(clock.wallMs() / 1000)))
     const member: Member = { id, name: '', peerUrls, clientUrls: [], isLearner }
-    this.#throwIfFailed(checkPeerUrls(peerUrls) ?? checkAdd(membership, member, { learnersMax }))
+    throwIfFailed(checkPeerUrls(peerUrls) ?? checkAdd(membership, member, { learnersMax }))
     this.#checkQuorumRisk({ kind: isLearner ? 'addLearner' : 'addVoter' })
     const span = await this.#propose(isLearner ? 'addLearnerNode' : 'addNode', member, change)
     logger.info('added member', { 'added-peer-id': hexId(id), 'added-peer-peer-urls': peerUrls, ...traceIds(span) })
@@ -175,8 +175,8 @@ export class MemberChanges {
   async #remove(change: LifecycleChangeRequest): Promise<bigint> {
     const { membership, logger } = this.#options
     const id = change.memberId
-    this.#throwIfFailed(checkRemove(membership, id))
-    if (isOnlyVoter(membership, id)) this.#throwIfFailed('MemberNotEnoughStarted')
+    throwIfFailed(checkRemove(membership, id))
+    if (isOnlyVoter(membership, id)) throwIfFailed('MemberNotEnoughStarted')
     this.#checkQuorumRisk({ kind: 'remove', id })
     const span = await this.#propose('removeNode', this.#requireMember(id), change)
     logger.info('removed member', { 'removed-remote-peer-id': hexId(id), ...traceIds(span) })
@@ -187,7 +187,7 @@ export class MemberChanges {
     const { membership, logger } = this.#options
     const { memberId: id, peerUrls } = change
     // Validate the URLs, because once a majority is unreachable they cannot be corrected.
-    this.#throwIfFailed(checkUpdate(membership, { id, peerUrls }) ?? checkPeerUrls(peerUrls))
+    throwIfFailed(checkUpdate(membership, { id, peerUrls }) ?? checkPeerUrls(peerUrls))
     const span = await this.#propose('updateNode', { ...this.#requireMember(id), peerUrls }, change)
     logger.info('updated member', { 'updated-remote-peer-id': hexId(id), 'peer-urls': peerUrls, ...traceIds(span) })
     return id
@@ -196,7 +196,7 @@ export class MemberChanges {
   async #promote(change: LifecycleChangeRequest): Promise<bigint> {
     const { membership, isCaughtUp, logger } = this.#options
     const id = change.memberId
-    this.#throwIfFailed(checkPromote(membership, id))
+    throwIfFailed(checkPromote(membership, id))
     if (!isCaughtUp(id)) throw new RequestError('LearnerNotReady')
     this.#checkQuorumRisk({ kind: 'promote', id })
     const span = await this.#propose('addNode', { ...this.#requireMember(id), isLearner: false }, change)
@@ -235,21 +235,10 @@ export class MemberChanges {
     for (const id of [...this.#waiting.keys()]) this.onApplied(id, 'Stopped')
   }
 
-  #serialize<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(change)
-    // The next change waits for this one even if it fails. The error goes to this change's caller.
-    this.#last = result.catch(() => undefined)
-    return result
-  }
-
   #requireMember(id: bigint): Member {
     const member = this.#options.membership.member(id)
     if (member === undefined) throw new RequestError('MemberNotFound')
     return member
-  }
-
-  #throwIfFailed(reason: Reason | undefined): void {
-    if (reason !== undefined) throw new RequestError(reason)
   }
 
   #checkQuorumRisk(change: Reconfiguration): void {
@@ -259,7 +248,7 @@ export class MemberChanges {
     // down.
     if (guard !== undefined && blockReason === undefined) return
     // If both checks fail, return the error that etcd clients know.
-    if (strict) this.#throwIfFailed(checkStrictReconfig(membership, change, reach))
+    if (strict) throwIfFailed(checkStrictReconfig(membership, change, reach))
     if (blockReason !== undefined) throw new RequestError('QuorumAtRisk', { cause: new Error(blockReason) })
   }
 
@@ -284,7 +273,7 @@ export class MemberChanges {
     })
     span?.set('keelson.outcome', failed ?? 'applied')
     span?.end(failed === undefined ? undefined : new RequestError(failed))
-    this.#throwIfFailed(failed)
+    throwIfFailed(failed)
     return span
   }
 

@@ -17,7 +17,7 @@ import {
   parseVersion,
   shortVersion,
 } from '../../../state/cluster/versions.ts'
-import type { CommandRequest } from '../member-port.ts'
+import { type CommandRequest, toPromise } from '../member-port.ts'
 
 export interface VersionMonitorOptions {
   readonly clock: Clock
@@ -83,9 +83,9 @@ export class VersionMonitor {
    * @throws RequestError according to etcd's rules, see `checkDowngrade`
    */
   async downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string> {
-    const { membership, logger } = this.#options
+    const { membership, logger, linearize } = this.#options
     if (action === 'cancel') {
-      await this.#linearize()
+      await toPromise(linearize)
       if (membership.downgrade.enabled) await this.#setDowngrade('')
       else logger.warn('failed to cancel downgrade', { error: 'etcdserver: no inflight downgrade job' })
       return shortVersion(membership.version ?? '')
@@ -93,7 +93,7 @@ export class VersionMonitor {
     try {
       const target = parseVersion(version)
       if (target === undefined) throw new RequestError('WrongDowngradeVersionFormat')
-      await this.#linearize()
+      await toPromise(linearize)
       const rejection = checkDowngrade(target, this.#currentVersions())
       if (rejection !== undefined) throw new RequestError(rejection)
       if (action === 'enable') await this.#setDowngrade(formatClusterVersion(target))
@@ -176,15 +176,7 @@ export class VersionMonitor {
   }
 
   #propose(request: CommandRequest): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#options.propose(request, (error) => (error === undefined ? resolve() : reject(error)))
-    })
-  }
-
-  #linearize(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#options.linearize((error) => (error === undefined ? resolve() : reject(error)))
-    })
+    return toPromise((finish) => this.#options.propose(request, finish))
   }
 
   #fetchMemberVersions(): Promise<(string | undefined)[]> {

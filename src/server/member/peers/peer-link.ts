@@ -26,27 +26,25 @@ export interface PeerLink {
 }
 
 /** The RPCs between members. */
-export const peerCalls = [
+export type PeerCall =
   /** LeaseKeepAliveRequest -> LeaseKeepAliveResponse; to the leader. */
-  'leaseRenew',
+  | 'leaseRenew'
   /** A batch of renewals, see `forwarded-renewals.ts`; to the leader. */
-  'leaseRenewMany',
+  | 'leaseRenewMany'
   /** LeaseTimeToLiveRequest -> LeaseTimeToLiveResponse; to the leader. */
-  'leaseTimeToLive',
+  | 'leaseTimeToLive'
   /** MemberPromoteRequest -> MemberPromoteResponse; only members of release 0.1.0 send it. */
-  'memberPromote',
+  | 'memberPromote'
   /** MemberListRequest -> MemberListResponse; also accepted from a process that is not a member yet. */
-  'memberList',
+  | 'memberList'
   /** MemberAddRequest -> MemberAddResponse; from a process that wants to join. */
-  'memberAdd',
+  | 'memberAdd'
   /** LifecycleChangeRequest -> LifecycleChangeResponse; to the leader. */
-  'memberChange',
+  | 'memberChange'
   /** HashKVRequest -> HashKVResponse. */
-  'hashKv',
+  | 'hashKv'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
-  'replica',
-] as const
-export type PeerCall = (typeof peerCalls)[number]
+  | 'replica'
 
 /**
  * Messages with entries or slots can be large and queue behind each other. Other messages must never queue behind them.

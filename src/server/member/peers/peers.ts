@@ -1,5 +1,6 @@
 /** Connects the peer transport to the current `Member`. Installing a snapshot replaces `Member`, but not `Peers`. */
 
+import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { PeerRpc } from '../../../consensus/peer/handlers.ts'
@@ -99,7 +100,7 @@ export class Peers implements PeerLink {
       clock,
       entropy,
       log: logger,
-      ...(tls === undefined ? {} : { tls }),
+      tls,
       secret: options.secret,
       handlers: {
         onMessages: (from, messages) => {
@@ -219,7 +220,7 @@ export class Peers implements PeerLink {
       // to send this peer a snapshot, `#sending` blocked it, and its Raft core would wait all term for a report.
       this.#options.member()?.consensus.reportSnapshot(message.to, ok)
     }
-    const logFields = { 'to-peer': message.to.toString(16), 'raft-index': message.snapshot?.index }
+    const logFields = { 'to-peer': hexId(message.to), 'raft-index': message.snapshot?.index }
     this.#options.logger.info('sending database snapshot', logFields)
     member
       .sendState(traced, (snapshot, pieces) => {

@@ -9,7 +9,7 @@
  */
 import { assert } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import type { ConfState } from '../../../consensus/raft/conf-state.ts'
+import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { HardState } from '../../../consensus/raft/storage.ts'
@@ -105,14 +105,7 @@ export async function writeInitialState(options: {
   membership.bootstrap(clusterId, members)
   const idsOf = (learners: boolean): bigint[] =>
     members.filter(({ isLearner }) => isLearner === learners).map(({ id }) => id)
-  const confState: ConfState = {
-    voters: idsOf(false),
-    learners: idsOf(true),
-    votersOutgoing: [],
-    learnersNext: [],
-    autoLeave: false,
-  }
-  const record = encodeConfState(confState)
+  const record = encodeConfState({ ...emptyConfState, voters: idsOf(false), learners: idsOf(true) })
   const applied: Applied = { index: bootstrapIndex, term: bootstrapTerm, confState: record, rows: counts.toRowCounts() }
   await engine.write([...membership.takeOps(), { key: appliedKey, value: encodeApplied(applied) }], { sync: true })
   await engine.sync()

@@ -14,10 +14,9 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
-import { toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
+import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
 import { type OpenMemberOptions, openStateEngine, stateMachineOptions, walOptions } from '../open-member.ts'
 import { isRegionMember } from '../regions-port.ts'
@@ -55,7 +54,7 @@ interface ForceNewClusterOptions extends Omit<OpenMemberOptions, 'peers'>, Pick<
 
 /** This member's state and WAL must be closed, and are closed again on return. */
 export async function runForceNewCluster(options: ForceNewClusterOptions, mode: ForceNewClusterMode): Promise<void> {
-  const { files, logger, onFatal, directory } = options
+  const { files, onFatal, directory } = options
   const engine = await openStateEngine(options, stateDirectories(directory.member).current)
   const log = await Wal.open({ ...walOptions(options), ...((await isRegionMember(engine)) && { fastPath: true }) })
   const { memberId } = decodeIdentity(log.metadata)
@@ -98,7 +97,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   }
   const marker = join(directory.member, markerNames[mode])
   await files.makeDirectory(marker)
-  await forceNewCluster({ machine, log, memberId, peerUrls: options.config.advertisePeerUrls, logger })
+  await forceNewCluster(options, machine, log, memberId)
   const { revision } = machine.store
   await machine.close()
   if (mode === 'skipRevisions') {
@@ -110,18 +109,13 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   await files.syncDirectory(directory.member)
 }
 
-/**
- * @param machine this member's state machine, not running
- * @param log the WAL's contents when it was opened
- */
-async function forceNewCluster(options: {
-  readonly machine: StateMachine
-  readonly log: OpenedWal
-  readonly memberId: bigint
-  readonly peerUrls: readonly string[]
-  readonly logger: Logger
-}): Promise<void> {
-  const { machine, log, memberId, logger } = options
+/** Steps 1 to 3 above. `machine` is not running, and `log` holds the WAL's contents from when it was opened. */
+async function forceNewCluster(
+  { config, logger }: ForceNewClusterOptions,
+  machine: StateMachine,
+  log: OpenedWal,
+  memberId: bigint,
+): Promise<void> {
   const { hardState } = log
   const voted = votedEntries(log)
   // Append to the WAL first, because startup rejects a state that is ahead of it.
@@ -131,8 +125,8 @@ async function forceNewCluster(options: {
   await machine.apply(
     entries.map((entry) => (entry.index > commit && isRemovalOf(memberId, entry) ? toEmptyEntry(entry) : entry)),
   )
-  const confState = { voters: [memberId], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
-  const removed = machine.removeOtherMembers(memberId, confState, options.peerUrls)
+  const confState = { ...emptyConfState, voters: [memberId] }
+  const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
   await machine.drain()
   await machine.sync()
   const { appliedIndex: index, appliedTerm } = machine

@@ -9,7 +9,7 @@ import { defined } from '../../../base/assert.ts'
 import type { ReplicaState } from '../../../generated/keelson/replica.ts'
 import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
-import type { Engine, Row, WriteOp } from '../../../storage/engine/engine.ts'
+import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import { SnapshotDamaged, SnapshotFile } from '../etcd-files/snapshot-file.ts'
 
@@ -50,11 +50,7 @@ export async function openSnapshotCopy(copy: AsyncDisposable & { readonly path: 
  */
 export async function importBackup(
   state: BackupState,
-  {
-    engine,
-    counts,
-    bumpRevision,
-  }: { readonly engine: Engine; readonly counts: RowCounter; readonly bumpRevision: number },
+  { engine, counts, bumpRevision }: { engine: Engine; counts: RowCounter; bumpRevision: number },
 ): Promise<{ readonly revision: number; readonly rows: number }> {
   const oldRevision = await state.revision()
   const revision = oldRevision + bumpRevision
@@ -78,7 +74,6 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
   let copied = 0
   let last: Row | undefined
   for await (const chunk of state.scan(everything)) {
-    const ops: WriteOp[] = []
     for (const row of chunk) {
       if (last !== undefined && row.key.compare(last.key) <= 0) {
         throw new SnapshotDamaged(`the snapshot's rows are out of order after ${last.key.toString('hex')}`)
@@ -86,10 +81,9 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
       last = row
       const space = spaceOf(row.key)
       counts.add(defined(space, 'every imported row belongs to a known key space', row.key[0]), 1)
-      ops.push(row)
     }
-    if (ops.length > 0) await engine.write(ops)
-    copied += ops.length
+    if (chunk.length > 0) await engine.write(chunk)
+    copied += chunk.length
   }
   return copied
 }

@@ -58,20 +58,22 @@ export async function rejectMissingWal(
   )
 }
 
-/** The facts that distinguish an interrupted first start from a real member's state. */
 interface StateSummary {
   readonly path: string
   readonly index: number
   readonly revisions: number
   readonly hasLog: boolean
+  readonly confState: Buffer
 }
 
-async function inspectState(files: Files, path: string): Promise<StateSummary | undefined> {
+/** Opens the engine in `path` to summarize it. Returns undefined if there is no complete state. */
+export async function inspectState(files: Files, path: string): Promise<StateSummary | undefined> {
   const kind = await detectEngineKind(path, files)
   if (kind === undefined) return undefined
   await using engine = await openEngine({ kind, directory: path, files })
   const applied = await readApplied(engine)
   if (applied === undefined) return undefined
   const revisions = new RowCounter(applied.rows).of('revisions')
-  return { path, index: applied.index, revisions, hasLog: (await engine.get(hasWalMarkerKey)) !== undefined }
+  const hasLog = (await engine.get(hasWalMarkerKey)) !== undefined
+  return { path, index: applied.index, revisions, hasLog, confState: applied.confState }
 }

@@ -20,8 +20,9 @@ import { mayServe, parseVersion } from '../../../state/cluster/versions.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
-import type { FirstWrite, InitialMember, MemberIdentity } from './bootstrap.ts'
+import type { InitialMember, MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
+import type { InitialLog } from './initialize-member.ts'
 import { listMembers, type PeerMemberList, peerRequestTimeoutMs } from './list-members.ts'
 import { rejectIfDataLost } from './newcomer.ts'
 import { StartupError } from './startup-error.ts'
@@ -49,9 +50,7 @@ const joinTries = 30
 const joinRetryMs = 1_000
 
 /** @throws Error with etcd's message if no peer responds or the member lists disagree */
-export async function joinCluster(
-  options: JoinOptions,
-): Promise<MemberIdentity & { readonly firstWrite: FirstWrite | undefined }> {
+export async function joinCluster(options: JoinOptions): Promise<InitialLog> {
   const { engine, config, clock, entropy, tls, secret } = options
   const client = new PeerClient({ clock, tls, proofs: new PeerAuthenticator({ secret, entropy }) })
   try {
@@ -63,10 +62,7 @@ export async function joinCluster(
 }
 
 /** Durably writes a joining member's initial state into an empty engine. */
-export async function writeJoinState(
-  engine: Engine,
-  { clusterId, memberId, members }: JoinInfo,
-): Promise<MemberIdentity & { readonly firstWrite: FirstWrite | undefined }> {
+export async function writeJoinState(engine: Engine, { clusterId, memberId, members }: JoinInfo): Promise<InitialLog> {
   const counts = new RowCounter()
   const membership = new Membership(counts)
   membership.bootstrap(clusterId, members)
@@ -108,10 +104,9 @@ async function listFromAny(
  */
 async function checkClusterVersion(
   client: PeerClient,
-  { members }: PeerMemberList,
-  options: JoinOptions,
+  members: PeerMemberList['members'],
+  { config, logger }: JoinOptions,
 ): Promise<void> {
-  const { config, logger } = options
   const urls = members.flatMap(({ name, peerUrls }) =>
     name === '' || name === config.name ? [] : peerUrls.slice(0, 1),
   )
@@ -160,7 +155,7 @@ async function findSelf(client: PeerClient, options: JoinOptions): Promise<JoinI
   if (self === undefined)
     throw new Error(`couldn't find local name "${config.name}" in the initial cluster configuration`)
   rejectIfDataLost(self)
-  await checkClusterVersion(client, { clusterId, members }, options)
+  await checkClusterVersion(client, members, options)
   return { clusterId, memberId: self.id, members }
 }
 
@@ -207,31 +202,23 @@ async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOpt
   const { advertisePeerUrls } = options.config
   const sorted = [...advertisePeerUrls].sort().join()
   const { clusterId, members, url } = await listFromAny(client, [...urls], { ...options, linearizable: true })
-  await checkClusterVersion(client, { clusterId, members }, options)
+  await checkClusterVersion(client, members, options)
   const self = members.find(({ peerUrls }) => [...peerUrls].sort().join() === sorted)
   rejectIfDataLost(self)
   if (self?.name === '') return { clusterId, memberId: self.id, members }
   try {
     // Use only the peer that returned the list. It forwards the request to its leader, whereas another URL may belong
     // to a different cluster.
-    return { clusterId, ...(await addLearner(client, url, advertisePeerUrls)) }
+    const request = MemberAddRequest.encode({ peerUrls: [...advertisePeerUrls], isLearner: true })
+    const added = MemberAddResponse.decode(
+      await client.call(url, 'memberAdd', request, { timeoutMs: peerRequestTimeoutMs }),
+    )
+    if (added.member === undefined) throw new Error('the response contains no member')
+    return { clusterId, memberId: added.member.id, members: added.members }
   } catch (cause) {
     // Move this URL to the end, so that the next attempt tries the others first.
     urls.delete(url)
     urls.add(url)
     throw new Error(`join the cluster at ${url}`, { cause })
   }
-}
-
-async function addLearner(
-  client: PeerClient,
-  url: string,
-  peerUrls: readonly string[],
-): Promise<Omit<JoinInfo, 'clusterId'>> {
-  const body = MemberAddRequest.encode({ peerUrls: [...peerUrls], isLearner: true })
-  const { member, members } = MemberAddResponse.decode(
-    await client.call(url, 'memberAdd', body, { timeoutMs: peerRequestTimeoutMs }),
-  )
-  if (member === undefined) throw new Error('the response contains no member')
-  return { memberId: member.id, members }
 }

@@ -67,7 +67,7 @@ export async function verifyMemberIsNew(options: NewcomerOptions): Promise<void>
   const { memberId, clock, tls, logger, voters, stopping } = options
   const needed = majoritySize(voters.length) - 1
   const pending = new Set(voters.filter(({ id }) => id !== memberId))
-  const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
+  const client = new PeerClient({ clock, tls })
   /** Peers that have responded and know that the cluster has served clients. */
   const established: MemberInfo[] = []
   const queryPeer = async (other: MemberInfo): Promise<void> => {

@@ -6,7 +6,7 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { hedgedRequest } from './hedged-request.ts'
-import { listMembers, type PeerMemberList } from './list-members.ts'
+import { listMembers } from './list-members.ts'
 import { StartupError } from './startup-error.ts'
 
 /** Short, because a recovery waits this long for peers that are lost. */
@@ -33,9 +33,7 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
   const { clock, tls, logger, membership, memberId, advertisePeerUrls, knowsRemoval } = options
   const peerUrls = membership.members().flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
   const client = new PeerClient({ clock, tls })
-  const queryPeers = (
-    linearizable: boolean,
-  ): Promise<{ readonly url: string; readonly response: PeerMemberList } | undefined> =>
+  const queryPeers = (linearizable: boolean) =>
     hedgedRequest(peerUrls, {
       clock,
       request: (url) => listMembers(client, url, { linearizable, timeoutMs, clusterId: membership.clusterId }),

@@ -11,9 +11,9 @@
 import { hexId } from '../../../base/bytes.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
-import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { listMembers } from './list-members.ts'
 import { StartupError } from './startup-error.ts'
 
 const requestTimeoutMs = 2_000
@@ -34,21 +34,15 @@ export interface SameClusterOptions {
  * Polls until a member of this cluster responds.
  * @throws StartupError if all responding peers belong to another cluster
  */
-export async function checkSameCluster({
-  clusterId,
-  clock,
-  tls,
-  logger,
-  bootstrapping,
-  others,
-}: SameClusterOptions): Promise<void> {
+export async function checkSameCluster(options: SameClusterOptions): Promise<void> {
+  const { clusterId, clock, tls, logger, bootstrapping, others } = options
   let reported = false
-  const client = new PeerClient({ clock, ...(tls === undefined ? {} : { tls }) })
+  const client = new PeerClient({ clock, tls })
   try {
     for (let urls = others(); urls.length > 0; urls = others()) {
       const clusterIds = await Promise.all(urls.map((url) => fetchClusterId(client, url, logger)))
       if (clusterIds.includes(clusterId)) return
-      const at = clusterIds.findIndex((id) => id !== undefined && id !== 0n)
+      const at = clusterIds.findIndex((id) => id !== undefined)
       if (at >= 0) {
         const text = `the member at ${urls[at]} belongs to cluster ${hexId(clusterIds[at] ?? 0n)}, this one to ${hexId(clusterId)}`
         const advice = 'check --data-dir, --initial-cluster and its token'
@@ -66,9 +60,7 @@ export async function checkSameCluster({
 
 async function fetchClusterId(client: PeerClient, url: string, logger: Logger): Promise<bigint | undefined> {
   try {
-    const body = MemberListRequest.encode({ linearizable: false })
-    const response = await client.call(url, 'memberList', body, { timeoutMs: requestTimeoutMs })
-    return MemberListResponse.decode(response).header?.clusterId
+    return (await listMembers(client, url, { linearizable: false, timeoutMs: requestTimeoutMs })).clusterId
   } catch (error) {
     logger.debug('a peer is not responding yet', { 'peer-url': url, error })
     return undefined

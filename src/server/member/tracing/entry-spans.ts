@@ -16,7 +16,7 @@
  * An untraced entry costs only a check for whether any entries are traced.
  */
 import { hexId } from '../../../base/bytes.ts'
-import type { Entry } from '../../../consensus/raft/entry.ts'
+import { type Entry, totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { Attributes, Span, SpanParent, Tracer } from '../../../platform/telemetry/tracing.ts'
 import type { TxnResult } from '../../../state/mvcc/requests.ts'
@@ -284,14 +284,14 @@ export class EntrySpans {
     const within = this.#findTraced(entries)
     if (within.length === 0) return empty
     this.#beginBatches(within, entries)
-    const attributes = { 'keelson.records': entries.length, 'keelson.bytes': sumEntryBytes(entries) }
+    const attributes = { 'keelson.records': entries.length, 'keelson.bytes': totalDataBytes(entries) }
     return distinctBatches(within).map(({ span }) => span.child('wal.append', { attributes }))
   }
 
   /** Starts batch spans on the leader. A follower starts them when it receives the entries. */
   #beginBatches(within: readonly TracedEntry[], entries: readonly Entry[]): void {
     const batches: BatchSpan[] = []
-    const attributes = { ...entryAttributes(entries), 'keelson.bytes': sumEntryBytes(entries) }
+    const attributes = { ...entryAttributes(entries), 'keelson.bytes': totalDataBytes(entries) }
     for (const each of within) {
       if (each.batch !== undefined) continue
       const { traceId } = each.cause
@@ -448,9 +448,9 @@ function forget(traced: TracedEntry | undefined): void {
   traced?.batch?.span.end(undefined, traced.sinceMs)
 }
 
-function endWith(span: Span | undefined, outcome: string): void {
-  span?.set('keelson.outcome', outcome)
-  span?.end()
+function endWith(span: Span, outcome: string): void {
+  span.set('keelson.outcome', outcome)
+  span.end()
 }
 
 /** Returns the distinct batches, in order. */
@@ -458,10 +458,6 @@ function distinctBatches(traced: readonly TracedEntry[]): readonly BatchSpan[] {
   const batches: BatchSpan[] = []
   for (const { batch } of traced) if (batch !== undefined && !batches.includes(batch)) batches.push(batch)
   return batches
-}
-
-function sumEntryBytes(entries: readonly Entry[]): number {
-  return entries.reduce((sum, { data }) => sum + data.length, 0)
 }
 
 function entryAttributes(entries: readonly Entry[]): Attributes {

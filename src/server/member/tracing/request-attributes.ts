@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import { hexId } from '../../../base/bytes.ts'
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
-import type { Compare, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
+import type { RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { CommandRequest } from '../member-port.ts'
 
 /** The values of `--trace-keys`. */
@@ -56,8 +56,8 @@ export function txnAttributes(
 ): Attributes {
   const first = success.find(({ request }) => request !== undefined)?.request
   return {
-    compare_first_key: formatKey(firstKey(compare)),
-    success_first_key: formatKey(firstKey(success.map(withKey))),
+    compare_first_key: formatKey(firstKey(compare.map(({ key }) => key))),
+    success_first_key: formatKey(firstKey(success.map(operationKey))),
     success_first_type: first && typeNames[first.case],
     compare_len: compare.length,
     success_len: success.length,
@@ -81,10 +81,10 @@ function keyRangeAttributes(
 }
 
 /** Returns an empty key for an operation that has no key of its own. */
-function withKey({ request }: RequestOp): Pick<Compare, 'key'> {
-  return request === undefined || request.case === 'requestTxn' ? { key: '' } : request.value
+function operationKey({ request }: RequestOp): string {
+  return request === undefined || request.case === 'requestTxn' ? '' : request.value.key
 }
 
-function firstKey(all: readonly Pick<Compare, 'key'>[]): string {
-  return all.find(({ key }) => key !== '')?.key ?? ''
+function firstKey(keys: readonly string[]): string {
+  return keys.find((key) => key !== '') ?? ''
 }

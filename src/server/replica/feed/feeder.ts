@@ -36,7 +36,7 @@ const connectMs = 5_000
  * Checks that the target's history is a prefix of this cluster's, and returns its revision.
  * @throws HistoryMismatch
  */
-export async function checkTarget(local: LocalCluster, target: RemoteMember): Promise<number> {
+async function checkTarget(local: LocalCluster, target: RemoteMember): Promise<number> {
   const revision = await target.readRevision()
   await local.linearize()
   if (revision > local.revision) {

@@ -6,6 +6,7 @@
  */
 import { openEnd } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
+import { SerialQueue } from '../../../base/serial-queue.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import { splitRevisions } from '../../../state/mvcc/copy-events.ts'
@@ -15,7 +16,7 @@ import { HistoryMismatch, hasReason, ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
-import { runUntilFailure, SerialQueue } from '../tasks.ts'
+import { runUntilFailure } from '../tasks.ts'
 import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
 import { TargetLeases } from './target-leases.ts'
 

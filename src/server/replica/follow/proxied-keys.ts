@@ -3,8 +3,7 @@
  * working. Permissions are still checked here.
  */
 
-import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
-import { KvService } from '../../../generated/etcdserverpb/kv.ts'
+import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
 import { eventKeyValue } from '../../../state/mvcc/copy-events.ts'
@@ -15,7 +14,7 @@ import type { WatchRequest } from '../../../state/mvcc/watcher.ts'
 import type { Call, KeysPort } from '../../member/member-port.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import type { RemoteCluster } from '../remote/remote-cluster.ts'
-import type { WatchStream as SourceWatch } from '../remote/remote-member.ts'
+import type { RemoteMember, WatchStream as SourceWatch } from '../remote/remote-member.ts'
 import { revisionOf, toRangeResult, toTxnResult } from './results.ts'
 import { readFromSource } from './source-calls.ts'
 
@@ -33,17 +32,13 @@ export class ProxiedKeys implements KeysPort {
 
   range(request: RangeRequest, call: Call | undefined): RangeResult | Promise<RangeResult> {
     const { auth } = this.#local.member
-    const read = async (): Promise<RangeResult> =>
-      toRangeResult(await readFromSource(this.#local, this.#remote, (member) => member.range(request as never)))
+    const read = () => this.#read((member) => member.range(request as never)).then(toRangeResult)
     return auth.enabled && call !== undefined ? auth.range(call, request, read) : read()
   }
 
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
     const { auth } = this.#local.member
-    const read = async (): Promise<TxnResult> =>
-      toTxnResult(
-        await readFromSource(this.#local, this.#remote, (member) => member.call(KvService.methods.txn, request)),
-      )
+    const read = () => this.#read((member) => member.call(KvService.methods.txn, request)).then(toTxnResult)
     return auth.enabled ? auth.readTxn(call, request, read) : read()
   }
 
@@ -58,8 +53,12 @@ export class ProxiedKeys implements KeysPort {
   }
 
   openWatch(sink: WatchSink): WatchStream {
-    const opening = readFromSource(this.#local, this.#remote, (member) => member.watch())
+    const opening = this.#read((member) => member.watch())
     return new ProxiedWatch(opening, sink, this.#onWatchFailed)
+  }
+
+  #read<T>(read: (member: RemoteMember) => Promise<T>): Promise<T> {
+    return readFromSource(this.#local, this.#remote, read)
   }
 }
 

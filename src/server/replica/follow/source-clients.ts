@@ -12,7 +12,7 @@ import type { MemberAddress } from '../remote/remote-cluster.ts'
 
 const sampleGapMs = 1_000
 
-export interface CallCounts {
+interface CallCounts {
   readonly openWatches: number
   readonly openKeepAlives: number
   readonly startedKeepAlives: number
@@ -20,7 +20,7 @@ export interface CallCounts {
 }
 
 /** @throws Error if the page has no gRPC metrics */
-export function parseCallCounts(page: string): CallCounts {
+function parseCallCounts(page: string): CallCounts {
   const lines = [...page.matchAll(/^grpc_server_(started|handled)_total\{.*?grpc_method="(\w+)".*\} (\S+)/gm)]
   if (lines.length === 0) throw new Error('the page has no grpc_server_started_total')
   const sum = (kind: 'started' | 'handled', method: string): number =>

@@ -1,10 +1,12 @@
 /** Copies the source's state that produces no watch events: leases and the compact revision. It also lifts stale fences. */
+
+import { SerialQueue } from '../../../base/serial-queue.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { SourceChangesInit, SourceLease } from '../../../generated/keelson/replica.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
-import { forEachLimited, SerialQueue } from '../tasks.ts'
+import { forEachLimited } from '../tasks.ts'
 import { liftAbortedFences } from './fence.ts'
 
 /** The largest share of the time that listing leases may take, because a long list is expensive for the source. */

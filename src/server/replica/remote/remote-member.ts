@@ -44,7 +44,6 @@ export class RemoteMember implements Disposable {
   readonly #keepAlives: KeepAlives
   /** Known after `readRevision`. */
   clusterId = 0n
-  memberId = 0n
 
   constructor(endpoint: string, connection: Connection, ownStreams: OwnStreams, clock: Clock) {
     this.endpoint = endpoint
@@ -85,7 +84,6 @@ export class RemoteMember implements Disposable {
       throw new ReplicaError(`${this.endpoint} now belongs to cluster ${hexId(header.clusterId)}`)
     }
     this.clusterId = header.clusterId
-    this.memberId = header.memberId
     return { ...response.value, header }
   }
 
