@@ -28,7 +28,7 @@ import type { Host } from '../member/host.ts'
 import { replicaHandlers } from '../replica/service.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
-import { grpcObserver, refreshLabels } from './metrics/connect-metrics.ts'
+import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.ts'
 import { withProbeMetrics } from './metrics/member-metrics.ts'
 import { refreshQueues } from './metrics/queue-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
@@ -117,7 +117,7 @@ function monitoringRoutes(
   return {
     health: withProbeMetrics(createProbe(host, timers), metrics),
     metricsText: (format: 'text' | 'openMetrics') => {
-      refreshLabels(metrics, host)
+      refreshLabeledMetrics(metrics, host)
       refreshQueues(metrics, { config, host, services, passwords: access.passwords })
       regions?.refreshMetrics()
       return metrics.render(format)

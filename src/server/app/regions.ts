@@ -38,9 +38,9 @@ export class CRaftRuntime {
     return this.#member
   }
 
-  service(backend: MemberPort, gate: CallInterceptor): HostedService {
+  service(backend: MemberPort, interceptor: CallInterceptor): HostedService {
     const member = (): RegionMember => defined(this.#member, 'a member is opened before it serves')
-    return hostService(RegionsService, regionHandlers(backend, member), gate)
+    return hostService(RegionsService, regionHandlers(backend, member), interceptor)
   }
 
   describe(): Region[] {

@@ -10,7 +10,7 @@ import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts
 import type { Config } from '../config/config.ts'
 import { checkSingleFounder } from '../config/follow.ts'
 import type { Host, HostOptions } from '../member/host.ts'
-import { openBase } from '../replica/follow/base.ts'
+import { openSourceSnapshot } from '../replica/follow/source-snapshot.ts'
 import type { Network } from '../replica/remote/connection.ts'
 import { Replica, type ReplicaOptions } from '../replica/replica.ts'
 
@@ -22,18 +22,18 @@ export function replicaOptions(
   const { follow } = config
   const logger = parentLogger.child('server/replica/replica.ts')
   const common = { network: lazyNetwork(config), clock: realClock, entropy: realEntropy, logger }
-  const loadBase = async (endpoints: readonly string[]) => {
+  const loadSourceSnapshot = async (endpoints: readonly string[]) => {
     const { managed, initialCluster, initialClusterToken, discovery } = config
     const problem = managed ? undefined : checkSingleFounder(initialCluster, discovery !== undefined)
     if (problem !== undefined) throw new Error(problem)
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
     // Otherwise every interrupted first start would leave another snapshot, until the disk is full.
     await removeDownloads(realFiles, config)
-    return openBase({ ...common, endpoints, ownClusterId })
+    return openSourceSnapshot({ ...common, endpoints, ownClusterId })
   }
   return {
     openReplica: (member) => new Replica(member, { ...common, ...callbacks, follow }),
-    backup: follow && (() => loadBase(follow)),
+    backup: follow && (() => loadSourceSnapshot(follow)),
   }
 }
 

@@ -83,10 +83,10 @@ async function runOnce(
       await stopAll(started, logger)
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
-    const isExplained = exitCodeForError(reason.error) !== 1
+    const hasOwnExitCode = exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       error: reason.error,
-      stack: reason.error instanceof Error && !isExplained ? reason.error.stack : undefined,
+      stack: reason.error instanceof Error && !hasOwnExitCode ? reason.error.stack : undefined,
     })
     // In-memory state can no longer be trusted, so nothing is flushed. The next start recovers from the WAL.
     return { code: exitCodeForError(reason.error) }
@@ -121,10 +121,10 @@ async function drainBeforeExit(
   const signal: ShutdownReason = { kind: 'signal', signal: 'terminated' }
   const listeners = started.findIndex(({ name }) => name === clientListeners)
   if (listeners >= 0) await stopAll(started.splice(listeners, 1), logger)
-  const lingered = managed
+  const drained = managed
     .delayShutdown()
     .then((outcome): ShutdownReason => (outcome === 'removed' ? { kind: 'removed' } : signal))
-  return Promise.race([lingered, shutdownSignals.take()])
+  return Promise.race([drained, shutdownSignals.take()])
 }
 
 async function stopAll(started: readonly RunningComponent[], logger: Logger): Promise<boolean> {

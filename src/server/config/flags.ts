@@ -74,7 +74,7 @@ function section(name: Section): FlagFactory {
   })
 }
 
-const off = { ignored: true } as const
+const noEffect = { ignored: true } as const
 const second = 1000
 const minute = 60 * second
 const MiB = 1024 * 1024
@@ -106,11 +106,11 @@ export const flags = {
   'snapshot-count': member(uint, 10_000, 'Number of applied entries between snapshots of the Raft log.'),
   'snapshot-catchup-entries': member(uint, 5000, 'Number of entries kept before a snapshot, so that slow followers can catch up.'),
   'max-snapshots': member(uint, 5, 'Snapshot files to keep.', { ignored: true, warn: '--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8' }),
-  'max-wals': member(uint, 5, 'WAL files to keep. Keelson deletes segments as soon as they are no longer needed.', off),
+  'max-wals': member(uint, 5, 'WAL files to keep. Keelson deletes segments as soon as they are no longer needed.', noEffect),
   'quota-backend-bytes': member(int, 0, 'Size in bytes of all keys and their history at which writes are rejected. 0 means 2 GiB, and a negative value disables the quota.'),
-  'backend-batch-interval': member(duration, 0, 'Maximum time between backend commits.', off),
-  'backend-batch-limit': member(int, 0, 'Maximum number of operations between backend commits.', off),
-  'backend-bbolt-freelist-type': member(text, '', 'Type of the bbolt freelist.', off),
+  'backend-batch-interval': member(duration, 0, 'Maximum time between backend commits.', noEffect),
+  'backend-batch-limit': member(int, 0, 'Maximum number of operations between backend commits.', noEffect),
+  'backend-bbolt-freelist-type': member(text, '', 'Type of the bbolt freelist.', noEffect),
   'max-txn-ops': member(uint, 128, 'Maximum number of operations in a transaction.'),
   'max-request-bytes': member(uint, 1.5 * MiB, 'Maximum client request size in bytes, up to 134217728 (128 MiB).'),
   'max-concurrent-streams': member(uint32, 0xffff_ffff, 'Maximum number of concurrent streams per client connection.'),
@@ -121,7 +121,7 @@ export const flags = {
   'socket-reuse-address': member(bool, false, 'Listen with SO_REUSEADDR, which Node.js always does.', { file: 'socket-options.reuse-address' }),
   'raft-read-timeout': member(duration, 5 * second, 'Read timeout of connections between members.', { ignored: true, file: null }),
   'raft-write-timeout': member(duration, 5 * second, 'Write timeout of connections between members.', { ignored: true, file: null }),
-  'memory-mlock': member(bool, false, 'Lock the data in memory.', off),
+  'memory-mlock': member(bool, false, 'Lock the data in memory.', noEffect),
 
   'initial-advertise-peer-urls': clustering(urls('advertise'), parseUrls('http://localhost:2380'), 'Peer URLs to advertise to other members.'),
   'advertise-client-urls': clustering(urls('advertise'), parseUrls('http://localhost:2379'), 'URLs to advertise to clients.'),
@@ -147,7 +147,7 @@ export const flags = {
   'discovery-cacert': clustering(text, '', 'CA certificates (PEM) for verifying the discovery service.', { file: null }),
   'discovery-user': clustering(text, '', 'User for the discovery service, as name or name:password.', { file: null }),
   'discovery-password': clustering(text, '', 'Password for --discovery-user.', { file: null }),
-  'discovery-fallback': clustering(choice(['exit', 'proxy']), 'exit', 'What to do when discovery fails.', { ...off, file: null }),
+  'discovery-fallback': clustering(choice(['exit', 'proxy']), 'exit', 'What to do when discovery fails.', { ...noEffect, file: null }),
   'v2-deprecation': clustering(choice(['write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'], (given) => `invalid value ${JSON.stringify(given)}`), 'write-only', 'Deprecation stage of the v2 store.', { ignored: true, warn: '--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input' }),
 
   'cert-file': security(text, '', 'Server certificate (PEM) for client connections.', client('cert-file')),
@@ -183,12 +183,12 @@ export const flags = {
   'bcrypt-cost': auth(uint, 10, 'bcrypt cost for password hashing, from 4 to 31.'),
   'auth-token-ttl': auth(uint, 300, 'Seconds after which an unused simple token expires.'),
 
-  'logger': logging(text, 'zap', "Only zap is supported. Keelson's log lines use its format.", off),
+  'logger': logging(text, 'zap', "Only zap is supported. Keelson's log lines use its format.", noEffect),
   'log-level': logging(choice(['debug', 'info', 'warn', 'error', 'panic', 'fatal'], (given) => `unrecognized level: ${JSON.stringify(given)}`, { warning: 'warn', dpanic: 'panic' }), 'info', 'Minimum log level.'),
   'log-format': logging(text, 'json', 'Log format: json or console as in etcd, or text for human-readable output.'),
   'log-outputs': logging(list, ['default'], 'Log destinations: default (stderr), stderr, stdout, or file paths.'),
-  'enable-log-rotation': logging(bool, false, "Rotate the log file. With Keelson, use the system's log rotation instead.", off),
-  'log-rotation-config-json': logging(text, '{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}', 'Log rotation settings.', off),
+  'enable-log-rotation': logging(bool, false, "Rotate the log file. With Keelson, use the system's log rotation instead.", noEffect),
+  'log-rotation-config-json': logging(text, '{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}', 'Log rotation settings.', noEffect),
 
   'auto-compaction-mode': maintenance(text, 'periodic', 'How --auto-compaction-retention is interpreted: periodic for a duration, revision for a number of revisions.'),
   'auto-compaction-retention': maintenance(text, '0', 'History to keep: hours, a duration, or a number of revisions. 0 disables auto-compaction.'),

@@ -47,9 +47,9 @@ export interface HostOptions
   readonly config: OpenMemberOptions['config'] & HostConfig
   readonly observePeers: PeerObserver
   /** Additional RPCs to serve on the peer port. */
-  readonly lifecycle?: PeersOptions['lifecycle']
+  readonly lifecycle?: PeersOptions['extraCalls']
   /** Peer RPCs made by other members' consoles. */
-  readonly consoleCalls?: PeersOptions['lifecycle']
+  readonly consoleCalls?: PeersOptions['extraCalls']
   /** A snapshot is about to replace the member. Watch streams carry over; other streams have to be closed. */
   readonly onReplaced: () => void
   /** The only voter has failed to write to its disk, and serves only reads from now on. */
@@ -247,7 +247,7 @@ export class Host implements MemberPort {
       onSnapshot: (message, pieces) => this.#onSnapshot(message, pieces),
       observe: observePeers,
       tracer: this.#options.tracer,
-      lifecycle: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
+      extraCalls: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
     })
     return this.#peers
   }
@@ -290,8 +290,8 @@ export class Host implements MemberPort {
 
   async #install(message: TracedMessage, pieces: AsyncIterable<Buffer>): Promise<void> {
     const { logger, clock, observe } = this.#options
-    const about = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
-    logger.info('receiving database snapshot', about)
+    const logFields = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
+    logger.info('receiving database snapshot', logFields)
     const beganMs = clock.monotonicMs()
     let incoming: Engine | undefined
     await receiveStateSnapshot({
@@ -318,7 +318,7 @@ export class Host implements MemberPort {
     }
     this.#replacing = this.#replace(message)
     await this.#replacing
-    logger.info('applied database snapshot', about)
+    logger.info('applied database snapshot', logFields)
   }
 
   #needsSnapshot(message: TracedMessage): boolean {

@@ -2,7 +2,7 @@
  * Every queue in a member, with its bound and its policy when full.
  *
  * - `wait`: the producer blocks until there is capacity.
- * - `refuse`: the request fails with an error that clients retry.
+ * - `reject`: the request fails with an error that clients retry.
  * - `fallBack`: the consumer is served by a slower path.
  * - `drop`: the item is dropped, and the protocol resends it.
  */
@@ -12,7 +12,7 @@ import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 export interface Limit {
   readonly bound: number
   readonly unit: 'requests' | 'entries' | 'bytes' | 'messages'
-  readonly whenFull: 'wait' | 'refuse' | 'fallBack' | 'drop'
+  readonly whenFull: 'wait' | 'reject' | 'fallBack' | 'drop'
   readonly why: string
 }
 
@@ -22,25 +22,25 @@ export const limits = {
   proposals: {
     bound: 50_000,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'requests waiting for their entry to be applied; each holds its payload',
   },
   applyBacklog: {
     bound: 5_000,
     unit: 'entries',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'entries committed but not yet applied here; etcd uses the same limit',
   },
   uncommitted: {
     bound: 256 * MiB,
     unit: 'bytes',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: "this leader's entries that are not yet stored on a quorum",
   },
   forwarded: {
     bound: 32 * MiB,
     unit: 'bytes',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'requests that a follower is forwarding to the leader; half of its send queue to the leader',
   },
   deferredProposals: {
@@ -94,31 +94,31 @@ export const limits = {
   peerCalls: {
     bound: 1024,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'small peer requests being handled concurrently',
   },
   snapshotSends: {
     bound: 16,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'snapshots being sent, at most one per peer, as in etcd; the Raft core retries',
   },
   surveys: {
     bound: 32,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'Explorer calls other than searches; each takes a slice of every event loop iteration',
   },
   searches: {
     bound: 4,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'searches of keys and values; each uses a thread or a process',
   },
   passwords: {
     bound: 256,
     unit: 'requests',
-    whenFull: 'refuse',
+    whenFull: 'reject',
     why: 'passwords waiting to be hashed or compared, at a tenth of a second each',
   },
   tracedEntries: {

@@ -178,10 +178,10 @@ export interface KeysPort {
   readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult>
   rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult>
   /**
-   * Starts a long scan of everything that the caller may read. `checkWanted` is called between slices and throws to
+   * Starts a long scan of everything that the caller may read. `throwIfCancelled` is called between slices and throws to
    * cancel the scan.
    */
-  survey(call: Call, checkWanted: () => void): KeyspaceReader
+  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader
   openWatch(sink: WatchSink): WatchStream
 }
 

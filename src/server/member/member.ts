@@ -237,9 +237,9 @@ export class Member implements MemberPort {
     this.#clock.setTimer(0, () => this.#beginEpoch())
     // A new leader may propose the same version as its predecessor.
     if (from === to) return
-    const about = { 'cluster-id': hexId(this.clusterId), 'local-member-id': hexId(this.memberId) }
-    if (from === undefined) this.#logger.info('set initial cluster version', { ...about, 'cluster-version': to })
-    else this.#logger.info('updated cluster version', { ...about, from, to })
+    const logFields = { 'cluster-id': hexId(this.clusterId), 'local-member-id': hexId(this.memberId) }
+    if (from === undefined) this.#logger.info('set initial cluster version', { ...logFields, 'cluster-version': to })
+    else this.#logger.info('updated cluster version', { ...logFields, from, to })
     const { enabled, targetVersion } = this.machine.membership.downgrade
     if (enabled && targetVersion === to) {
       const versions = { 'target-version': targetVersion, 'server-version': this.#config.serverVersion }
@@ -465,7 +465,7 @@ export class Member implements MemberPort {
     if (this.#stopping) return
     this.#publishing = true
     const { name, advertiseClientUrls } = this.#config
-    const about = {
+    const logFields = {
       'local-member-id': hexId(this.memberId),
       'local-member-attributes': `{Name:${name} ClientURLs:[${advertiseClientUrls.join(' ')}]}`,
       'cluster-id': hexId(this.clusterId),
@@ -474,7 +474,7 @@ export class Member implements MemberPort {
     const value = { memberId: this.memberId, memberAttributes: { name, clientUrls: [...advertiseClientUrls] } }
     this.consensus.propose({ case: 'clusterMemberAttrSet', value }, (error) => {
       if (error === undefined) {
-        this.#logger.info('published local member to cluster through raft', about)
+        this.#logger.info('published local member to cluster through raft', logFields)
         this.#publishing = false
         this.#published?.()
         this.#beginEpoch()
@@ -482,7 +482,7 @@ export class Member implements MemberPort {
       }
       // Every joining member is stopped once, to install its first snapshot.
       const level = error.reason === 'Stopped' ? 'debug' : 'warn'
-      this.#logger[level]('failed to publish local member to cluster through raft', { ...about, error })
+      this.#logger[level]('failed to publish local member to cluster through raft', { ...logFields, error })
       this.#clock.setTimer(publishRetryMs, () => this.#publish())
     })
   }

@@ -204,11 +204,11 @@ function createTracing(
       observe,
     }),
   }
-  const about = (): Attributes => {
+  const storeAttributes = (): Attributes => {
     const { revision, compactRevision } = running().machine.store
     return { 'keelson.mvcc.revision': revision, 'keelson.mvcc.compact_revision': compactRevision }
   }
-  return { spans, observe: observeWithSpans(observe, { tracer, nowMs, about }) }
+  return { spans, observe: observeWithSpans(observe, { tracer, nowMs, storeAttributes }) }
 }
 
 async function openMachine(
@@ -410,7 +410,7 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
       heartbeatIntervalMs: config.heartbeatIntervalMs,
       isLeader: () => leadership.isLeader,
       hasDiskFailed: () => consensus.failure !== undefined,
-      stepDown: () => leadership.stepDown({ to: consensus.status().commit }),
+      stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
     }),
     maintenance: new Maintenance(parts, background, leadership, versions),
   }
@@ -443,9 +443,9 @@ function createAccess(parts: MemberParts, running: () => Member): Access {
     clock,
     logger,
     appliedIndex: () => machine.appliedIndex,
-    propose: (request, finish, who, parent) => running().submit(request, finish, who, parent),
+    propose: (request, finish, caller, parent) => running().submit(request, finish, caller, parent),
     linearize: (finish) => consensus.linearize(finish),
-    isTooLarge: (request, who) => consensus.proposer.isTooLarge(request, who),
+    isTooLarge: (request, caller) => consensus.proposer.isTooLarge(request, caller),
   })
 }
 

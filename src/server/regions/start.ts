@@ -88,7 +88,7 @@ async function openLocalLog(
   const options = { ...walOptions(parts.options), directory: join(parts.options.directory.wal, 'region') }
   if (!(await Wal.exists(options.files, options.directory))) {
     const lost = `the log of region ${region} is missing from ${options.directory}: restore it, or remove this member and add it again`
-    if (hasServed) throw new StartupError('forgotten', lost)
+    if (hasServed) throw new StartupError('dataLost', lost)
     await (await Wal.create({ ...options, metadata: Buffer.from(region) })).close()
   }
   const { wal, hardState, snapshot, entries } = await Wal.open(options)

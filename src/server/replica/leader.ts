@@ -23,7 +23,7 @@ import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
 import { hasRemote, hasSource, isCopying, isFeeding, isGuarding } from '../../state/cluster/replica-state.ts'
 import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
 import { checkNewTarget, Feeder, restoreAdvice, withoutRemote } from './feed/feeder.ts'
-import { watchSource } from './follow/diverged.ts'
+import { runWhileDiverged } from './follow/diverged.ts'
 import { guardFence } from './follow/fence.ts'
 import { Follower } from './follow/follower.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
@@ -231,7 +231,7 @@ export class ReplicaLeader implements Disposable {
     if (kind === 'follow') await follower.run(signal)
     else if (kind === 'feed') await feeder.run(signal)
     else if (kind === 'guard') await guardFence(context, signal)
-    else await watchSource(context, signal)
+    else await runWhileDiverged(context, signal)
   }
 
   async #countClientsPeriodically(task: Task): Promise<void> {

@@ -160,7 +160,7 @@ export class WriteRouter {
     if (!isCopied || !isSameReplica(state.fenceId, sentIn.fenceId)) throw new RequestError('Timeout')
   }
 
-  /** Makes a write's effects visible here at once. If the state has changed, the leader's survey copies them instead. */
+  /** Makes a write's effects visible here at once. If the state has changed, the leader's next poll copies them instead. */
   async #record(changes: SourceChangesInit, sentIn: ReplicaState): Promise<void> {
     if (!isCopying(sentIn)) return
     try {

@@ -99,7 +99,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/loop/storage-work.ts', 'entries.some(isConfChange)', '!BROKEN && entries.some(isConfChange)'),
   ],
   'removed-member-leaves-at-once': [
-    patch('server/member/members/cluster-members.ts', 'const staysOn =', 'const staysOn = !BROKEN &&'),
+    patch('server/member/members/cluster-members.ts', 'const delaysExit =', 'const delaysExit = !BROKEN &&'),
   ],
   'read-before-apply': [
     patch(

@@ -103,7 +103,7 @@ export class SimMember {
       disk: this.consensus.disk,
       logger: silentLogger,
       isLeader: () => this.leadership.isLeader,
-      stepDown: () => this.leadership.stepDown({ to: this.consensus.status().commit }),
+      stepDown: () => this.leadership.stepDown({ minIndex: this.consensus.status().commit }),
     })
     this.consensus.start()
   }

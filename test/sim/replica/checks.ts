@@ -7,7 +7,7 @@ import type { World } from '../cluster/world.ts'
 import type { Clients } from './clients.ts'
 import { listFences, stateOf } from './sites.ts'
 
-/** Allows for a call that times out, an election and a survey, in sequence. */
+/** Allows for a call that times out, an election and a poll, in sequence. */
 export const recoveryMs = 25_000
 /** Gives clients time to notice the effect of a delayed call. */
 const settleMs = 1_200

@@ -13,7 +13,7 @@ import { EtcdDatabase } from '../../../src/server/member/etcd-files/database.ts'
 import type { Member } from '../../../src/server/member/member.ts'
 import type { BackupState } from '../../../src/server/member/start/import-backup.ts'
 import { NotSent } from '../../../src/server/replica/errors.ts'
-import { openBase } from '../../../src/server/replica/follow/base.ts'
+import { openSourceSnapshot } from '../../../src/server/replica/follow/source-snapshot.ts'
 import type { Connection, Network } from '../../../src/server/replica/remote/connection.ts'
 import { Replica } from '../../../src/server/replica/replica.ts'
 import { standaloneState } from '../../../src/state/cluster/replica-state.ts'
@@ -64,7 +64,7 @@ export class Sites {
     const { outside, machines } = this.source
     const options = { clock: outside, entropy: outside.entropy, logger: silentLogger, ownClusterId: 0n }
     const network = this.#networkOf(outside, () => undefined)
-    const base = await loadRows(await openBase({ ...options, network, endpoints: machines.map(endpointOf) }))
+    const base = await loadRows(await openSourceSnapshot({ ...options, network, endpoints: machines.map(endpointOf) }))
     // The rival has only one member, and would always win if its fence were not delayed.
     const delayFence = (step: Step): CallFault | undefined =>
       step.name === 'Alarm ACTIVATE' ? { name: 'slow-request', forMs: outside.entropy.below(150) } : undefined

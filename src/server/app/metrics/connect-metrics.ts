@@ -34,67 +34,67 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
     metrics.featureEnabled.with(name, stage).value = Number(config.featureGates[name as FeatureGate])
   }
   // The member can be replaced at runtime, so each read looks up the current one. The value is 0 during a replacement.
-  const of = (read: (member: Member) => number) => () => (host.running === undefined ? 0 : read(host.running))
+  const ofMember = (read: (member: Member) => number) => () => (host.running === undefined ? 0 : read(host.running))
   metrics.connect({
-    hasLeader: of((member) => Number(member.hasLeader())),
-    isLeader: of((member) => Number(member.isLeader)),
-    isLearner: of((member) => Number(member.isLearner)),
-    leaderChanges: of(({ consensus }) => consensus.leaderChanges),
-    proposalsCommitted: of(({ consensus }) => consensus.status().commit),
-    proposalsApplied: of(({ machine }) => machine.appliedIndex),
-    proposalsPending: of(({ proposals }) => proposals.count),
-    proposalsFailed: of(({ consensus }) => consensus.proposer.failed),
-    proposalRetries: of(({ consensus }) => consensus.proposer.retries),
-    proposalCopiesSkipped: of(({ machine }) => machine.appliedProposals.skipped),
-    readIndexesFailed: of(({ reads }) => reads.failed),
-    slowReadIndexes: of(({ reads }) => reads.slow),
-    heartbeatSendFailures: of(({ consensus }) => consensus.lateHeartbeats),
+    hasLeader: ofMember((member) => Number(member.hasLeader())),
+    isLeader: ofMember((member) => Number(member.isLeader)),
+    isLearner: ofMember((member) => Number(member.isLearner)),
+    leaderChanges: ofMember(({ consensus }) => consensus.leaderChanges),
+    proposalsCommitted: ofMember(({ consensus }) => consensus.status().commit),
+    proposalsApplied: ofMember(({ machine }) => machine.appliedIndex),
+    proposalsPending: ofMember(({ proposals }) => proposals.count),
+    proposalsFailed: ofMember(({ consensus }) => consensus.proposer.failed),
+    proposalRetries: ofMember(({ consensus }) => consensus.proposer.retries),
+    proposalCopiesSkipped: ofMember(({ machine }) => machine.appliedProposals.skipped),
+    readIndexesFailed: ofMember(({ reads }) => reads.failed),
+    slowReadIndexes: ofMember(({ reads }) => reads.slow),
+    heartbeatSendFailures: ofMember(({ consensus }) => consensus.lateHeartbeats),
     snapshotApplyInProgress: () => Number(host.receiving),
-    learnerPromoteSuccesses: of(({ cluster }) => cluster.changes.promotions.succeeded),
-    defragInflight: of(({ background }) => background.fullScans.inProgress.defragment),
-    dbOpenReadTransactions: of(({ background }) => background.fullScans.inProgress.backup),
-    dbCompactionKeys: of(({ machine }) => machine.store.stats.compactedRows),
-    raftTerm: of(({ consensus }) => consensus.term),
-    raftElections: of(({ consensus }) => consensus.elections),
-    raftFirstIndex: of((member) => member.logFirstIndex),
-    raftLastIndex: of(({ consensus }) => consensus.status().lastIndex),
-    diskSilence: of(({ consensus }) => (consensus.disk.silentTicks * config.heartbeatIntervalMs) / 1000),
+    learnerPromoteSuccesses: ofMember(({ cluster }) => cluster.changes.promotions.succeeded),
+    defragInflight: ofMember(({ background }) => background.fullScans.inProgress.defragment),
+    dbOpenReadTransactions: ofMember(({ background }) => background.fullScans.inProgress.backup),
+    dbCompactionKeys: ofMember(({ machine }) => machine.store.stats.compactedRows),
+    raftTerm: ofMember(({ consensus }) => consensus.term),
+    raftElections: ofMember(({ consensus }) => consensus.elections),
+    raftFirstIndex: ofMember((member) => member.logFirstIndex),
+    raftLastIndex: ofMember(({ consensus }) => consensus.status().lastIndex),
+    diskSilence: ofMember(({ consensus }) => (consensus.disk.silentTicks * config.heartbeatIntervalMs) / 1000),
     eventLoopActive: () => performance.eventLoopUtilization().active / 1000,
     quotaBackendBytes: () => config.quotaBackendBytes,
-    leaseExpired: of((member) => member.leases.expired),
-    leaseGranted: of(({ machine }) => machine.totals.leasesGranted),
-    leaseRevoked: of(({ machine }) => machine.totals.leasesRevoked),
-    leaseRenewed: of(({ leases }) => leases.lessor.renewed),
-    authRevision: of(({ machine }) => machine.auth.revision),
-    dbTotalSize: of(({ background }) => background.sizes.totalBytes),
-    dbTotalSizeInUse: of(({ background }) => background.sizes.liveBytes),
-    putTotal: of(({ machine }) => machine.store.stats.puts),
-    deleteTotal: of(({ machine }) => machine.store.stats.deletes),
-    rangeTotal: of(({ machine }) => machine.store.stats.ranges),
-    txnTotal: of(({ machine }) => machine.store.stats.txns),
-    keysTotal: of(({ machine }) => machine.store.keyCount),
-    currentRevision: of(({ machine }) => machine.store.revision),
-    compactRevision: of(({ machine }) => machine.store.compactRevision),
-    totalPutSize: of(({ machine }) => machine.store.stats.totalPutBytes),
-    watchStreams: of(({ machine }) => machine.hub.stats.streams),
-    watchers: of(({ machine }) => machine.hub.stats.watchers),
-    slowWatchers: of(({ machine }) => machine.hub.stats.slowWatchers),
-    events: of(({ machine }) => machine.hub.stats.events),
-    pendingEvents: of(({ machine }) => machine.hub.stats.pendingEvents),
-    walSegments: of((member) => member.logSegments),
-    valueCacheHits: of(({ machine }) => machine.store.stats.cacheHits),
-    valueCacheMisses: of(({ machine }) => machine.store.stats.cacheMisses),
+    leaseExpired: ofMember((member) => member.leases.expired),
+    leaseGranted: ofMember(({ machine }) => machine.totals.leasesGranted),
+    leaseRevoked: ofMember(({ machine }) => machine.totals.leasesRevoked),
+    leaseRenewed: ofMember(({ leases }) => leases.lessor.renewed),
+    authRevision: ofMember(({ machine }) => machine.auth.revision),
+    dbTotalSize: ofMember(({ background }) => background.sizes.totalBytes),
+    dbTotalSizeInUse: ofMember(({ background }) => background.sizes.liveBytes),
+    putTotal: ofMember(({ machine }) => machine.store.stats.puts),
+    deleteTotal: ofMember(({ machine }) => machine.store.stats.deletes),
+    rangeTotal: ofMember(({ machine }) => machine.store.stats.ranges),
+    txnTotal: ofMember(({ machine }) => machine.store.stats.txns),
+    keysTotal: ofMember(({ machine }) => machine.store.keyCount),
+    currentRevision: ofMember(({ machine }) => machine.store.revision),
+    compactRevision: ofMember(({ machine }) => machine.store.compactRevision),
+    totalPutSize: ofMember(({ machine }) => machine.store.stats.totalPutBytes),
+    watchStreams: ofMember(({ machine }) => machine.hub.stats.streams),
+    watchers: ofMember(({ machine }) => machine.hub.stats.watchers),
+    slowWatchers: ofMember(({ machine }) => machine.hub.stats.slowWatchers),
+    events: ofMember(({ machine }) => machine.hub.stats.events),
+    pendingEvents: ofMember(({ machine }) => machine.hub.stats.pendingEvents),
+    walSegments: ofMember((member) => member.logSegments),
+    valueCacheHits: ofMember(({ machine }) => machine.store.stats.cacheHits),
+    valueCacheMisses: ofMember(({ machine }) => machine.store.stats.cacheMisses),
     memoryHeadroom: () => Math.max(0, 1 - (host.running?.background.memory.usage ?? 0)),
-    memoryDataBytes: of(({ background: { memory } }) => memory.footprint.heapBytes + memory.footprint.offHeapBytes),
-    valueCacheBytes: of(({ machine }) => machine.store.cachedBytes),
-    writeBehindBytes: of(({ machine }) => machine.pendingBytes),
-    engineFlushedIndex: of(({ machine }) => machine.flushedIndex),
-    engineSyncedIndex: of(({ machine }) => machine.syncedIndex),
+    memoryDataBytes: ofMember(({ background: { memory } }) => memory.footprint.heapBytes + memory.footprint.offHeapBytes),
+    valueCacheBytes: ofMember(({ machine }) => machine.store.cachedBytes),
+    writeBehindBytes: ofMember(({ machine }) => machine.pendingBytes),
+    engineFlushedIndex: ofMember(({ machine }) => machine.flushedIndex),
+    engineSyncedIndex: ofMember(({ machine }) => machine.syncedIndex),
   })
 }
 
 /** Refreshes the metrics whose labels change at runtime. Called before each scrape. */
-export function refreshLabels(metrics: Metrics, host: Host): void {
+export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
   const member = host.running
   if (member === undefined) return
   const version = member.clusterVersion()
@@ -118,10 +118,10 @@ export function refreshLabels(metrics: Metrics, host: Host): void {
 
 /** Records apply durations and logs slow applies. */
 export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): StateMachineHooks['onApplied'] {
-  const done = new Map<CommandKind | undefined, Histogram>()
+  const succeeded = new Map<CommandKind | undefined, Histogram>()
   const rejected = new Map<CommandKind | undefined, Histogram>()
   return (kind, ok, seconds, span) => {
-    const cells = ok ? done : rejected
+    const cells = ok ? succeeded : rejected
     let cell = cells.get(kind)
     if (cell === undefined) {
       const op = kind === undefined ? 'unknown' : kind.charAt(0).toUpperCase() + kind.slice(1)
@@ -165,7 +165,7 @@ const normalCloseCodes: ReadonlySet<number> = new Set([Code.OK, Code.Canceled, C
 interface MethodMetrics {
   readonly calls: GrpcMethodCells
   /** Latency histograms for successful and failed calls. */
-  readonly done: readonly Histogram[]
+  readonly succeeded: readonly Histogram[]
   readonly failed: readonly Histogram[]
 }
 
@@ -186,7 +186,7 @@ export function grpcObserver(metrics: Metrics): Observer {
       const type = streamType(requestStream, responseStream)
       cells.set(path, {
         calls: metrics.grpcMethod({ type, service: service.name, method: name, eager }),
-        done: durationHistograms(metrics, path, 'true'),
+        succeeded: durationHistograms(metrics, path, 'true'),
         failed: durationHistograms(metrics, path, 'false'),
       })
     }
@@ -212,12 +212,12 @@ export function grpcObserver(metrics: Metrics): Observer {
       const cell = cells.get(path)
       if (cell === undefined) return
       cell.calls.handled(code, seconds, span)
-      for (const time of code === 0 ? cell.done : cell.failed) {
+      for (const time of code === 0 ? cell.succeeded : cell.failed) {
         time.observe(seconds)
         if (span !== undefined) time.addExemplar(seconds, span)
       }
-      const broken = streamFailureLabels[path]
-      if (broken !== undefined && !normalCloseCodes.has(code)) metrics.streamFailures.with('receive', broken).value++
+      const streamLabel = streamFailureLabels[path]
+      if (streamLabel !== undefined && !normalCloseCodes.has(code)) metrics.streamFailures.with('receive', streamLabel).value++
     },
     onWatchSent: (what, seconds, events) => {
       if (what === 'control') watchSendControl.observe(seconds)

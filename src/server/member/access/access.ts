@@ -56,10 +56,10 @@ export interface AccessOptions extends AccessConfig {
   readonly clock: Clock
   readonly logger: Logger
   readonly appliedIndex: () => number
-  readonly propose: (request: CommandRequest, finish: Finish, who: Caller | undefined, parent?: Span) => void
+  readonly propose: (request: CommandRequest, finish: Finish, caller: Caller | undefined, parent?: Span) => void
   readonly linearize: (finish: Finish) => void
   /** True if the command exceeds the request size limit. */
-  readonly isTooLarge: (request: CommandRequest, who: Caller | undefined) => boolean
+  readonly isTooLarge: (request: CommandRequest, caller: Caller | undefined) => boolean
 }
 
 export class Access implements AuthPort {
@@ -91,8 +91,8 @@ export class Access implements AuthPort {
     if (!this.#auth.enabled) return undefined
     const token = extractToken(call)
     if (token !== undefined) {
-      const who = this.#options.tokens.identify(token, this.#now(), this.#auth.revision)
-      if (who !== undefined) return who
+      const caller = this.#options.tokens.identify(token, this.#now(), this.#auth.revision)
+      if (caller !== undefined) return caller
       this.#options.logger.warn('invalid auth token', traceIds(call.span))
       throw new RequestError('InvalidAuthToken')
     }
@@ -104,9 +104,9 @@ export class Access implements AuthPort {
   }
 
   identify(call: Call): Identity | undefined {
-    const who = this.#identifyCaller(call)
-    if (who === undefined) return undefined
-    const identity = this.findIdentity(who.username)
+    const caller = this.#identifyCaller(call)
+    if (caller === undefined) return undefined
+    const identity = this.findIdentity(caller.username)
     if (identity === undefined) throw new RequestError('PermissionDenied')
     return identity
   }
@@ -159,54 +159,54 @@ export class Access implements AuthPort {
    */
   propose(request: CommandRequest, call: Call, done: Done<unknown>, parent?: Span): void {
     const first = this.#isTokenAhead(call) ? 'TokenAhead' : this.#checkCommand(request, call)
-    if (typeof first === 'object') this.#options.propose(request, done, first.who, parent)
+    if (typeof first === 'object') this.#options.propose(request, done, first.caller, parent)
     else {
       this.#options.linearize((error) => {
         if (error !== undefined) return done(error, undefined)
         const verdict = this.#checkCommand(request, call)
-        if (typeof verdict === 'object') this.#options.propose(request, done, verdict.who, parent)
+        if (typeof verdict === 'object') this.#options.propose(request, done, verdict.caller, parent)
         else done(new RequestError(verdict), undefined)
       })
     }
   }
 
-  #checkCommand(request: CommandRequest, call: Call): { readonly who: Caller | undefined } | Reason {
-    let who: Caller | undefined
+  #checkCommand(request: CommandRequest, call: Call): { readonly caller: Caller | undefined } | Reason {
+    let caller: Caller | undefined
     try {
-      who = this.#identifyCaller(call)
+      caller = this.#identifyCaller(call)
     } catch (error) {
       if (error instanceof RequestError) return error.reason
       throw error
     }
-    const rejection = this.#checkBeforePropose(request, who) ?? this.#checkAsIfApplied(request, who)
-    return rejection ?? (exceedsAuthRowLimit(this.#auth, request) ? 'HoldsTooMuch' : { who })
+    const rejection = this.#checkBeforePropose(request, caller) ?? this.#checkAsIfApplied(request, caller)
+    return rejection ?? (exceedsAuthRowLimit(this.#auth, request) ? 'HoldsTooMuch' : { caller })
   }
 
   /** The permission checks that etcd runs before it proposes a command. Their errors take precedence over others. */
-  #checkBeforePropose(request: CommandRequest, who: Caller | undefined): Reason | undefined {
+  #checkBeforePropose(request: CommandRequest, caller: Caller | undefined): Reason | undefined {
     if (!this.#auth.enabled) return undefined
     switch (request.case) {
       case 'compaction':
       case 'alarm':
-        return this.#auth.checkAdmin(who)
+        return this.#auth.checkAdmin(caller)
       case 'leaseGrant':
       case 'leaseRevoke':
-        return who === undefined ? 'UserEmpty' : undefined
+        return caller === undefined ? 'UserEmpty' : undefined
       default:
         return undefined
     }
   }
 
   /**
-   * If `who` lacks permission, returns the error that proposing the command would give: the size limit first, then an
+   * If `caller` lacks permission, returns the error that proposing the command would give: the size limit first, then an
    * alarm, then the permission error.
    */
-  #checkAsIfApplied(request: CommandRequest, who: Caller | undefined): Reason | undefined {
+  #checkAsIfApplied(request: CommandRequest, caller: Caller | undefined): Reason | undefined {
     if (!this.#auth.enabled) return undefined
-    const rejection = checkCommandPermission(this.#options, who, request)
+    const rejection = checkCommandPermission(this.#options, caller, request)
     if (rejection === undefined) return undefined
     const { alarms, isTooLarge } = this.#options
-    return isTooLarge(request, who) ? 'RequestTooLarge' : (checkBlockingAlarm(alarms, request) ?? rejection)
+    return isTooLarge(request, caller) ? 'RequestTooLarge' : (checkBlockingAlarm(alarms, request) ?? rejection)
   }
 
   /**
@@ -220,19 +220,19 @@ export class Access implements AuthPort {
     get: () => T | Promise<T>,
     discard?: (result: T) => void,
   ): T | Promise<T> {
-    return this.#read(call, (who) => this.#auth.checkRangeAccess(who, 'read', key, rangeEnd), get, discard)
+    return this.#read(call, (caller) => this.#auth.checkRangeAccess(caller, 'read', key, rangeEnd), get, discard)
   }
 
   readTxn<T>(call: Call, request: TxnRequest, get: () => T | Promise<T>): T | Promise<T> {
-    return this.#read(call, (who) => checkTxnPermission(this.#options, who, request), get)
+    return this.#read(call, (caller) => checkTxnPermission(this.#options, caller, request), get)
   }
 
   async *rangeStream<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => AsyncIterable<T>): AsyncGenerator<T> {
     if (this.#isTokenAhead(call)) await this.#catchUp()
-    const who = this.#identifyCaller(call)
-    throwIfFailed(this.#auth.checkRangeAccess(who, 'read', key, rangeEnd))
+    const caller = this.#identifyCaller(call)
+    throwIfFailed(this.#auth.checkRangeAccess(caller, 'read', key, rangeEnd))
     yield* get()
-    throwIfFailed(this.#checkAuthRevision(who))
+    throwIfFailed(this.#checkAuthRevision(caller))
   }
 
   /**
@@ -248,17 +248,17 @@ export class Access implements AuthPort {
 
   #read<T>(
     call: Call,
-    check: (who: Caller | undefined) => Reason | undefined,
+    check: (caller: Caller | undefined) => Reason | undefined,
     get: () => T | Promise<T>,
     discard?: (result: T) => void,
   ): T | Promise<T> {
     const read = (): T | Promise<T> => {
-      const who = this.#identifyCaller(call)
-      throwIfFailed(check(who))
+      const caller = this.#identifyCaller(call)
+      throwIfFailed(check(caller))
       const result = get()
       if (!(result instanceof Promise)) return result
       return result.then((value) => {
-        const rejection = this.#checkAuthRevision(who)
+        const rejection = this.#checkAuthRevision(caller)
         if (rejection !== undefined) discard?.(value)
         throwIfFailed(rejection)
         return value
@@ -268,8 +268,8 @@ export class Access implements AuthPort {
   }
 
   /** Fails a read if users or roles changed while it ran, because a permission may have been revoked. */
-  #checkAuthRevision(who: Caller | undefined): Reason | undefined {
-    return who !== undefined && who.revision !== 0 && who.revision !== this.#auth.revision
+  #checkAuthRevision(caller: Caller | undefined): Reason | undefined {
+    return caller !== undefined && caller.revision !== 0 && caller.revision !== this.#auth.revision
       ? 'AuthOldRevision'
       : undefined
   }
@@ -296,10 +296,10 @@ export class Access implements AuthPort {
     }
   }
 
-  #checkPermission(who: Caller | undefined, need: RequiredPermission): Reason | undefined {
-    if (need === 'admin') return this.#auth.checkAdmin(who)
-    if (need === 'authenticated') return who === undefined && this.#auth.enabled ? 'UserEmpty' : undefined
-    return this.#auth.checkRangeAccess(who, 'read', need.read, need.rangeEnd)
+  #checkPermission(caller: Caller | undefined, need: RequiredPermission): Reason | undefined {
+    if (need === 'admin') return this.#auth.checkAdmin(caller)
+    if (need === 'authenticated') return caller === undefined && this.#auth.enabled ? 'UserEmpty' : undefined
+    return this.#auth.checkRangeAccess(caller, 'read', need.read, need.rangeEnd)
   }
 
   /** @throws RequestError unless the caller has the permission in `need` */
@@ -325,9 +325,9 @@ export class Access implements AuthPort {
 
   /** @throws RequestError unless the caller may read all keys of all these leases */
   checkLeases(call: Call, ids: readonly bigint[]): void {
-    const who = this.#identifyCaller(call)
-    throwIfFailed(this.#checkPermission(who, 'authenticated'))
-    for (const id of ids) throwIfFailed(checkLeasePermission(this.#options, who, id, 'read'))
+    const caller = this.#identifyCaller(call)
+    throwIfFailed(this.#checkPermission(caller, 'authenticated'))
+    for (const id of ids) throwIfFailed(checkLeasePermission(this.#options, caller, id, 'read'))
   }
 
   // --- Users and roles ---
@@ -348,18 +348,18 @@ export class Access implements AuthPort {
   }
 
   rolesOf(user: string, call: Call): readonly string[] {
-    const who = this.#identifyCaller(call)
+    const caller = this.#identifyCaller(call)
     // Any user may query their own roles. As in etcd, an anonymous caller is the user with the empty name, which is
     // never found.
-    if ((who?.username ?? '') !== user) throwIfFailed(this.#auth.checkAdmin(who))
+    if ((caller?.username ?? '') !== user) throwIfFailed(this.#auth.checkAdmin(caller))
     const found = this.#auth.user(user)
     if (found === undefined) throw new RequestError('UserNotFound')
     return found.roles
   }
 
   permissionsOf(role: string, call: Call): readonly Permission[] {
-    const who = this.#identifyCaller(call)
-    if (who === undefined || !this.#auth.hasRole(who.username, role)) throwIfFailed(this.#auth.checkAdmin(who))
+    const caller = this.#identifyCaller(call)
+    if (caller === undefined || !this.#auth.hasRole(caller.username, role)) throwIfFailed(this.#auth.checkAdmin(caller))
     const found = this.#auth.permissionsOf(role)
     if (found === undefined) throw new RequestError('RoleNotFound')
     return found

@@ -69,11 +69,11 @@ export class KeyReads implements KeysPort {
     return auth.enabled && call !== undefined ? this.#auth.rangeStream(call, request, read) : read()
   }
 
-  survey(call: Call, checkWanted: () => void): KeyspaceReader {
+  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader {
     const { auth, store } = this.#machine
     const { enabled, revision } = auth
     const check = (): void => {
-      checkWanted()
+      throwIfCancelled()
       // Permissions may have been revoked since the scan started.
       if (auth.enabled && (!enabled || auth.revision !== revision)) throw new RequestError('AuthOldRevision')
     }

@@ -29,12 +29,12 @@ export interface EtcdLog {
 const recordTypes = { metadata: 1, entry: 2, hardState: 3, crc: 4, snapshot: 5 } as const
 const normalEntry = 0
 const lengthMask = 0x00ff_ffff_ffff_ffffn
-const asideName = 'etcd'
+const movedLogDirectory = 'etcd'
 
 /** Returns the paths of etcd's WAL files in the WAL directory, oldest first, including those already moved aside. */
 export async function etcdLogFiles(files: Files, directory: string): Promise<readonly string[]> {
   const found: string[] = []
-  for (const subdirectory of [directory, join(directory, asideName)]) {
+  for (const subdirectory of [directory, join(directory, movedLogDirectory)]) {
     if ((await files.stat(subdirectory)) === undefined) continue
     for (const name of (await files.list(subdirectory)).filter((each) => each.endsWith('.wal'))) {
       const path = join(subdirectory, name)
@@ -46,7 +46,7 @@ export async function etcdLogFiles(files: Files, directory: string): Promise<rea
 
 /** Moves etcd's WAL files out of the way of Keelson's WAL. Safe to repeat after a crash. */
 export async function moveEtcdLogAside(files: Files, directory: string): Promise<void> {
-  const aside = join(directory, asideName)
+  const aside = join(directory, movedLogDirectory)
   const unmoved = (await etcdLogFiles(files, directory)).filter((path) => dirname(path) !== aside)
   if (unmoved.length === 0) return
   await files.makeDirectory(aside)

@@ -107,15 +107,15 @@ export class ClusterMembers implements ClusterPort {
     const { machine, memberId, peers, logger } = this.#parts
     const { membership } = machine
     const isRemoved = membership.isRemoved(memberId)
-    const staysOn = isRemoved && this.#lastVoterIsAnother()
-    if (failed !== undefined || !staysOn) this.changes.onApplied(changeId, failed)
+    const delaysExit = isRemoved && this.#lastVoterIsAnother()
+    if (failed !== undefined || !delaysExit) this.changes.onApplied(changeId, failed)
     if (failed !== undefined) return
     peers.setMembers(membership.members())
     logger.info('applied a configuration change through raft', {
       'local-member-id': hexId(memberId),
       members: membership.members().map(({ id }) => hexId(id)),
     })
-    if (staysOn)
+    if (delaysExit)
       logger.info('this member was removed, and will exit once the only remaining voter has stored the removal')
     else if (isRemoved) this.#parts.onRemoved()
   }

@@ -68,16 +68,16 @@ export class Leadership {
   /**
    * Transfers leadership before this member leaves, so that the cluster does not wait for an election. Picks the voter
    * that has been connected longest, or in a StatefulSet the lowest pod ordinal. Resolves even if the transfer fails.
-   * @param to the minimum log index that the new leader must have
+   * @param minIndex the log index that the new leader must have
    */
-  async stepDown({ to = 0 } = {}): Promise<void> {
+  async stepDown({ minIndex = 0 } = {}): Promise<void> {
     if (!this.isLeader) return
     const { progress } = this.#options.consensus.fullStatus()
     const { memberId, peers, managed, confState, electionTimeoutMs, logger } = this.#options
     const since = (id: bigint): number => peers.connectedSinceMs(id) ?? Number.POSITIVE_INFINITY
     const [successor] = confState()
       .voters.filter((id) => id !== memberId && peers.connectedSinceMs(id) !== undefined)
-      .filter((id) => (progress.get(id)?.match ?? 0) >= to)
+      .filter((id) => (progress.get(id)?.match ?? 0) >= minIndex)
       .toSorted((a, b) => (managed ? this.#podOrdinal(a) - this.#podOrdinal(b) : since(a) - since(b)))
     if (successor === undefined) return
     const logFields = { 'local-member-id': hexId(memberId), 'transferee-member-id': hexId(successor) }

@@ -35,7 +35,7 @@ import { Reachability, reachabilityCheckMs } from './reachability.ts'
 import { RoundTrips } from './round-trips.ts'
 
 /** A connection counts as healthy only after this long (etcd's `HealthInterval`). */
-const steadyMs = 5_000
+const stableConnectionMs = 5_000
 const versionTimeoutMs = 2_000
 /** How long the connection to a removed member is kept. */
 const removalLingerMs = 1_000
@@ -72,7 +72,7 @@ export interface PeersOptions {
   readonly observe: PeerObserver
   readonly tracer: Tracer | undefined
   /** Additional RPCs for a member that a controller manages. */
-  readonly lifecycle?: Readonly<Record<string, PeerRpc>> | undefined
+  readonly extraCalls?: Readonly<Record<string, PeerRpc>> | undefined
 }
 
 /** Receives peer latency measurements. */
@@ -117,7 +117,7 @@ export class Peers implements PeerLink {
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.members() ?? []),
         versions: options.versions,
-        rpc: { ...this.#calls(), ...options.lifecycle },
+        rpc: { ...this.#calls(), ...options.extraCalls },
         onRoundTrip: (id, seconds) => {
           this.#roundTrips.record(id, seconds * 1000)
           options.observe.onRoundTrip(id, seconds)
@@ -147,7 +147,7 @@ export class Peers implements PeerLink {
     isStablyConnected: (id: bigint): boolean => {
       if (this.#isSelf(id)) return true
       const since = this.connectedSinceMs(id)
-      return since !== undefined && this.#options.clock.monotonicMs() - since > steadyMs
+      return since !== undefined && this.#options.clock.monotonicMs() - since > stableConnectionMs
     },
   }
 

@@ -47,7 +47,7 @@ export function rejectIfDataLost(member: Pick<MemberInfo, 'id' | 'clientUrls'> |
   if (member === undefined || member.clientUrls.length === 0) return
   const advice = 'remove it from the cluster, add it again, then start it with --initial-cluster-state=existing'
   const text = `member ${hexId(member.id)} has already been bootstrapped, and its data is not here: ${advice}`
-  throw new StartupError('forgotten', text)
+  throw new StartupError('dataLost', text)
 }
 
 export interface NewcomerOptions extends MemberIdentity {
@@ -79,13 +79,13 @@ export async function verifyMemberIsNew(options: NewcomerOptions): Promise<void>
   try {
     for (let round = 1; !stopping(); round++) {
       await Promise.all([...pending].map(queryPeer))
-      const answered = voters.length - 1 - pending.size
-      if (answered >= needed) return
+      const responded = voters.length - 1 - pending.size
+      if (responded >= needed) return
       for (const other of established) {
         if ((await fetchAndCheckMembers(client, other, { ...options, linearizable: true })) !== undefined) return
       }
       if (round === roundsBeforeLogging) {
-        const logFields = { 'local-member-id': hexId(memberId), answered, needed }
+        const logFields = { 'local-member-id': hexId(memberId), answered: responded, needed }
         logger.info('waiting for peers to confirm that this member is new and has not lost its data', logFields)
       }
       await sleep(clock, retryMs)

@@ -20,7 +20,7 @@ export const startupExitCodes = {
   /** This program is older than the cluster version, or has a different major version. */
   incompatibleVersion: 6,
   /** This member has participated in the cluster before but has lost its data. */
-  forgotten: 7,
+  dataLost: 7,
 } as const
 
 export class StartupError extends Error {
@@ -49,11 +49,11 @@ export function rejectRewrittenState({ lacksProposalTable: lacksProposals, engin
   const text =
     `an earlier release has rewritten the state in ${engine.directory} after the cluster was upgraded, and it may lack writes. ` +
     'Remove this member and add it again with an empty data directory; if it is the only one, start it with --force-new-cluster'
-  throw new StartupError('forgotten', text)
+  throw new StartupError('dataLost', text)
 }
 
 /** Returns the process exit code for an error. */
 export function exitCodeForError(error: unknown): number {
-  if (error instanceof LogRolledBack) return startupExitCodes.forgotten
+  if (error instanceof LogRolledBack) return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1
 }

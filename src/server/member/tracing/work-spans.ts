@@ -12,18 +12,18 @@ const names: { readonly [Work in TimedWork]?: string } = {
 
 /**
  * Wraps the observer to add a span for each long operation. These are rare, so they are always sampled.
- * @param about returns the store's attributes when the operation finishes
+ * @param storeAttributes returns the store's attributes when the operation finishes
  */
 export function observeWithSpans(
   observe: MemberObserver | undefined,
-  { tracer, nowMs, about }: { tracer: Pick<Tracer, 'start'>; nowMs: () => number; about: () => Attributes },
+  { tracer, nowMs, storeAttributes }: { tracer: Pick<Tracer, 'start'>; nowMs: () => number; storeAttributes: () => Attributes },
 ): MemberObserver {
   return {
     onWork: (work, seconds) => {
       observe?.onWork(work, seconds)
       const name = names[work]
       if (name === undefined) return
-      tracer.start(name, { always: true, startMs: nowMs() - seconds * 1000, attributes: about() })?.end()
+      tracer.start(name, { always: true, startMs: nowMs() - seconds * 1000, attributes: storeAttributes() })?.end()
     },
     onApplyBatch: (entries) => observe?.onApplyBatch(entries),
     onLeaseGranted: (ttlSeconds) => observe?.onLeaseGranted(ttlSeconds),

@@ -51,7 +51,7 @@ export class Failover {
   #jitterTicks = 0
   #diskStalledTicks = 0
   #blockedTicks = 0
-  #outreachedTicks = 0
+  #betterNeighborTicks = 0
   #leaderlessTicks = 0
   /** Every member tracks this, so that the backoff continues under the next region leader. */
   #rotationBackoff = 1
@@ -99,7 +99,7 @@ export class Failover {
     this.#localTerm = term
     this.#rotationBackoff = Math.min(2 * this.#rotationBackoff, maxRotationBackoff)
     this.#jitterTicks = this.#ports.random(this.#peers.recentTicks)
-    this.#outreachedTicks = 0
+    this.#betterNeighborTicks = 0
     this.#leaderlessTicks = 0
   }
 
@@ -118,10 +118,10 @@ export class Failover {
       const theirs = this.#peers.recentStatus(id)?.reachableRegions ?? []
       return theirs.length > reachable.length && reachable.every((region) => theirs.includes(region))
     })
-    this.#outreachedTicks = better === undefined ? 0 : this.#outreachedTicks + 1
+    this.#betterNeighborTicks = better === undefined ? 0 : this.#betterNeighborTicks + 1
     // When a whole region goes down, a neighbor's last status still lists it. Wait until such a status has expired.
-    if (this.#outreachedTicks <= this.#peers.recentTicks + this.#jitterTicks) return false
-    this.#outreachedTicks = 0
+    if (this.#betterNeighborTicks <= this.#peers.recentTicks + this.#jitterTicks) return false
+    this.#betterNeighborTicks = 0
     this.#transfer(better, 'a neighbor reaches more regions')
     return true
   }

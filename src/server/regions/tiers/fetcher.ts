@@ -26,7 +26,7 @@ export class Fetcher {
   readonly #ports: TierPorts
   readonly #local: LocalGroup
   readonly #peers: PeerView
-  #target = 0
+  #targetIndex = 0
   #waitTicks = 0
 
   constructor(settings: TierSettings, ports: TierPorts, local: LocalGroup, peers: PeerView) {
@@ -37,7 +37,7 @@ export class Fetcher {
   }
 
   get isBehind(): boolean {
-    return this.#ports.committed.lastIndex() < this.#target
+    return this.#ports.committed.lastIndex() < this.#targetIndex
   }
 
   /** True if this member has fetched entries that its local log does not record as committed yet. */
@@ -60,7 +60,7 @@ export class Fetcher {
    */
   ensure(index: Index, holder: MemberId, { isNeighbor }: { readonly isNeighbor: boolean }): boolean {
     if (this.#ports.committed.durableIndex() >= index) return true
-    this.#target = Math.max(this.#target, index)
+    this.#targetIndex = Math.max(this.#targetIndex, index)
     if (this.#waitTicks > 0) return false
     const source = this.#findOfferedSource() ?? (isNeighbor ? holder : this.#avoidRemoteSource(holder))
     if (source !== undefined) this.#requestEntries(source)
@@ -108,7 +108,7 @@ export class Fetcher {
 
   /** A neighbor that lags like this member, only a little less, might send a snapshot that does not help. */
   #isFarEnough({ durableIndex, aheadOfRegion }: LastStatus): boolean {
-    return durableIndex > this.#ports.committed.lastIndex() && (aheadOfRegion || durableIndex >= this.#target)
+    return durableIndex > this.#ports.committed.lastIndex() && (aheadOfRegion || durableIndex >= this.#targetIndex)
   }
 
   /** A member sends no status while it installs a snapshot, but its connections stay open. */

@@ -62,19 +62,19 @@ export class LocalGroup {
   readonly #settings: TierSettings
   readonly #ports: TierPorts
   readonly #storage = new MemoryStorage()
-  #written: HardState
+  #hardState: HardState
   #writesInFlight = 0
   #bytesSinceSnapshot = 0
   #globalConfAtSnapshot: ConfState = emptyConfState
   /** A snapshot that waits until the committed entries that it omits are durable in this member's own copy. */
   #nextSnapshot: Snapshot | undefined
-  #installing = 0
+  #installingIndex = 0
   #unsyncedChanges = 0
 
   constructor(settings: TierSettings, ports: TierPorts, { hardState, snapshot, entries }: LocalLog) {
     this.#settings = settings
     this.#ports = ports
-    this.#written = hardState
+    this.#hardState = hardState
     if (snapshot.index > 0) this.#restore(snapshot)
     this.#storage.append(entries)
     this.#storage.setHardState({ ...hardState, commit: Math.max(hardState.commit, snapshot.index) })
@@ -114,9 +114,9 @@ export class LocalGroup {
 
   /** Rewrites the hard state, so that a hung disk is detected even while the local group has nothing to write. */
   probeDisk(): void {
-    if (this.#writesInFlight > 0 || this.#written.term === 0) return
+    if (this.#writesInFlight > 0 || this.#hardState.term === 0) return
     this.#writesInFlight++
-    this.#ports.disk.write({ entries: [], hardState: this.#written, snapshot: undefined, mustSync: true }, () => {
+    this.#ports.disk.write({ entries: [], hardState: this.#hardState, snapshot: undefined, mustSync: true }, () => {
       this.#writesInFlight--
       this.silentTicks = 0
     })
@@ -153,10 +153,10 @@ export class LocalGroup {
 
   #write({ entries, snapshot, term, vote, commit, responses }: Message): void {
     const hardState = term === 0 ? undefined : { term, vote, commit }
-    if (snapshot !== undefined) this.#installing = snapshot.index
+    if (snapshot !== undefined) this.#installingIndex = snapshot.index
     const onlyCommits =
-      entries.length === 0 && snapshot === undefined && term === this.#written.term && vote === this.#written.vote
-    if (hardState !== undefined) this.#written = hardState
+      entries.length === 0 && snapshot === undefined && term === this.#hardState.term && vote === this.#hardState.vote
+    if (hardState !== undefined) this.#hardState = hardState
     // Each round ends with a write of only the commit index. It needs no sync and no response, because a leader that
     // misses a response retries.
     const mustSync = responses.length > 0 && !(onlyCommits && responses.every(isRedundantResponse))
@@ -207,7 +207,7 @@ export class LocalGroup {
    * @param keepAfter the region leader's core still needs the global entries after this index
    */
   trim(keepAfter: Index = Number.POSITIVE_INFINITY): void {
-    if (this.#installing > this.appliedIndex) return
+    if (this.#installingIndex > this.appliedIndex) return
     if (this.#nextSnapshot === undefined && this.#isSnapshotDue()) this.#nextSnapshot = this.#takeSnapshot(keepAfter)
     const next = this.#nextSnapshot
     if (next === undefined || this.#ports.committed.durableIndex() < readBaseIndex(next.data)) return

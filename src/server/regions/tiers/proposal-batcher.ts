@@ -12,7 +12,7 @@ export class ProposalBatcher {
   readonly #ports: TierPorts
   readonly #waiting: Buffer[] = []
   /** The number of proposals at the head of the queue that must not take the fast path. */
-  #classic = 0
+  #classicCount = 0
   #sentMs = Number.NEGATIVE_INFINITY
 
   constructor(settings: TierSettings, ports: TierPorts) {
@@ -31,7 +31,7 @@ export class ProposalBatcher {
   add(entries: readonly Entry[], { fast }: { readonly fast: boolean }): void {
     if (this.isFull) return
     for (const { data } of entries) this.#waiting.push(data)
-    if (!fast) this.#classic = this.count
+    if (!fast) this.#classicCount = this.count
     this.bytes += totalDataBytes(entries)
   }
 
@@ -49,11 +49,11 @@ export class ProposalBatcher {
         return
       }
       const { batch, bytes } = this.#nextBatch()
-      const result = global.propose(batch, { classic: this.#classic > 0 })
+      const result = global.propose(batch, { classic: this.#classicCount > 0 })
       if (result.ok) this.#ports.onBatch(batch.length)
       else if (result.dropped !== 'noLeader') return
       this.#waiting.splice(0, batch.length)
-      this.#classic = Math.max(0, this.#classic - batch.length)
+      this.#classicCount = Math.max(0, this.#classicCount - batch.length)
       this.bytes -= bytes
       this.#sentMs = nowMs
     }

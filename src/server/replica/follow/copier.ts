@@ -15,7 +15,7 @@ import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember, WatchStream } from '../remote/remote-member.ts'
 import { runUntilFailure } from '../tasks.ts'
 import { copyAuthForever } from './copy-auth.ts'
-import { Survey } from './survey.ts'
+import { SourcePoller } from './source-poller.ts'
 
 const MiB = 1024 * 1024
 /** Limits for an entry with several revisions, which is applied without yielding. */
@@ -35,7 +35,7 @@ interface QueuedRevision {
 
 export class Copier {
   readonly source: RemoteMember
-  readonly survey: Survey
+  readonly poller: SourcePoller
   readonly #context: LeaderContext
   readonly #queue: QueuedRevision[] = []
   readonly #running = new AbortController()
@@ -44,7 +44,7 @@ export class Copier {
   constructor(context: LeaderContext, source: RemoteMember) {
     this.#context = context
     this.source = source
-    this.survey = new Survey(context, source)
+    this.poller = new SourcePoller(context, source)
   }
 
   /** Aborts when `run` has ended, after which no more revisions arrive. */
@@ -78,19 +78,19 @@ export class Copier {
       (scope) => this.#readEvents(watch, revision, scope),
       (scope) => this.#proposeEvents(scope),
       (scope) => this.#measureLag(scope),
-      (scope) => this.survey.repeat(scope),
+      (scope) => this.poller.repeat(scope),
       (scope) => copyAuthForever(this.#context, this.source, scope),
     ])
   }
 
   async #readSourceRevision(): Promise<number> {
     const { local, progress } = this.#context
-    const held = local.revision
+    const ownRevision = local.revision
     const revision = await this.source.readRevision()
     progress.onContact(revision)
-    if (revision >= held) return revision
+    if (revision >= ownRevision) return revision
     throw new HistoryMismatch(
-      `${this.source.endpoint} is at revision ${revision}, below this cluster's ${held}, as after a restore from a backup`,
+      `${this.source.endpoint} is at revision ${revision}, below this cluster's ${ownRevision}, as after a restore from a backup`,
     )
   }
 
@@ -157,10 +157,10 @@ export class Copier {
       const revision = await this.#readSourceRevision()
       const sampleMs = local.clock.monotonicMs()
       while (local.revision < revision) {
-        const held = local.revision
-        if (await local.waitUntil(() => local.revision > held, { signal, timeoutMs: stallMs })) continue
+        const ownRevision = local.revision
+        if (await local.waitUntil(() => local.revision > ownRevision, { signal, timeoutMs: stallMs })) continue
         this.source.connection.close()
-        throw new ReplicaError(`${this.source.endpoint} has not sent revision ${held + 1} for ${stallMs / 1000} s`)
+        throw new ReplicaError(`${this.source.endpoint} has not sent revision ${ownRevision + 1} for ${stallMs / 1000} s`)
       }
       progress.onReached(sampleMs)
       await local.sleep(remotePollIntervalMs, signal)

@@ -8,7 +8,7 @@ import { liftAbortedFences } from './fence.ts'
  * The leader's work on a diverged replica. It still needs current users, because it checks the permissions for the
  * requests that it proxies, and an aborted promotion may have left a fence.
  */
-export async function watchSource(context: LeaderContext, signal: AbortSignal): Promise<never> {
+export async function runWhileDiverged(context: LeaderContext, signal: AbortSignal): Promise<never> {
   const source = await context.remote.member()
   const liftFences = async (scope: AbortSignal): Promise<never> => {
     for (;;) {

@@ -59,10 +59,10 @@ export class Follower {
   /** If the hashes differ, the cluster becomes diverged. */
   async verify(signal: AbortSignal): Promise<HashComparison> {
     const { local, remote } = this.#context
-    const { survey } = await this.#getCopier(signal)
+    const { poller } = await this.#getCopier(signal)
     const align = async (revision: number, compactRevision: number): Promise<void> => {
       await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: catchUpMs })
-      await survey.compactTo(compactRevision, signal)
+      await poller.compactTo(compactRevision, signal)
     }
     const hashes = await compareHashes(local, remote, align, signal)
     if (hashes.hash !== hashes.remoteHash) await this.#diverge(describeHashMismatch(hashes))
@@ -71,14 +71,14 @@ export class Follower {
 
   async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: Pauses, signal: AbortSignal) {
     const { local, remote, logger } = this.#context
-    const { source, survey, stopped } = await this.#getCopier(signal)
+    const { source, poller, stopped } = await this.#getCopier(signal)
     await requirePrimary(source)
     await this.#checkSource(source)
     this.#checkOwnCluster()
     if (!ignoreClients) await this.#requireNoClients(signal)
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(describeHashMismatch(hashes))
-    await survey.copyLeases(stopped, Number.POSITIVE_INFINITY)
+    await poller.copyLeases(stopped, Number.POSITIVE_INFINITY)
     const revision = await source.readRevision()
     await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
@@ -115,7 +115,7 @@ export class Follower {
 
   /** Returns the source's last revision. */
   async #fenceAndDrain(
-    { source, survey, stopped }: Copier,
+    { source, poller, stopped }: Copier,
     { fenceId }: ReplicaState,
     signal: AbortSignal,
   ): Promise<number> {
@@ -125,7 +125,7 @@ export class Follower {
     const revision = await source.readRevision()
     using scope = new Scope(signal, stopped)
     await local.waitUntil(() => local.revision >= revision, scope)
-    await Promise.all([survey.copyLeases(scope.signal), survey.copyCompaction(scope.signal)])
+    await Promise.all([poller.copyLeases(scope.signal), poller.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
     const alarms = await this.#checkSource(source)
     const isFenced = alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)

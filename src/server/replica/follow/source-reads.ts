@@ -35,7 +35,7 @@ export class SourceReads {
     const local = this.#local
     if (!isCopying(local.state)) return
     const deadlineMs = local.newDeadlineMs()
-    const held = local.revision
+    const ownRevision = local.revision
     const request = local.whileState(
       isCopying,
       readFromSource(local, this.#remote, (member) => member.readRevision()),
@@ -43,11 +43,11 @@ export class SourceReads {
     this.#requestInFlight = Promise.allSettled([request])
     const revision = await request
     if (revision === undefined) return
-    // If the source's revision is below `held`, the source was restored from a backup, so the copy must not serve the
+    // If the source's revision is below `ownRevision`, the source was restored from a backup, so the copy must not serve the
     // read. The read then waits until the leader detects this and stops copying, or until its deadline.
     await local.waitBefore(
       deadlineMs,
-      () => !isCopying(local.state) || (revision >= held && local.revision >= revision),
+      () => !isCopying(local.state) || (revision >= ownRevision && local.revision >= revision),
     )
   }
 }

@@ -101,7 +101,7 @@ export class RemoteCluster implements Disposable {
     const shared = await this.member()
     const { members } = await shared.call(ClusterService.methods.memberList, {})
     // etcd advertises localhost by default. From here, that may be an unrelated etcd with the same default IDs.
-    const isUsable = (url: string): boolean => members.length > 1 && (!isLocal(url) || isLocal(shared.endpoint))
+    const isUsable = (url: string): boolean => members.length > 1 && (!isSameMachineUrl(url) || isSameMachineUrl(shared.endpoint))
     const advertised = members.flatMap(({ clientUrls }) => clientUrls.filter(isUsable))
     const urls = [...new Set([...advertised, ...this.endpoints])]
     const results = await Promise.allSettled(urls.map((url) => this.#identify(url)))
@@ -161,6 +161,6 @@ export class RemoteCluster implements Disposable {
 }
 
 /** True if the URL leads to the machine that dials it. */
-function isLocal(url: string): boolean {
+function isSameMachineUrl(url: string): boolean {
   return /^(unixs?:|https?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])?(:|\/|$))/i.test(url)
 }

@@ -12,11 +12,11 @@ import { liftAbortedFences } from './fence.ts'
 /** The largest share of the time that listing leases may take, because a long list is expensive for the source. */
 const leaseListShare = 0.1
 const leasesPerEntry = 5_000
-const rereadsPerSurvey = 16
+const rereadsPerPoll = 16
 /** How often the time of the last contact is stored, for a later leader to report. */
 const contactIntervalMs = 10_000
 
-export class Survey {
+export class SourcePoller {
   readonly #context: LeaderContext
   readonly #source: RemoteMember
   /** An older lease list must not be applied after a newer one. */
@@ -34,7 +34,7 @@ export class Survey {
     const { local, onHealthy } = this.#context
     for (;;) {
       await liftAbortedFences(this.#context, this.#source)
-      if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases(signal, rereadsPerSurvey)
+      if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases(signal, rereadsPerPoll)
       await this.copyCompaction(signal)
       const contactTimeMs = local.clock.wallMs()
       if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
@@ -46,7 +46,7 @@ export class Survey {
   /**
    * Makes this cluster's leases match the source's. If the source is fenced, they match exactly afterwards.
    * @param reread how many known leases have their TTL read again, in turn. A client may revoke a lease and grant the
-   * same ID with another TTL between two surveys.
+   * same ID with another TTL between two polls.
    */
   copyLeases(signal: AbortSignal, reread = 0): Promise<void> {
     const { local } = this.#context

@@ -18,7 +18,7 @@ import { RemoteCluster } from '../remote/remote-cluster.ts'
 import { explainRemoteError } from '../remote/remote-member.ts'
 import { newFenceId } from './fence.ts'
 
-export interface BaseOptions {
+export interface SourceSnapshotOptions {
   readonly endpoints: readonly string[]
   /** The ID that the new cluster will have, or 0n if it is random. */
   readonly ownClusterId: bigint
@@ -31,9 +31,9 @@ export interface BaseOptions {
 const progressIntervalMs = 2_000
 
 /** @throws Error that names the source, the problem and the remedy */
-export async function openBase(options: BaseOptions): Promise<BackupState> {
+export async function openSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
   try {
-    return await downloadBase(options)
+    return await downloadSourceSnapshot(options)
   } catch (cause) {
     const problem =
       codeOf(cause) === Code.Unimplemented
@@ -43,7 +43,7 @@ export async function openBase(options: BaseOptions): Promise<BackupState> {
   }
 }
 
-async function downloadBase(options: BaseOptions): Promise<BackupState> {
+async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
   const { endpoints, ownClusterId, network, clock, entropy, logger } = options
   using remote = new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock })
   const errors = await checkEndpoints(remote, ownClusterId, logger)
@@ -88,7 +88,7 @@ async function downloadBase(options: BaseOptions): Promise<BackupState> {
   }
 }
 
-function createProgressLogger({ clock, logger }: BaseOptions): (message: string, bytes: number, total: number) => void {
+function createProgressLogger({ clock, logger }: SourceSnapshotOptions): (message: string, bytes: number, total: number) => void {
   let lastMs = clock.monotonicMs()
   return (message, bytes, total) => {
     if (clock.monotonicMs() - lastMs < progressIntervalMs) return
