@@ -3,7 +3,7 @@
  *
  * A request runs through hundreds of functions. With V8's default threshold, TurboFan compiles all of them during the
  * first minute under load, which takes a quarter of the member's CPU time. Node.js 24 has a cheaper compiler, Maglev,
- * whose code is nearly as fast for most of them. Older releases do not, so they keep the default.
+ * whose code is nearly as fast for most of them. Older releases lack Maglev, so they keep the default.
  */
 import { setFlagsFromString } from 'node:v8'
 

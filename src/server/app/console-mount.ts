@@ -1,6 +1,5 @@
 /**
- * Mounts the web console on a member's ports. The console is loaded on first use. Until then, only a sampler runs every
- * few seconds.
+ * Mounts the web console on a member's ports. Its code is loaded on first use, but metrics are sampled from the start.
  */
 
 import { isSecureScheme } from '../../base/address.ts'

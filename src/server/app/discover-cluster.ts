@@ -53,10 +53,10 @@ export async function discoverViaDns(
   resolving?: UrlResolveOptions,
 ): Promise<readonly InitialMember[]> {
   const urls = (await discoverMembers({ domain, name: serviceName, service: 'etcd-server' }, resolve)).map(endpointOf)
-  const ownBy = (spelling: (url: string) => string): string | undefined =>
-    urls.find((url) => advertisePeerUrls.some(({ text }) => spelling(text) === spelling(url)))
+  const findOwn = (normalize: (url: string) => string): string | undefined =>
+    urls.find((url) => advertisePeerUrls.some(({ text }) => normalize(text) === normalize(url)))
   const advertisedUrls = advertisePeerUrls.map(({ text }) => text)
-  const own = ownBy(canonicalUrl) ?? ownBy(await resolveUrlHosts([...urls, ...advertisedUrls], resolving))
+  const own = findOwn(canonicalUrl) ?? findOwn(await resolveUrlHosts([...urls, ...advertisedUrls], resolving))
   if (own === undefined) {
     throw new Error(
       `cannot find local etcd member ${JSON.stringify(name)} in SRV records: ${domain} has ${urls.join()}, ` +

@@ -8,7 +8,10 @@ type NativeCrc = Pick<typeof import('@node-rs/crc32'), 'crc32c'>
 
 const requireNativeCrc = (): NativeCrc => createRequire(import.meta.url)('@node-rs/crc32')
 
-/** The package has no binary for some platforms, and `npm install --omit=optional` leaves it out. Neither is fatal. */
+/**
+ * The package has no binary for some platforms, and `npm install --omit=optional` leaves it out. The portable code is
+ * used then.
+ */
 export function enableHardwareCrc(logger: Pick<Logger, 'info'>, load = requireNativeCrc): void {
   try {
     accelerateCrc32c(load().crc32c)

@@ -10,11 +10,11 @@ import { getHeapStatistics } from 'node:v8'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 
 const MiB = 1024 * 1024
-/** Memory used outside the heap: at least the value cache and RocksDB. */
+/** The minimum memory to leave outside the heap, for the value cache and RocksDB. */
 const offHeapBytes = 768 * MiB
 /** Heap bytes needed per byte of quota when the store is full of very small keys with leases. */
 const heapPerQuotaByte = 2
-/** A smaller gain is not worth a restart. */
+/** A restart is worthwhile only if it enlarges the heap by at least this factor. */
 const gainMin = 1.15
 
 export function memoryLimits(): MemoryLimits {

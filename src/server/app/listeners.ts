@@ -79,8 +79,8 @@ export class Listeners {
   }
 
   async stopClients(): Promise<void> {
-    // Start draining first, and keep serving the requests that still arrive, because a client cannot safely retry a
-    // rejected write.
+    // Requests that arrive while the ports drain are still served, because a client cannot safely retry a rejected
+    // write.
     const drained = Promise.all(this.#clients.map(({ port }) => port.drain(drainMs)))
     this.#services.setServing(false)
     this.#console.stop()

@@ -36,7 +36,7 @@ export interface ProcessContext {
   readonly access: HostOptions['access']
 }
 
-/** A running component. Components are listed in start order. */
+/** A component that must be stopped at shutdown. Lists of them are in start order, and are stopped in reverse. */
 export interface RunningComponent {
   readonly name: string
   readonly stop: () => Promise<void>

@@ -27,7 +27,7 @@ export function replicaOptions(
     const problem = managed ? undefined : checkSingleFounder(initialCluster, discovery !== undefined)
     if (problem !== undefined) throw new Error(problem)
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
-    // Otherwise every interrupted first start would leave another snapshot, until the disk is full.
+    // Each interrupted first start leaves a downloaded snapshot behind, and these would fill the disk.
     await removeDownloads(realFiles, config)
     return openSourceSnapshot({ ...common, endpoints, ownClusterId })
   }
@@ -65,12 +65,12 @@ export function checkFollowFlag(
   if (!hasSource(membership.replica)) logger.info('ignoring --follow, because this cluster has been promoted')
 }
 
-/** In the data directory, because a snapshot can be larger than a container's temporary directory. */
+/** Downloads go into the data directory, because a snapshot can be larger than a container's temporary directory. */
 function downloadDirectory({ dataDir }: Config): string {
   return join(dataDir, 'member', 'downloads')
 }
 
-/** Loads the gRPC client on first use, because most clusters never connect to another. */
+/** Loads the gRPC client on first use, because most clusters never connect to another cluster. */
 function lazyNetwork(config: Config): Network {
   const load = async (): Promise<Network> => {
     const { GrpcNetwork } = await import('../replica/remote/grpc-network.ts')

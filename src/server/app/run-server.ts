@@ -32,10 +32,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   }
 }
 
-/**
- * Without an exit code the process continues: it reopens its data directory, or stays out of the cluster if
- * `quarantine` is set.
- */
+/** An exit code, or a request to run again. The next run stays out of the cluster if `quarantine` is set. */
 type RunResult = { readonly code: number } | { readonly quarantine: Quarantine | undefined }
 
 async function runOnce(
@@ -99,8 +96,8 @@ async function runOnce(
   logger.info('closed etcd server', { name: config.name, 'data-dir': config.dataDir })
   if (!clean) return { code: 1 }
   if (restartsInProcess) return { quarantine: undefined }
-  // Removal is a failure only if it interrupted startup, and never for a managed member, which the controller may
-  // remove from the cluster while its pod shuts down.
+  // A removal counts as a failure only if it interrupted startup. It never does for a managed member, because the
+  // controller may remove that member while its pod shuts down.
   return { code: reason.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
 }
 

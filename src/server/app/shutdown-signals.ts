@@ -1,6 +1,5 @@
 import { listenToSignals } from '../../platform/process/early-signals.ts'
 
-/** The reason for a shutdown. */
 export type ShutdownReason =
   | { readonly kind: 'signal'; readonly signal: 'terminated' | 'interrupt' }
   | { readonly kind: 'fatal'; readonly error: unknown }

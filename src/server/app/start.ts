@@ -21,7 +21,7 @@ interface StartOptions {
   readonly logger: Logger
   readonly started: RunningComponent[]
   readonly shutdown: Pick<ShutdownSignals, 'add'>
-  /** Why this process cannot be a member, as found by an earlier attempt. */
+  /** Set if an earlier run in this process found a reason why it cannot be a member. */
   readonly quarantine?: Quarantine | undefined
   /** Called when a controller has admitted this pod as a member. */
   readonly onAdmitted?: (pod: ManagedPod) => void

@@ -18,7 +18,7 @@ export interface CRaftConfig {
   readonly compression: boolean
 }
 
-/** Size limit for a request and for a batch. Several must fit into one peer message. */
+/** The size limit for a request and for a batch, low enough that several of them fit into one peer message. */
 const maxSizeBytes = 16 * 1024 * 1024
 
 const defaultRegion = 'default'
@@ -59,7 +59,7 @@ export function cRaftConfig(
   return config
 }
 
-/** In a multi-region cluster, the fast path runs only between regions and has its own flag. */
+/** In a multi-region cluster, the fast path runs only between regions, and `--c-raft-fast-path` overrides its flag. */
 export function usesFastPath(values: Values, given: FlagSource): boolean {
   const ownFlag = values['enable-c-raft'] && given('c-raft-fast-path') !== undefined
   return values[ownFlag ? 'c-raft-fast-path' : 'enable-fast-path']

@@ -6,7 +6,7 @@ import { type Bootstrap, checkInitialCluster } from './initial-cluster.ts'
 
 /**
  * Queries DNS only if the URLs differ as written.
- * @returns the same as `checkInitialCluster`
+ * @returns etcd's error message if no cluster can be bootstrapped from these settings
  */
 export async function checkBootstrapConfig(
   bootstrap: Bootstrap,

@@ -33,7 +33,7 @@ export type CommandLine =
       readonly code: number
       readonly stdout: string
       readonly stderr: string
-      /** To be written to stderr as JSON. */
+      /** Lines to write to stderr as JSON. */
       readonly log: readonly DeferredLogLine[]
     }
 
@@ -80,7 +80,7 @@ function parse(
   return { kind: 'run', config: built.config, log }
 }
 
-/** Holds the given values on top of their defaults, in convict, and remembers the name under which each was given. */
+/** Stores the settings over their defaults, and remembers the flag, variable or file key that set each one. */
 class Settings {
   readonly #config = convict(schema(), { args: [], env: {} })
   readonly #sourceNames = new Map<FlagName, string>()
@@ -202,7 +202,10 @@ function setAlias(settings: Settings, { name, text, sourceName }: GivenSetting, 
   }
 }
 
-/** This member's URLs in `--initial-cluster`. Empty if the entry is missing or malformed, which `checkInitialCluster` reports. */
+/**
+ * This member's URLs in `--initial-cluster`. Empty if its entry is missing or malformed: `checkInitialCluster` reports
+ * that error later.
+ */
 function ownPeerUrls(values: Values): readonly Url[] {
   const own = parseInitialCluster(values['initial-cluster']).find(({ name }) => name === values.name)
   try {

@@ -78,7 +78,7 @@ interface ParsedYaml {
   readonly document: unknown
   /** A warning for anything that was ignored. */
   readonly log: DeferredLogLine[]
-  /** Returns ` at line L, column C` for a value, or nothing if the value has no position of its own. */
+  /** Returns ` at line L, column C` for a value, or '' if its position in the file is unknown. */
   readonly locate: (keys: readonly string[]) => string
 }
 

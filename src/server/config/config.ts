@@ -37,7 +37,7 @@ export interface Config {
   readonly initialElectionTickAdvance: boolean
   readonly snapshotCount: number
   readonly snapshotCatchupEntries: number
-  /** The default is already applied. A negative value disables the quota. */
+  /** Never 0, which the flag uses to select the default. A negative value disables the quota. */
   readonly quotaBackendBytes: number
   readonly autoDisarmNoSpace: boolean
   readonly maxTxnOps: number
@@ -108,7 +108,7 @@ export interface Config {
   /** True if a controller manages membership. `name` is then this pod's name. */
   readonly managed: boolean
   readonly controllerUrls: readonly string[]
-  /** If empty, calls are not signed. */
+  /** If empty, calls between members and the controller are not signed. */
   readonly lifecycleSecretFile: string
   readonly restoreFrom: string
   /** If not empty, `restoreFrom` is an archive. */
@@ -143,7 +143,7 @@ export type Discovery =
       readonly keepAliveTimeoutMs: number
     }
 
-/** Used when the quota flag is 0. */
+/** Used for `--quota-backend-bytes=0`. */
 const defaultQuotaBytes = 2 * 1024 ** 3
 const progressNotifyFloorMs = 100
 

@@ -44,8 +44,9 @@ export interface Flag<T> {
   readonly doc: string
   /** Path in the config file, if it differs from the flag's name. Null if the flag cannot be set there. */
   readonly file: string | null | undefined
-  /** Accepted but has no effect. `warn` is logged if the flag is given. */
+  /** True if the flag is accepted but has no effect. */
   readonly ignored: boolean
+  /** Logged if the flag is given. */
   readonly warn: string | undefined
 }
 
@@ -263,7 +264,7 @@ export const flagNames = Object.keys(flags) as readonly FlagName[]
 /** The parsed values of all flags. */
 export type Values = { readonly [Name in FlagName]: (typeof flags)[Name] extends Flag<infer T> ? T : never }
 
-/** Alternative flag names. `also` is set to the same value unless it is given explicitly. */
+/** Alternative flag names. An alias sets the flag `for`, and the flag `also` unless the user has set that flag. */
 export const aliases = {
   'client-listen': { for: 'listen-client-urls', also: 'advertise-client-urls' },
   'peer-listen': { for: 'listen-peer-urls', also: 'initial-advertise-peer-urls' },

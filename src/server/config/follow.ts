@@ -56,7 +56,10 @@ export function followedUrls(values: Values): readonly string[] | undefined {
   return urls
 }
 
-/** Returns an error message unless a new replica has a single initial member. Several would load different snapshots. */
+/**
+ * Returns an error message unless a new replica has one initial member. Several initial members would each load a
+ * different snapshot.
+ */
 export function checkSingleFounder(
   initialCluster: readonly InitialMember[],
   usesDiscovery: boolean,

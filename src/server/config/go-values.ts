@@ -1,6 +1,6 @@
 /**
- * Parses and formats values as Go's flag package does. Operators have such values in their unit files and charts, so
- * `1m30s`, `0x10` and `T` mean the same as in etcd, and invalid values get the same error messages.
+ * Parses and formats values as Go's flag package does. Existing unit files and charts contain values such as `1m30s`,
+ * `0x10` and `T`. They must mean the same as in etcd, and invalid values must get the same error messages.
  */
 
 /** Accepts exactly the strings that Go's ParseBool accepts. */

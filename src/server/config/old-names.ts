@@ -1,6 +1,6 @@
 /**
  * The names that settings had in etcd 3.5. Deployments written for that version still use them as flags, variables and
- * config file keys. etcd 3.7 rejects the flags and ignores the rest.
+ * config file keys. etcd 3.7 rejects such flags, and ignores such variables and keys.
  */
 
 import type { DeferredLogLine } from './config-error.ts'
@@ -22,7 +22,7 @@ export function findReplacementGate(name: string): string | undefined {
   return Object.hasOwn(gatesByOldName, name) ? gatesByOldName[name] : undefined
 }
 
-/** Maps any other `experimental-` name to its current name, which drops that prefix. */
+/** Drops the prefix `experimental-` if the rest is a current flag name. */
 export function toCurrentName(name: string): string {
   const rest = name.startsWith('experimental-') ? name.slice('experimental-'.length) : ''
   return isFlagName(rest) ? rest : name
@@ -33,7 +33,7 @@ export function deprecatedNameWarning(written: string, current: string): Deferre
   return { level: 'warn', msg: `${written} is a deprecated etcd 3.5 name; use ${current}`, fields: {} }
 }
 
-/** Puts the gates set through old names before the value of `--feature-gates`, so that the latter takes precedence. */
+/** Merges gates that were set through old names with `--feature-gates`, which comes last and so takes precedence. */
 export function joinGates(legacyGates: readonly string[], given: string | undefined): string {
   return [...legacyGates, given ?? ''].filter((part) => part !== '').join(',')
 }

@@ -3,7 +3,7 @@
 const hidden = '[redacted]'
 
 /**
- * Returns the text to show for a setting's value. A user may be given as `NAME:PASSWORD`.
+ * Returns the text to show for a setting's value. In a user given as `NAME:PASSWORD`, only the password is hidden.
  * @param name a flag or an environment variable
  */
 export function redact(name: string, text: string): string {

@@ -46,7 +46,7 @@ export interface HostOptions
     StartSources {
   readonly config: OpenMemberOptions['config'] & HostConfig
   readonly observePeers: PeerObserver
-  /** Additional RPCs to serve on the peer port. */
+  /** The controller's RPCs, which are served on the peer port. */
   readonly lifecycle?: PeersOptions['extraCalls']
   /** Peer RPCs made by other members' consoles. */
   readonly consoleCalls?: PeersOptions['extraCalls']
@@ -117,7 +117,7 @@ export class Host implements MemberPort {
     return this.#member
   }
 
-  /** The current member, if any. */
+  /** Like `member`, but undefined while a snapshot replaces the member. */
   get running(): Member | undefined {
     return this.#member
   }
@@ -162,7 +162,7 @@ export class Host implements MemberPort {
     if (!this.#stopping) this.#run(member)
   }
 
-  /** Runs concurrently with startup. A failure is fatal to the process. */
+  /** Checks in the background that the peers belong to this member's cluster. A mismatch is fatal to the process. */
   #checkSameCluster(): void {
     const { clock, tls, logger, onFatal } = this.#options
     let published = false
@@ -348,7 +348,7 @@ export class Host implements MemberPort {
         })
       })
       await swapInNextState(this.#options.files, this.#directory.member)
-      // The entries that the snapshot skipped may have invalidated any token.
+      // This member never applies the entries that the snapshot covers, and they may have invalidated any token.
       this.#options.access.tokens.invalidateAll()
       this.#member = await this.#openMember()
       const { appliedIndex } = this.#member.machine

@@ -47,7 +47,7 @@ export const limits = {
     bound: 16 * MiB,
     unit: 'bytes',
     whenFull: 'drop',
-    why: 'forwarded proposals that the leader cannot accept yet, during a leadership transfer or with too much uncommitted',
+    why: 'forwarded proposals that the leader cannot accept yet, during a leadership transfer or above its uncommitted limit',
   },
   inflightMessages: {
     bound: 512,

@@ -97,7 +97,7 @@ export class Maintenance implements MaintenancePort {
     return this.#versions.downgrade(action, version)
   }
 
-  /** See `VersionMonitor.raiseLevel`. */
+  /** On the leader, raises the cluster's protocol level. Returns false if some member may not support the level. */
   raiseProtocolLevel(level: number): Promise<boolean> {
     return this.#versions.raiseLevel(level)
   }

@@ -19,7 +19,6 @@ import type { ReplicaPort } from './replica-port.ts'
 import type { StateMachine } from './state/state-machine.ts'
 import type { TraceKeys } from './tracing/request-attributes.ts'
 
-/** A member's static configuration. */
 export interface MemberConfig {
   readonly name: string
   readonly advertiseClientUrls: readonly string[]
@@ -68,7 +67,7 @@ export function memberRequestTimeoutMs({ config, regions }: Pick<MemberParts, 'c
   return requestTimeoutMs((regions ?? config).electionTimeoutMs)
 }
 
-/** A member's components. The member takes ownership of them and closes them. */
+/** The member takes ownership of these components, and closes them. */
 export interface MemberParts {
   readonly config: MemberConfig
   readonly memberId: bigint

@@ -25,7 +25,7 @@ import type { WatchSink, WatchStream } from '../../state/mvcc/watch-stream.ts'
 /** A command as stored in the log, with one case for each kind of change. */
 export type CommandRequest = NonNullable<Command['request']>
 
-/** The context of one call. */
+/** The context of one client request. */
 export interface Call {
   /** The caller's deadline in milliseconds on the monotonic clock, if any. */
   readonly deadlineMs: number | undefined
@@ -51,7 +51,7 @@ export function toPromise<T = void>(
   return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result as T))))
 }
 
-/** On a replica, a read of `keys` also waits for the source, and a read of this `cluster`'s own state does not. */
+/** What a read covers. On a replica, `keys` also waits to catch up with the source, and `cluster` does not. */
 export type ReadScope = 'keys' | 'cluster'
 
 export interface MemberInfo {
@@ -283,7 +283,7 @@ export interface MemberPort {
 
   // Do not cache these. Each getter throws `Stopped` while a snapshot replaces the member.
   readonly keys: KeysPort
-  /** This member's own store, if `keys` may be proxied to another cluster. */
+  /** Always reads this member's own store, whereas a diverged replica proxies `keys` to its source. */
   readonly localKeys?: KeysPort
   readonly leases: LeasesPort
   readonly auth: AuthPort

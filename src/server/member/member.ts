@@ -43,7 +43,7 @@ import { type SendSnapshot, sendStateSnapshot } from './transfer/snapshot-transf
 
 /** How often sizes are refreshed and background work runs. */
 const housekeepingMs = 100
-/** As in etcd, each attempt has the request timeout. This is the delay between attempts. */
+/** The delay between attempts to publish this member. As in etcd, each attempt can take up to the request timeout. */
 const publishRetryMs = 500
 /** How often expired tokens are removed, as in etcd. */
 const tokenExpiryMs = 1_000
@@ -61,6 +61,7 @@ export interface MemberServices
   readonly stalled: StalledMember
 }
 
+/** One running member. It routes requests to its components, and runs their timers. */
 export class Member implements MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
@@ -123,8 +124,7 @@ export class Member implements MemberPort {
     return this.#stopping
   }
 
-  /**
-   * Runs before the first `start`. See `newcomer.ts`.
+  /** If the log is empty, asks the peers whether this member is new or has lost its data. Call it before `start`.
    * @throws StartupError if this member is not new
    */
   async prepare(tls: NewcomerOptions['tls']): Promise<void> {
@@ -233,7 +233,8 @@ export class Member implements MemberPort {
     } catch (error) {
       this.#parts.onFatal(error)
     }
-    // Wait until the entry is fully applied, because if this member proposed it, the entry itself sets the epoch.
+    // The new version may enable proposal ids, which need an epoch. Check only after this entry is fully applied,
+    // because the entry itself sets the epoch if this member proposed it.
     this.#clock.setTimer(0, () => this.#beginEpoch())
     // A new leader may propose the same version as its predecessor.
     if (from === to) return
@@ -358,7 +359,7 @@ export class Member implements MemberPort {
 
   linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {
     const [finish, options] = this.#prepareRead(call, done)
-    // The phase is checked after the read index, because this member may not have seen a demotion before it.
+    // Check the replica phase after the read index, because until then this member may not know of a demotion.
     this.consensus.linearize((error) => {
       const needsSource = error === undefined && scope === 'keys' && isCopying(this.machine.membership.replica)
       if (needsSource && this.replica !== undefined) this.#finishWith(this.replica.catchUpWithSource(), finish)

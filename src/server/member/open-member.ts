@@ -220,7 +220,7 @@ async function openMachine(
   const hooks: StateMachineHooks = {
     take: (data, epoch) => {
       const waiting = proposals.take(data, epoch)
-      // This must follow `take`. Otherwise the command that disabled proposal ids would itself be proposed again.
+      // Disabling proposal ids makes the proposer resend pending requests, so the applied request must be taken first.
       if (epoch === 0 && proposals.hasEpoch) running().consensus.proposer.onProposalIdsDisabled()
       return waiting
     },
@@ -293,7 +293,7 @@ function fastPathOptions(
   const isNear = (id: bigint): boolean => peers.roundTripMs(id) < minRoundTripMs
   // With regions the voters of the fast path are whole regions, which are assumed to be far apart.
   const byDistance = minRoundTripMs > 0 && openRegions === undefined
-  // Regions commit early through decisive appends instead of offers.
+  // Regions implement early commit without offer messages: see `regions/tiers/decisive-appends.ts`.
   const supportsOffers = (): boolean =>
     openRegions === undefined && machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit
   return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
@@ -472,7 +472,6 @@ function formatMemberIds(fields: LogFields): Record<string, unknown> {
   )
 }
 
-/** Returns the options for this member's state machine. */
 export function stateMachineOptions({
   config,
   clock,
@@ -505,14 +504,13 @@ export function openStateEngine({ config, files }: Pick<OpenMemberOptions, 'conf
   return openEngine({ kind: config.storageEngine, directory, files })
 }
 
-/** Returns the options for opening or creating this member's WAL. */
 export function walOptions(options: Omit<OpenMemberOptions, 'peers'>): WalOptions {
   return {
     files: options.files,
     clock: options.clock,
     directory: options.directory.wal,
     unsafeNoFsync: options.config.unsafeNoFsync,
-    // The fast path marker is also set for region members, because it makes older releases reject the WAL. They would
+    // Older releases reject a WAL with the fast path marker, so it is also set for region members. Such a release would
     // run the member as a plain voter, which could form a second quorum.
     fastPath: options.config.fastPath !== undefined || options.openRegions !== undefined,
     onFsync: options.onFsync,

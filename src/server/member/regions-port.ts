@@ -1,7 +1,7 @@
 /**
- * The interface between the server and C-Raft. The server never imports `src/server/regions`, which is layered above
- * it. That module supplies a Raft core that presents the global log as the log of a plain cluster. To the server, the
- * cluster's leader is the member that represents the leading region.
+ * The interface between the member and C-Raft. The member never imports `src/server/regions`, which is layered above
+ * it. That module supplies a Raft core that presents the global log as the log of a plain cluster. The cluster's leader
+ * is the member that represents the leading region.
  */
 
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
@@ -39,12 +39,13 @@ export interface RegionsParts {
   readonly core: RaftConfig
   readonly machine: StateMachine
   readonly peers: PeerLink
-  /** For use in callbacks only. */
+  /** For use in callbacks only, because the member is created after its components. */
   readonly running: () => Member
 }
 
 /**
- * Call this before opening the WAL, because opening it as a plain WAL drops the marker that keeps older releases out.
+ * Call this before opening the WAL. Opening a region member's WAL as a plain WAL would drop the marker that makes older
+ * releases reject it.
  */
 export async function isRegionMember(engine: Engine): Promise<boolean> {
   const membership = new Membership(new RowCounter())

@@ -27,10 +27,10 @@ export interface ReplicaPort {
   renew(id: bigint): Promise<number>
   /** Like `renew`, for a TTL query. */
   timeToLive(id: bigint, withKeys: boolean): ReturnType<LeasesPort['timeToLive']>
-  /** This member's view. Only the leader knows about the remote cluster. */
+  /** The status as this member knows it. Only the leader's status includes the remote cluster's progress. */
   status(): ReplicaStatus
-  /** Has the leader perform a call of the Replica service. */
+  /** Performs a call of the Replica service on the leader, forwarding it if necessary. */
   request(request: NonNullable<ReplicaLeaderRequest['request']>): Promise<ReplicaStatus>
-  /** Handles a call that another member passed on: an encoded ReplicaLeaderRequest. */
+  /** Handles a forwarded call. `body` is an encoded ReplicaLeaderRequest. */
   serveLeaderRequest(body: Buffer): Promise<Buffer>
 }

@@ -3,7 +3,7 @@
  */
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 
-/** Caps the measured work time, because a longer interval was mostly spent waiting rather than working. */
+/** Caps the measured work time, because any longer interval is assumed to be mostly waiting rather than work. */
 const workMsMax = 250
 
 export class WorkThrottle {

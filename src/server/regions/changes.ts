@@ -159,8 +159,7 @@ export class RegionChanges {
     return this.#retryUntil(isDone, () => this.#propose('addNode', { id, promote: true }))
   }
 
-  /**
-   * Sets the flag only if the member list has not changed since `check` ran. Otherwise two concurrent removals could
+  /** Marks the member as leaving only if the member list has not changed since `check` ran. Otherwise two concurrent removals could
    * each rely on the member that the other removes.
    */
   #markLeaving({ id }: PlacedMember, flag: 'leaving' | 'regionLeaving', check: () => void): Promise<void> {
@@ -173,7 +172,7 @@ export class RegionChanges {
     return this.#retryUntil(() => this.#membership.isRemoved(id) || this.#find(id).member.placement[flag], attempt)
   }
 
-  /** Does not wait for this member itself, which receives no entries once it has left its group. */
+  /** Does not wait for this member's own removal, because it receives no entries once it has left its local group. */
   #waitUntilRemoved(ids: readonly bigint[]): Promise<void> {
     return this.#retryUntil(() => ids.every((id) => id === this.#parts.core.id || this.#membership.isRemoved(id)))
   }

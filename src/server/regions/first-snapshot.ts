@@ -2,13 +2,14 @@ import type { MemberId } from '../../consensus/raft/entry.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Packet, RegionId } from './tiers/ports.ts'
 
-/** A request to another region waits this many election timeouts, so that a neighbor is found first. */
+/** A request to another region waits this many election timeouts, which leaves time to find a neighbor. */
 const remoteWaitTimeouts = 3
 
 /**
  * Chooses where a joining member, which has no member list yet, requests its first snapshot. It prefers a neighbor (a
  * member of its own region). Otherwise it takes the leader of the region with the lowest id. All members of an added
- * region thus ask the same leader, which serves only one of them. The others then fetch from that neighbor.
+ * region thus ask the same leader, which serves only one of them. The other members then fetch from the member that was
+ * served.
  */
 export class FirstSnapshot {
   readonly #clock: Pick<Clock, 'monotonicMs'>

@@ -3,7 +3,8 @@
  *
  * The base class never ticks or votes. It is fed the committed entries of the global log and passes them to the
  * member's own log and state machine as a follower would, so truncation, snapshots and restarts work as in a plain
- * cluster. Proposals, reads, ticks and leadership queries go to the two tiers instead.
+ * cluster. Proposals, reads, ticks and leadership queries go to the two tiers instead: the region's local Raft group,
+ * and the global group of regions.
  */
 import { encodeConfChange } from '../../consensus/raft/conf-change-codec.ts'
 import type { ConfChange } from '../../consensus/raft/conf-state.ts'
@@ -36,12 +37,12 @@ export interface ViewSource {
   onPlainMember(id: MemberId): void
 }
 
-/** The pseudo-sender of the entries fed to the base class. It is not a member, so acknowledgements are dropped. */
+/** The pseudo-sender of the entries fed to the base class. No member has this id, so responses to it are dropped. */
 const pseudoLeader: MemberId = 1n
 
 /**
- * The global group treats a membership change as an ordinary command. The command's first byte is an index into this
- * list. No protobuf message starts with such a byte.
+ * The global group treats a membership change as an ordinary command. Its first byte is an index into this list. That
+ * distinguishes it from other commands, because no protobuf message starts with 0 or 1.
  */
 const changeTypes: readonly Entry['type'][] = ['confChange', 'confChangeV2']
 
@@ -118,8 +119,8 @@ export class GlobalView extends RawNode {
   }
 
   /**
-   * Accepts only responses from this member's own storage. A plain Raft message means that its sender has the wrong
-   * flags.
+   * Accepts only responses from this member's own storage. A plain Raft message means that its sender runs without
+   * `--enable-c-raft`.
    */
   override step(message: Message): StepResult {
     if (isLocalThread(message.from)) return super.step(message)
@@ -161,7 +162,9 @@ export class GlobalView extends RawNode {
     if (tiers !== undefined) tiers.stalled = stalled
   }
 
-  /** Reported only to the local group, because a region outlives its leader. */
+  /**
+   * The global group is not told, because the lost member's region elects another region leader and stays available.
+   */
   override reportGone(id: MemberId): void {
     this.#source.tiers?.local.node.reportGone(id)
   }
@@ -175,13 +178,13 @@ function wrapConfChange({ type, data }: Pick<Entry, 'type' | 'data'>): Buffer {
   return Buffer.concat([Buffer.of(changeTypes.indexOf(type)), data])
 }
 
-/** Converts an entry of a member's own copy to its form in the global log. */
+/** Converts an entry of a member's own log to its form in the global log. */
 export function toGlobalEntry(entry: Entry): Entry {
   return isConfChange(entry) ? { ...entry, type: 'normal', data: wrapConfChange(entry) } : entry
 }
 
 /**
- * Converts a global entry for the member's own copy. The global group's configuration changes become empty entries,
+ * Converts a global entry for the member's own log. The global group's configuration changes become empty entries,
  * because they mean nothing to the state machine.
  */
 function toMemberEntry(entry: Entry, term: number): Entry {

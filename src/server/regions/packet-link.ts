@@ -73,7 +73,7 @@ export class PacketLink {
     return undefined
   }
 
-  /** Logs at most one error per member. */
+  /** Logs an error about a member, unless one has already been logged about it. */
   report(from: bigint, message: string, fields: Record<string, unknown>): void {
     if (!this.#reported.has(from)) this.#logger.error(message, { 'remote-peer-id': hexId(from), ...fields })
     this.#reported.add(from)

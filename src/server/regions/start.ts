@@ -53,7 +53,7 @@ function rejectFlagMismatch(flag: string, given: string, stored: string): void {
   )
 }
 
-/** Stores each member's region, also after a restore. All initial members compute the same assignment. */
+/** Stores each member's region in a new or restored cluster. All initial members compute the same assignment. */
 async function placeInitialMembers({ machine, core, options }: RegionsParts, config: CRaftConfig): Promise<void> {
   const { membership, engine } = machine
   if (core.storage.lastIndex() !== bootstrapIndex) {

@@ -9,7 +9,8 @@ import type { RemoteMember } from './remote/remote-member.ts'
 
 /**
  * Compares the last key that `revision` changed, as of that revision and the one before. The cluster ID and the revision
- * number are not enough, because a cluster that was restored from a backup keeps both and continues differently.
+ * number are not enough, because a cluster that was restored from a backup keeps its ID and reuses revision numbers for
+ * different changes.
  * @throws HistoryMismatch, also if either cluster has compacted `revision`
  */
 export async function checkSameHistory(local: LocalCluster, remote: RemoteMember, revision: number): Promise<void> {
@@ -38,7 +39,7 @@ function isSameKeyValue(a: KeyValue | undefined, b: KeyValue | undefined): boole
 
 const hashTimeoutMs = 20 * 60_000
 const hashAttempts = 5
-/** Gives the copy time to repeat a compaction. */
+/** The delay between attempts, in which the copy can catch up with the primary's compaction. */
 const hashRetryMs = 300
 
 /**
@@ -62,7 +63,7 @@ export async function compareHashes(
     const compactRevision = Math.max(0, other.compactRevision)
     await align(revision, compactRevision)
     const hash = await readOwnHash(local, revision, compactRevision)
-    // A mismatch ends the copy for good, so it has to be seen twice.
+    // A mismatch stops copying permanently, so it is reported only when it is seen a second time.
     if (hash === other.hash || (hash !== undefined && ++mismatches === 2)) {
       return { revision, hash, remoteHash: other.hash }
     }
@@ -71,7 +72,7 @@ export async function compareHashes(
   throw new ReplicaError('cannot compare hashes, because the clusters kept compacting at different times: try again')
 }
 
-/** Returns undefined unless this cluster has the same compact revision, on which the hash depends. */
+/** Returns undefined if this cluster has another compact revision, because the hashes are then not comparable. */
 async function readOwnHash(local: LocalCluster, revision: number, compactRevision: number) {
   try {
     // For a revision that was compacted, HashKV returns the hash from before that compaction.

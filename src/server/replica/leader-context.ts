@@ -4,7 +4,7 @@ import type { LocalCluster } from './local-cluster.ts'
 import type { Progress } from './progress.ts'
 import type { RemoteCluster } from './remote/remote-cluster.ts'
 
-/** What the leader's tasks for one remote cluster share. */
+/** The dependencies that the leader's tasks for one remote cluster share. */
 export interface LeaderContext {
   readonly local: LocalCluster
   readonly remote: RemoteCluster

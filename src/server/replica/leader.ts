@@ -1,5 +1,6 @@
 /**
- * The replica's work on the leader, for one term: the task that the phase calls for, and the operator's commands.
+ * The replica's work on the leader, for one term: the background task for the current phase, and the operator's
+ * commands.
  *
  * Every decision is a change of the replicated state, and every change names the version that it is based on. A deposed
  * leader may keep running for a while, but it cannot change the state.
@@ -42,14 +43,14 @@ export interface LeaderOptions {
   readonly local: LocalCluster
   /** Returns the remote cluster of the current state. */
   readonly remote: () => RemoteCluster
-  /** Returns a cluster that is not in the state yet. The caller disposes of it. */
+  /** Opens a remote cluster that the replica state does not name yet. The caller disposes of it. */
   readonly openRemote: (endpoints: readonly string[]) => RemoteCluster
   readonly logger: Logger
   readonly entropy: Entropy
   readonly onFatal: (error: unknown) => void
 }
 
-/** The task for one kind of phase and one remote cluster. */
+/** The leader's background work. It is replaced when its kind or the remote cluster changes. */
 interface Task {
   readonly kind: TaskKind
   readonly context: LeaderContext
@@ -58,6 +59,7 @@ interface Task {
   readonly feeder: Feeder
 }
 
+/** `guard` keeps a former source fenced. `proxy` runs on a diverged replica. */
 type TaskKind = 'follow' | 'feed' | 'guard' | 'proxy'
 
 const clientCountIntervalMs = 15_000
@@ -211,7 +213,7 @@ export class ReplicaLeader implements Disposable {
     }
     const onFailure = (error: unknown): void => {
       const message = explainRemoteError(error)
-      // Messages about unreachable endpoints vary from one attempt to the next.
+      // Log each new error, but an outage only once, because its message varies from one attempt to the next.
       if (progress.error === '' || (message !== progress.error && !(error instanceof NotSent))) {
         logger.warn(`cannot ${taskDescriptions[kind]}; retrying`, { error: message })
       }

@@ -1,4 +1,4 @@
-/** This cluster as the replica's tasks use it: its state, its log, and waiting for either to change. */
+/** Lets the replica's tasks read this cluster's state, propose changes to it, and wait for changes. */
 import { RequestError } from '../../base/errors.ts'
 import { Scope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'

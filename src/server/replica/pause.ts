@@ -2,8 +2,8 @@
  * Runs the part of a promotion or a demotion during which writes wait.
  *
  * A pause starts with one log entry and ends with one: either the commit or the abort. Both are based on the version
- * that the first entry created, so exactly one of them takes effect. A pause that no running command owns, because the
- * command failed or an earlier leader started it, is aborted.
+ * that the first entry created, so exactly one of them takes effect. The leader aborts any pause that no running
+ * command owns. That happens when the command fails, or when an earlier leader started the pause.
  */
 import { errorMessage } from '../../base/error-message.ts'
 import { abortable, Scope } from '../../client/background.ts'
@@ -15,13 +15,13 @@ import type { LocalCluster } from './local-cluster.ts'
 export interface PauseSteps {
   /** The change that starts the pause. */
   readonly begin: Partial<ReplicaState>
-  /** Prepares the commit, and returns its change. */
+  /** Does the work of the pause, and returns the state change that commits it. */
   readonly prepare: (paused: ReplicaState, signal: AbortSignal) => Promise<Partial<ReplicaState>>
   /** 0 means the default. */
   readonly timeoutMs: number
 }
 
-/** Below the request timeout, so that waiting writes survive an abort. */
+/** Shorter than the request timeout, so that waiting writes can still succeed after the pause is aborted. */
 const defaultTimeoutMs = 5_000
 
 export class Pauses {
@@ -61,7 +61,7 @@ export class Pauses {
       this.#failure = { version, reason: errorMessage(cause) }
       this.#ownedVersion = undefined
       local.notify()
-      // The commit may have been proposed already. Then the log decides.
+      // The commit may already be proposed, so wait to see whether the commit or the abort is applied.
       await local.waitUntil(() => local.state.version !== version || !isPaused(local.state), { signal })
       const isCommitted = local.state.version === version + 1 && local.state.stopReason === ''
       if (!isCommitted) throw new ReplicaError(describeAbort(begin.phase, errorMessage(cause)), { cause })

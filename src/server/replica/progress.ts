@@ -7,7 +7,7 @@ export const remotePollIntervalMs = 1_000
 
 /** Writes wait until the copy has caught up, so a promotion or a demotion starts only below this lag. */
 export const pauseLagMs = 1_000
-/** How long other steps wait for the copy. */
+/** How long a hash comparison waits for the copy to catch up. */
 export const catchUpMs = 30_000
 
 /** @throws ReplicaError unless the copy catches up within `timeoutMs` */
@@ -25,7 +25,7 @@ export async function waitForCopy(
 /** The leader's knowledge of the remote cluster, for the status. */
 export class Progress {
   readonly #clock: Clock
-  /** The start of the last sample whose revision the copy has reached. */
+  /** When the primary's revision was sampled, for the latest sample that the copy has reached. */
   #reachedSampleMs: number
   #lastDelayMs = 0
   remoteRevision = 0
@@ -40,8 +40,8 @@ export class Progress {
   }
 
   /**
-   * How long the copy took to reach the last sampled revision. If it has not reached another sample within one poll
-   * interval since then, the time beyond that interval is added.
+   * How long the copy took to reach the last sampled revision. The next sample is due one poll interval later. While
+   * the copy has not reached it, the lag grows by the time that it is overdue.
    */
   get lagMs(): number {
     const overdueMs = this.#clock.monotonicMs() - this.#reachedSampleMs - this.#lastDelayMs - remotePollIntervalMs

@@ -82,7 +82,8 @@ export class Replica implements ReplicaPort {
     const { state, member } = this.#local
     if (member.stopping) return
     if (this.#lastState === undefined) {
-      // After a snapshot, this member inherits the watches of its predecessor, which would receive no more events.
+      // After a snapshot, this `Member` inherits the watch streams of the one that it replaces. On a diverged replica,
+      // those local watches would receive no more events.
       if (this.keys !== undefined) this.#options.interruptStreams()
     } else if (state.version !== this.#lastState.version) this.#onNewState(this.#lastState, state)
     this.#lastState = state
@@ -203,7 +204,7 @@ export class Replica implements ReplicaPort {
     if (this.keys === undefined) this.#closeRemote()
   }
 
-  /** `--follow` can give new addresses for the same source. */
+  /** `--follow` overrides the stored endpoints, so that an operator can give new addresses for the same source. */
   #endpoints(): readonly string[] {
     const { state } = this.#local
     return (state.fromFlag && hasRemote(state) ? this.#options.follow : undefined) ?? state.endpoints

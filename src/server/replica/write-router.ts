@@ -1,11 +1,11 @@
 /**
- * Performs a client's write on whichever cluster is the primary, and holds it while that changes.
+ * Performs a client's write on whichever cluster is the primary, and delays it during a promotion or a demotion.
  *
  * Invariants:
  *  1. A write is sent again only if it certainly had no effect: it was not sent, the fence rejected it, or this
  *     cluster's log rejected it. A write with an unknown outcome fails.
- *  2. A write goes to the source only after a ReadIndex has shown that the cluster follows. A member that missed the
- *     promotion therefore cannot write to a source whose fence is missing.
+ *  2. A write goes to the source only after a ReadIndex has shown that this cluster is still a replica. A member that
+ *     missed the promotion therefore cannot write to a source whose fence is missing.
  *  3. A forwarded write is acknowledged only once its revision has been copied.
  */
 import { RequestError } from '../../base/errors.ts'
@@ -89,7 +89,9 @@ export class WriteRouter {
     return forwarded.result
   }
 
-  /** The source sees only the replica's user, so the caller's permissions are checked here, as the log would. */
+  /**
+   * The source sees only the replica's user, so the caller's permissions are checked here, as applying the write would.
+   */
   #checkAllowed(request: DataWrite, caller: Caller | undefined): void {
     const { member } = this.#local
     if (member.consensus.proposer.isTooLarge(request, caller)) throw new RequestError('RequestTooLarge')

@@ -33,8 +33,8 @@ export async function checkCertificateAddress(
 }
 
 /**
- * True if one of `names` belongs to the address; an Error if none does and a lookup failed. All lookups run at once and
- * the first match decides, so an unanswered lookup does not delay a peer that another lookup confirms.
+ * True if DNS links the address to one of `names`. Otherwise returns the error of a failed lookup, or false. All
+ * lookups run concurrently and the first match decides, so a lookup that hangs does not delay the connection.
  */
 async function resolves(address: string, names: readonly string[], resolver: NameService): Promise<boolean | Error> {
   const wildcards = names.filter((name) => name.startsWith('*.')).map((name) => name.slice(1))

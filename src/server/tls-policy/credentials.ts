@@ -1,6 +1,4 @@
-/**
- * Builds the TLS settings of the client side or the peer side from its files.
- */
+/** Builds the TLS settings for client traffic or peer traffic from the certificate, key, CA and CRL files. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 import { normalizePem, type PemKind, pemProblem } from '../../base/pem.ts'

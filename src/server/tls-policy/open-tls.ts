@@ -1,4 +1,4 @@
-/** Client, metrics and peer TLS. Each is set only if some URL needs it. */
+/** Client, metrics and peer TLS. Each is undefined unless some URL needs it. */
 
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import type { Clock } from '../../platform/io/clock.ts'

@@ -1,6 +1,6 @@
 /**
- * TLS between members. Each member is both server and client. It presents its certificate on incoming and outgoing
- * connections (on outgoing ones `--peer-client-cert-file`, if set), and verifies the peer's in both directions.
+ * TLS between members. Each member is both server and client. It presents its certificate and verifies the peer's
+ * certificate in both directions. Outgoing connections use `--peer-client-cert-file`, if it is set.
  */
 import { join } from 'node:path'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'

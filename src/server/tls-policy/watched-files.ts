@@ -3,8 +3,8 @@
  *
  * Each access checks the files (one `stat` each, about ten microseconds in total) and rereads them if any has changed.
  * That detects a Kubernetes volume swapping a symbolic link, `mv` replacing the inode, and a file overwritten in place.
- * A certificate and its key are replaced one after the other, so the previous value is kept in between, and whenever
- * the new files are unusable.
+ * While the files are unusable, the previous value is kept. This covers the moment when a certificate has been
+ * replaced, but its key has not.
  */
 import { readFileSync, statSync } from 'node:fs'
 import { errorMessage } from '../../base/error-message.ts'

@@ -33,7 +33,7 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
   for (const [name, { stage }] of Object.entries(featureGates)) {
     metrics.featureEnabled.with(name, stage).value = Number(config.featureGates[name as FeatureGate])
   }
-  // The member can be replaced at runtime, so each read looks up the current one. The value is 0 during a replacement.
+  // The member can be replaced at runtime, so each scrape looks it up again. During a replacement, values are 0.
   const ofMember = (read: (member: Member) => number) => () => (host.running === undefined ? 0 : read(host.running))
   metrics.connect({
     hasLeader: ofMember((member) => Number(member.hasLeader())),

@@ -16,7 +16,7 @@ export function refreshReplicaMetrics(metrics: Metrics, status: ReplicaStatus | 
   metrics.replicaLostRevisions.clear()
   const remote = status && getRemoteRole(status)?.replace(' ', '_')
   if (status === undefined || remote === undefined) {
-    // Only a feed that has stopped leaves a reason without a remote cluster.
+    // A stop reason without a remote cluster means that a feed has stopped.
     if (status?.stopReason) replicaPhase.with('feed_stopped').value = 1
     return
   }

@@ -41,7 +41,7 @@ import {
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
 import { authLogLine } from './auth-log.ts'
 
-/** The parts that survive when a snapshot replaces the member. */
+/** The parts of authentication that are kept when a snapshot replaces the member. */
 export interface AccessConfig {
   readonly tokens: TokenProvider
   readonly passwords: Passwords
@@ -210,7 +210,7 @@ export class Access implements AuthPort {
   }
 
   /**
-   * Reads local state if the caller may read (key, rangeEnd). Returns a promise if the token requires catching up or
+   * Reads local state if the caller may read the key range. Returns a promise if the token requires catching up or
    * the read is asynchronous.
    * @param discard releases a result that is not returned, because permissions changed during the read
    */

@@ -1,7 +1,7 @@
 /**
  * Paces the slices of a long read. A write needs several event loop iterations and a free CPU for the disk thread, so
- * the read pauses while this member has writes in flight. Pause time is limited by a credit that accrues as the read
- * works, so the read cannot starve: under continuous writes it pauses for a third of the time.
+ * the read pauses while this member has writes in flight. The read earns pause time by working, so it cannot starve:
+ * under continuous writes it pauses for a third of the time.
  */
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 

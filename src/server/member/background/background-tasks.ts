@@ -9,6 +9,7 @@ import { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
 
+/** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {
   readonly fullScans: FullScanOperations
   readonly space: SpaceQuota
@@ -53,13 +54,13 @@ export class BackgroundTasks {
 
   tick(): void {
     const { machine, consensus } = this.#parts
-    // RocksDB retries failed flushes and compactions in the background, so no call reports them and they must be
-    // polled.
+    // RocksDB retries failed flushes and compactions in the background, so no call reports those failures. Poll for
+    // them.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
     this.refreshSizes()
     this.space.tick()
-    // The truncator's own check misses entries applied during a truncation or in later slices of a batch. Check again
-    // here, in case no further write arrives.
+    // The truncator checks after each apply call, but misses entries that are applied asynchronously or during a
+    // truncation. Check again here, in case no further write arrives.
     this.#parts.truncator.onApplied()
   }
 

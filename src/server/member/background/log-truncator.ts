@@ -6,7 +6,7 @@
  * and disk. The log is never truncated past the engine's synced index, because a restart replays from there.
  *
  * A member that is receiving a snapshot pins the log, which then grows in memory with every write. Above
- * `pinnedBytesMax` the pins are dropped, because another snapshot for that member is better than a crash of this one.
+ * `pinnedBytesMax` the pins are dropped, because sending another snapshot is better than running out of memory.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'

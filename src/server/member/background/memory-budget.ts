@@ -6,7 +6,7 @@
  * NOSPACE instead (`space-quota.ts`).
  *
  * Usage is computed from counts (keys, revisions, leases, users) and not measured. A measurement includes garbage and
- * requests in flight, so it would raise false alarms and would fall only after the next collection.
+ * requests in flight, so it would raise false alarms and would drop only after the next garbage collection.
  *
  * Keys, revisions and cached values are outside V8's heap, so the container's memory usually sets the limit. Leases,
  * users and very long keys are on the heap, which is divided as follows beyond a fixed base:
@@ -41,14 +41,14 @@ const baseHeapBytes = 32 * MiB
 const baseProcessBytes = 320 * MiB
 /** A Map with ongoing deletions can hold 2^23 entries in V8. */
 const mapEntriesMax = 8_000_000
-/** Slots are 32-bit numbers, and sorting them at startup needs one buffer with eight bytes for each. */
+/** The key index numbers its keys with 32 bits, and sorts them at startup in one buffer with eight bytes per key. */
 const keysMax = 500_000_000
 
 export class MemoryBudget {
   /** `--value-cache-bytes`, reduced if the container is too small for it. */
   readonly valueCacheBytes: number
   readonly watcherBytesMax: number
-  /** The most log to keep for members that are catching up. An entry can take twice its size in memory. */
+  /** The maximum size of the log kept for members that are catching up. An entry can take twice its size in memory. */
   readonly pinnedLogBytesMax: number
   readonly #usableHeapBytes: number
   /** The container's memory that remains for data and requests. */

@@ -16,7 +16,7 @@ const tombstoneAllowance = 0.15
 export class MemoryGuard {
   readonly #budget: MemoryBudget
   readonly #machine: StateMachine
-  /** The deleted keys that a compaction at the current revision had to keep. */
+  /** The number of deleted keys that remained after the last compaction at the then-current revision. */
   #kept: { readonly compactRevision: number; readonly keys: number } | undefined
 
   constructor(budget: MemoryBudget, machine: StateMachine) {
@@ -38,7 +38,7 @@ export class MemoryGuard {
     }
   }
 
-  /** See `MemoryBudget.usage`. */
+  /** The used fraction of the budget. At 1 the data must stop growing. */
   get usage(): number {
     return this.#budget.usage(this.footprint) - Math.min(tombstoneAllowance, this.#keptTombstoneUsage())
   }

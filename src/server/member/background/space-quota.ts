@@ -13,9 +13,9 @@
  * disarm after compacting and expect the alarm to still exist. The leader disarms the alarms of members that are
  * removed or down.
  *
- * A compaction that finished before the alarm also counts. That order occurs when the compaction overtakes the alarm's
- * proposal, or when one large request does not fit into a store that has free space. Waiting for another compaction
- * could take forever, because under the alarm no put creates a new revision to compact at.
+ * A compaction that finished before the alarm was raised also allows disarming. That order occurs when the compaction
+ * overtakes the alarm's proposal, or when one large request does not fit into a store that has free space. Waiting for
+ * another compaction could take forever, because under the alarm no put creates a new revision to compact at.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
@@ -55,7 +55,7 @@ export class SpaceQuota {
   readonly #options: SpaceQuotaOptions
   /** True while this member's alarm proposal is in flight. */
   #raising = false
-  /** True until the proposed alarm is seen. It may still be applied after a timeout. */
+  /** True until this member's alarm is applied, which can happen even after its proposal has timed out. */
   #awaitingAlarm = false
   #hasCompacted = false
   /** The start of the delay before disarming, usually the end of a compaction. Undefined if no check is pending. */

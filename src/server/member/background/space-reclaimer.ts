@@ -47,7 +47,7 @@ export class SpaceReclaimer {
     )
   }
 
-  /** Prevents further calls, and resolves once the current one has finished. */
+  /** Starts no further engine compactions, and resolves once the current one has finished. */
   async stop(): Promise<void> {
     this.#stopped = true
     await this.#running

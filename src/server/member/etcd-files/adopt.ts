@@ -27,8 +27,8 @@ export interface EtcdData {
 }
 
 /**
- * Returns undefined if there is neither a WAL nor a database. If only one exists, it is still returned: see
- * `incomplete-data.ts`.
+ * Returns undefined if there is neither a WAL nor a database. If only one of them exists, `requireCompleteEtcdData`
+ * reports the missing part.
  */
 export async function findEtcdData(
   files: Files,
@@ -102,7 +102,7 @@ async function ensureEtcdStopped(files: Files, database: string): Promise<void> 
       throw new Error(`etcd is still running on ${database}: stop it with SIGTERM, then start this member again`)
     await lock.release()
   } catch (error) {
-    // Without file locks this cannot be checked. Startup has already logged a warning.
+    // Without file locks, a running etcd cannot be detected. Startup has already logged a warning.
     if (!(error instanceof FileLocksUnsupported)) throw error
   }
 }

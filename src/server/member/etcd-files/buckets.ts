@@ -38,8 +38,9 @@ export const sharedBuckets = { key: 'revisions', authUsers: 'users', authRoles: 
 >
 
 /**
- * The version in the snapshot that a feed's target is restored from. etcd 3.6 does not start from a database that is
- * marked 3.7, although the schema is the same. etcd 3.7 upgrades the version, and etcd 3.5 ignores it.
+ * The version written into a snapshot while this cluster waits to feed an etcd, which will be restored from that
+ * snapshot. etcd 3.6 does not start from a database that is marked 3.7, although the schema is the same. etcd 3.7
+ * upgrades the version, and etcd 3.5 ignores it.
  */
 const feedTargetVersion = '3.6.0'
 

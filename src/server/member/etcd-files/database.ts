@@ -143,7 +143,8 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
 
   async *#revisions(): AsyncGenerator<readonly Row[]> {
     for await (const rows of this.#scanWithPrefix('key')) {
-      // `--bump-revision` leaves a revision without a key. The compaction marker already carries that revision.
+      // `--bump-revision` leaves a revision without a key. Skip that row, because the compaction marker carries its
+      // revision.
       const kept = rows.filter(({ value }) => value.length > 0)
       for (const { key } of kept) {
         if (key.length - 1 < revisionBytes)

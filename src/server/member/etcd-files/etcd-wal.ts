@@ -69,7 +69,7 @@ async function isEtcdLog(files: Files, path: string): Promise<boolean> {
 }
 
 /**
- * @param names see `etcdLogFiles`
+ * @param names the paths of the WAL files, oldest first
  * @throws Error if the log is damaged or has no member metadata
  */
 export async function readEtcdLog(files: Files, names: readonly string[]): Promise<EtcdLog> {

@@ -1,7 +1,7 @@
 /**
  * Detects a bad import by an earlier release. etcd's member list can wrongly show a voter as a learner (see
  * `configuration.ts`), and that release trusted the list. The resulting cluster has no voter and has never served
- * requests. The member continues alone, as with `--force-new-cluster`.
+ * requests. Its only member therefore becomes a voter, as with `--force-new-cluster`.
  */
 import type { Files } from '../../../platform/io/files.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
@@ -11,7 +11,7 @@ import { inspectState } from '../start/interrupted-start.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 import { stateDirectories } from '../transfer/incoming-state.ts'
 
-/** Called if etcd's files exist alongside Keelson's state and WAL. */
+/** True if the imported cluster consists of one learner. Call it only if etcd's files are still in the directory. */
 export async function hasNoVoter(files: Files, { member, wal }: DataDirectory): Promise<boolean> {
   // A voter would have written entries beyond the bootstrap index.
   if ((await readLog(files, wal)).state.lastIndex > bootstrapIndex) return false

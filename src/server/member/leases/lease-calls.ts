@@ -14,9 +14,7 @@ import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, leaseExpiredTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
 
-/**
- * Errors from a member that is no longer the leader. The call is retried on the next leader, after at most `retryMs`.
- */
+/** After these errors, the call is retried as soon as the leader changes, or after `retryMs`. */
 const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
 const retryMs = 50
 

@@ -79,7 +79,7 @@ export class Lessor {
   #revoking = 0
   /** The span and lease count of the current round of revocations, if any. */
   #expiring: { readonly span: Span | undefined; leases: number } | undefined
-  /** Leases whose remaining TTL is checkpointed next. */
+  /** Leases that are due for a checkpoint, which records their remaining TTL in the log for the next primary. */
   #toCheckpoint: bigint[] = []
   /** For each lease, the latest proposed checkpoint that may still be applied, even after a timeout. */
   readonly #checkpointing = new Map<bigint, Checkpoint>()
@@ -286,8 +286,7 @@ export class Lessor {
     if (this.#checkpointing.get(checkpoint.id) === checkpoint) this.#checkpointing.delete(checkpoint.id)
   }
 
-  /**
-   * Resolves once the clear is applied, which restores the lease's full TTL. Calls made while an entry is in flight
+  /** Resolves once the checkpoint is cleared through the log, which restores the lease's full TTL. Calls made while an entry is in flight
    * share the next entry.
    */
   #clearCheckpoint(id: bigint): Promise<void> {

@@ -97,7 +97,7 @@ export class ClusterMembers implements ClusterPort {
     return hasShareOfLog(progress.get(id)?.match ?? 0, lastIndex)
   }
 
-  /** Returns this member's view of its peers while it is the leader. */
+  /** Returns undefined if this member is not the leader. */
   leaderView(): LeaderView | undefined {
     return leaderView(this.#parts)
   }

@@ -24,7 +24,7 @@ export interface VersionMonitorOptions {
   readonly logger: Logger
   readonly memberId: bigint
   readonly membership: Membership
-  /** Encoded with the highest protocol level that this server supports. */
+  /** This server's version, encoded together with the highest protocol level that it supports. */
   readonly serverVersion: string
   /** True if this member's flags enable early commit. */
   readonly usesEarlyCommit: boolean
@@ -37,8 +37,7 @@ export interface VersionMonitorOptions {
   readonly downgradeCheckMs: number
 }
 
-/**
- * etcd's interval. The shorter `retryMs` applies while a member does not respond, so that a cluster whose members start
+/** The polling interval, as in etcd. The shorter `retryMs` applies while a member does not respond, so that a cluster whose members start
  * one by one gets its version quickly.
  */
 const checkMs = 4_000
@@ -69,10 +68,7 @@ export class VersionMonitor {
     this.#downgradeTimer?.cancel()
   }
 
-  /**
-   * Checks immediately, after this member becomes leader or something changes. A single member proposes its version
-   * synchronously.
-   */
+  /** Polls now, as after an election or a downgrade request. A single member proposes its version synchronously. */
   check(): void {
     void this.#check() // never rejects
   }

@@ -46,9 +46,7 @@ export type PeerCall =
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 
-/**
- * Messages with entries or slots can be large and queue behind each other. Other messages must never queue behind them.
- */
+/** Message types that can be large. They use a separate queue, so that they never delay heartbeats and votes. */
 const bulky: ReadonlySet<MessageType> = new Set<MessageType>(['MsgApp', 'MsgProp', 'MsgFastProp', 'MsgSnap'])
 
 export function isUrgent(message: Message): boolean {

@@ -71,7 +71,7 @@ export interface PeersOptions {
   readonly onSnapshot: (message: TracedMessage, pieces: AsyncIterable<Buffer>) => Promise<void>
   readonly observe: PeerObserver
   readonly tracer: Tracer | undefined
-  /** Additional RPCs for a member that a controller manages. */
+  /** Additional RPCs to serve, for the controller and the console. */
   readonly extraCalls?: Readonly<Record<string, PeerRpc>> | undefined
 }
 

@@ -8,7 +8,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../base/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 
-/** Three checks are enough: a peer redials at least once a second, and immediately when this member connects to it. */
+/** A working peer connects within this many checks: it redials every second, and when this member connects to it. */
 const checksUntilUnreachable = 3
 const checksBetweenWarnings = 60
 export const reachabilityCheckMs = 1_000

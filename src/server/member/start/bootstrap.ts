@@ -109,8 +109,8 @@ export async function writeInitialState(options: {
   const applied: Applied = { index: bootstrapIndex, term: bootstrapTerm, confState: record, rows: counts.toRowCounts() }
   await engine.write([...membership.takeOps(), { key: appliedKey, value: encodeApplied(applied) }], { sync: true })
   await engine.sync()
-  // Otherwise these rows would stay in RocksDB's level 0, where they overlap the next file. As long as any two files
-  // overlap there, RocksDB rewrites every new file instead of moving it to the next level.
+  // Compact now, or these rows would stay in RocksDB's level 0, where they overlap the next file. As long as any two
+  // files overlap there, RocksDB rewrites every new file instead of moving it to the next level.
   if (counts.of('revisions') === 0) await engine.compact()
   return {
     entries: [],

@@ -16,7 +16,7 @@ export const restoringName = 'member.restoring'
 
 export interface DataDirectory {
   readonly path: string
-  /** See the field of the same name in `DirectoryLock`. */
+  /** Set to the reason if the lock does not exclude other containers or machines. */
   readonly limitation: string | undefined
   /** The directory that contains `state`. */
   readonly member: string

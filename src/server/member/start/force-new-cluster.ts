@@ -32,9 +32,7 @@ import { rejectOlderServer } from './startup-error.ts'
 /** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
 export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
 
-/**
- * Marker directories next to `state`. One exists while the data is being changed, so that an interruption is detected.
- */
+/** The mode's marker directory exists next to `state` while data is being changed. It reveals an interruption. */
 const markerNames = { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' } as const
 
 /** Returns the mode of an interrupted `--force-new-cluster`, or undefined if there was none. */

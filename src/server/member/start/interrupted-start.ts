@@ -1,6 +1,6 @@
 /**
- * Handles the remains of an interrupted first start, from releases that built the state and the WAL in their final
- * location. Such a start is simply repeated. The same files can also belong to a member that has lost its WAL or its
+ * Earlier releases built the state and the WAL in their final location, so an interrupted first start left incomplete
+ * files there. Such a start is simply repeated. The same files can also belong to a member that has lost its WAL or its
  * state, and that case is rejected.
  */
 import { join } from 'node:path'
@@ -18,7 +18,8 @@ const maxInitialWalBytes = 1 << 20
 
 /**
  * Removes a WAL that contains only the member identity, if the state shows that the bootstrap record should have
- * followed. Such a WAL is normal for a member that has joined a cluster and not yet been contacted by the leader.
+ * followed. Without that state the WAL is kept, because it belongs to a joining member that the leader has not
+ * contacted yet.
  * @returns whether the WAL was removed
  */
 export async function removeUnfinishedLog(files: Files, { member, wal }: DataDirectory): Promise<boolean> {

@@ -7,8 +7,8 @@
  *
  * A new member therefore queries its peers before it participates. If it has ever served clients, its client URLs were
  * published through the log, so a majority knows them. Enough peers must respond to form a majority together with this
- * member. The members of a cluster that is being bootstrapped respond to each other. If too many initial members have
- * since been replaced, one linearizable response is also sufficient.
+ * member. The members of a cluster that is being bootstrapped respond to each other. One linearizable response is also
+ * sufficient, which matters if most initial members have since been replaced.
  *
  * The member records a passed check in the WAL by voting for itself in the bootstrap term. That vote has no other
  * effect, because no leader is elected in that term.

@@ -9,7 +9,7 @@ import { hedgedRequest } from './hedged-request.ts'
 import { listMembers } from './list-members.ts'
 import { StartupError } from './startup-error.ts'
 
-/** Short, because a recovery waits this long for peers that are lost. */
+/** The timeout is short, because every recovery has to wait it out for the lost peers. */
 const timeoutMs = 3_000
 
 export interface RunningClusterOptions {

@@ -2,8 +2,8 @@
  * Checks at startup that a member's peers belong to its own cluster.
  *
  * Peers of another cluster reject its streams, so no harm is done, but the member would wait forever without
- * explanation. The check runs until one peer of the same cluster responds. After that, a reassigned address is no
- * reason to stop.
+ * explanation. The check runs until one peer of the same cluster responds. If another cluster takes over a peer's
+ * address later, the member keeps running.
  *
  * A cluster that is being bootstrapped may be taking over an old cluster's addresses one member at a time. The old
  * members respond until they are replaced, so the new members log a warning and wait.

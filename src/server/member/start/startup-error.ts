@@ -43,7 +43,7 @@ export function rejectOlderServer(
   throw new StartupError('incompatibleVersion', text)
 }
 
-/** @throws StartupError when this member would skip writes that the others apply */
+/** @throws StartupError if an earlier release dropped the table of applied proposals from the state */
 export function rejectRewrittenState({ lacksProposalTable: lacksProposals, engine }: StateMachine): void {
   if (!lacksProposals) return
   const text =
@@ -52,7 +52,6 @@ export function rejectRewrittenState({ lacksProposalTable: lacksProposals, engin
   throw new StartupError('dataLost', text)
 }
 
-/** Returns the process exit code for an error. */
 export function exitCodeForError(error: unknown): number {
   if (error instanceof LogRolledBack) return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1

@@ -13,7 +13,7 @@
  * but then no single trace would show where a put spent its time. Instead, each trace gets its own spans for the shared
  * work, for up to `tracesPerBatch` traces. Further requests link to the first trace's spans.
  *
- * An untraced entry costs only a check for whether any entries are traced.
+ * While no entry is traced, each hook returns after one check.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { type Entry, totalDataBytes } from '../../../consensus/raft/entry.ts'
@@ -89,7 +89,6 @@ export interface EntrySpansOptions {
   readonly inflight: (id: bigint) => number
   /** Returns the number of other members. */
   readonly others: () => number
-  /** Returns the quorum size. */
   readonly quorum: () => number
   readonly observe?: Pick<MemberObserver, 'onTraced'> | undefined
 }
@@ -160,7 +159,6 @@ export class EntrySpans {
     else this.#forwarded.set(data, span)
   }
 
-  /** Starts tracing an entry. */
   traceEntry({ index, term, cause, proposal, batch }: Omit<TracedEntry, 'sinceMs'>): void {
     const traced = this.#tracedEntries
     // A later term may have overwritten these indexes.
@@ -427,7 +425,6 @@ export class EntrySpans {
     })
   }
 
-  /** Returns the traced entries among these. */
   #findTraced(entries: readonly Entry[]): readonly TracedEntry[] {
     const traced = this.#tracedEntries
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY

@@ -4,7 +4,7 @@ import type { Message } from '../../../consensus/raft/message.ts'
 export interface EntryTrace {
   /**
    * For `MsgApp`, the entry's log index. For `MsgProp`, its position in `entries`, because it has no index yet. For
-   * `MsgSnap`, it refers to the snapshot.
+   * `MsgSnap`, 0.
    */
   readonly index: number
   /** The parent span for the receiver's work on the entry. */

@@ -24,7 +24,7 @@ export class Confirmations {
     this.#queued.push(step)
   }
 
-  /** Starts a round unless one is in flight. The local leader repeats it with each heartbeat, or steps down. */
+  /** Starts a round unless one is in flight. No retry is needed, because Raft repeats the round with each heartbeat. */
   startRound(): void {
     if (this.#inFlightRound !== undefined || this.#queued.length === 0) return
     const context = `${this.#local.term}.${++this.#rounds}`

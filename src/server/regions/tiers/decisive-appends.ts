@@ -17,7 +17,7 @@ import type { RegionId } from './ports.ts'
 /** The leader's side, for one term. */
 export class RegionEarlyCommitLeader extends EarlyCommitLeader {
   readonly term: number
-  /** The start of the term, or the last configuration change. Nothing is offered until it is applied. */
+  /** The index of the term's start or of the last configuration change. No append is decisive until it is applied. */
   #barrier: Index
   readonly #sent = new Map<RegionId, { readonly last: Index; commit: Index }>()
   /** For each read context, the value of `lastIndex` when the read arrived. */
@@ -33,7 +33,7 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
     this.#barrier = leader.basicStatus().lastIndex
   }
 
-  /** Must be called before the appends that carry the write's entries are offered. */
+  /** Call it for each storage write, before `tryOffer` sees the appends with the same entries. */
   onWrite({ entries }: Message): void {
     this.#barrier = Math.max(this.#barrier, entries.findLast(isConfChange)?.index ?? 0)
   }
@@ -80,7 +80,9 @@ export class RegionEarlyCommitFollower {
     this.#lastIndex = index + entries.length
   }
 
-  /** Returns the index that is committed once the write that these responses wait for is durable. */
+  /**
+   * Returns the index that a storage write commits by becoming durable, or 0. `responses` are sent after that write.
+   */
   decidedBy(responses: readonly Message[], currentTerm: number): Index {
     const ack = responses.findLast(({ type, reject }) => type === 'MsgAppResp' && !reject)
     return ack?.term === currentTerm && this.#term === currentTerm ? Math.min(ack.index, this.#lastIndex) : 0

@@ -1,15 +1,17 @@
 /**
- * Moves a role away from a member that cannot fill it. Raft's own elections do not: the local group knows nothing about
- * the links to other regions, and the global group follows a leader for as long as it sends heartbeats.
+ * Moves region leadership or global leadership away from a member that cannot do the job. Raft's elections miss these
+ * cases: the local group knows nothing about the links to other regions, and the global group follows a leader for as
+ * long as it sends heartbeats.
  *
  * The region leader transfers its role to a neighbor (another voter of its region) in three cases:
  *
  *  1. Its own disk is stalled.
- *  2. A neighbor reaches every region that it reaches, and more. Each such transfer adds a link between region leaders
- *     and removes none, so these transfers come to an end.
+ *  2. A neighbor reaches every region that the region leader reaches, and more. Each such transfer adds a link between
+ *     region leaders and removes none, so the transfers cannot go on forever.
  *  3. It has had no contact with a global leader for two global election timeouts, and cannot reach some voting
- *     region. Case 2 does not apply if the leaders at both ends of a link are at fault, because no neighbor then reaches
- *     the other leader either. The role goes to each neighbor in turn, with a backoff in case the whole region is cut off.
+ *     region. This covers a link that is broken at both region leaders. Case 2 misses it, because no neighbor reaches
+ *     the other region's leader either. The role goes to each neighbor in turn, with a backoff in case the whole region
+ *     is cut off.
  *
  * The global leader steps down if its region stays stalled, whichever of the region's disks is the cause. It also steps
  * down if it reaches a majority only by counting stalled regions, which respond to heartbeats but store nothing.
@@ -47,9 +49,10 @@ export class Failover {
   /** The last tick at which each member led the local group. */
   readonly #ledAtTick = new Map<MemberId, number>()
   #localTerm = 0
-  /** Keeps the leaders at both ends of a link from transferring their roles at the same time, again and again. */
+  /** A random delay, so that the leaders at both ends of a broken link do not always transfer at the same time. */
   #jitterTicks = 0
   #diskStalledTicks = 0
+  /** How long this member has been a global leader that cannot commit because of stalled disks. */
   #blockedTicks = 0
   #betterNeighborTicks = 0
   #leaderlessTicks = 0
@@ -104,7 +107,7 @@ export class Failover {
   }
 
   #transferFromStalledDisk(): void {
-    // Neighbors whose disks stalled on the same write report it with their next status.
+    // Wait for the neighbors' next status, which shows whether their disks stalled on the same write.
     if (this.#diskStalledTicks <= this.#settings.globalHeartbeatTicks + 1) return
     const successors = this.successors()
     // With a stalled disk this member cannot vote, so the successors must form a majority on their own. Otherwise the
@@ -156,7 +159,8 @@ export class Failover {
     // The wait leaves time for a transfer within the region, after which the region keeps the leadership.
     if (this.#blockedTicks <= peers.recentTicks + (this.#stepDownBackoff - 1) * stallTicks) return
     const { voters } = this.#local.store.confState
-    // Regions that this member does not reach count too, because they may reach each other.
+    // Step down only if the other regions can elect a leader. Unreachable regions count, because they may reach each
+    // other.
     const others = voters.filter((region) => region !== own && !peers.isStalled(region))
     if (others.length < majoritySize(voters.length)) return
     this.#steppedDownAtTick = peers.ticks

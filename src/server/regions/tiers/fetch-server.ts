@@ -12,7 +12,10 @@ export class FetchServer {
   readonly #settings: TierSettings
   readonly #ports: TierPorts
   readonly #peers: PeerView
-  /** The index in each member's latest request. For a member of release 0.1, it is the only sign of progress. */
+  /**
+   * The index in each member's latest request. Members of release 0.1 send no status, so only this shows their
+   * progress.
+   */
   readonly #fetchedAfter = new Map<MemberId, Index>()
 
   constructor(settings: TierSettings, ports: TierPorts, peers: PeerView) {
@@ -31,7 +34,7 @@ export class FetchServer {
     else this.#ports.send(to, { case: 'committed', value: newMessage({ type: 'MsgApp', to, entries }) })
   }
 
-  /** How far the receiver of a snapshot has come, which decides how long the log stays pinned for it. */
+  /** The progress of a snapshot's receiver. The log stays pinned for the receiver until it has caught up. */
   progressOf(id: MemberId): ReceiverProgress {
     const status = this.#peers.statuses.get(id)
     const isSilent = this.#peers.ticks - (status?.atTick ?? 0) > silenceTimeouts * this.#settings.globalElectionTicks

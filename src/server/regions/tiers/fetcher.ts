@@ -45,7 +45,7 @@ export class Fetcher {
     return this.#ports.committed.lastIndex() > this.#local.store.decided
   }
 
-  /** True if a member of another region is sending a snapshot to this member, or keeps its log for it. */
+  /** True if a member of another region is sending a snapshot to this member, or has pinned its log for this member. */
   get hasRemoteSource(): boolean {
     return this.#offers().some(({ region }) => region !== this.#settings.region)
   }
@@ -106,7 +106,7 @@ export class Fetcher {
     return neighbors.some(isServed) ? undefined : remote
   }
 
-  /** A neighbor that lags like this member, only a little less, might send a snapshot that does not help. */
+  /** Excludes a neighbor that is only slightly ahead, because its snapshot might not reach the index that is needed. */
   #isFarEnough({ durableIndex, aheadOfRegion }: LastStatus): boolean {
     return durableIndex > this.#ports.committed.lastIndex() && (aheadOfRegion || durableIndex >= this.#targetIndex)
   }

@@ -1,6 +1,6 @@
 /**
- * The storage of a region's member in the global group, and the state machine of the local group. It changes only
- * through committed entries of the local log, so it is identical on every member of the region.
+ * The Raft storage that a region uses in the global group. It is also the state machine of the local group: it changes
+ * only through committed entries of the local log, so it is identical on every member of the region.
  */
 import { assert } from '../../../base/assert.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
@@ -32,7 +32,7 @@ export function encodeWrite(write: Partial<Message>, { leadingRegion, leader }: 
   return GlobalWrite.encode({ content, vote: write.vote, base: write.snapshot?.index, decided, leadingRegion, leader })
 }
 
-/** Returns the index up to which the write declares entries committed without containing them. Usually 0. */
+/** Returns the index of the snapshot in a write, or 0. The entries up to it are committed, but are not in the write. */
 export function readBaseIndex(write: Buffer): Index {
   return GlobalWrite.decode(write).base
 }

@@ -46,7 +46,7 @@ export function requiredGlobalIndex({ snapshot, entries }: Message): Index {
   return base
 }
 
-/** True if the response is redundant, given a write without entries in an unchanged term. */
+/** True if the response can be omitted after a write that changes only the commit index. */
 function isRedundantResponse({ type, reject }: Message): boolean {
   return type === 'MsgStorageAppendResp' || (type === 'MsgAppResp' && !reject)
 }
@@ -66,7 +66,9 @@ export class LocalGroup {
   #writesInFlight = 0
   #bytesSinceSnapshot = 0
   #globalConfAtSnapshot: ConfState = emptyConfState
-  /** A snapshot that waits until the committed entries that it omits are durable in this member's own copy. */
+  /**
+   * A snapshot that is not saved yet. It omits committed global entries, which must first be durable on this member.
+   */
   #nextSnapshot: Snapshot | undefined
   #installingIndex = 0
   #unsyncedChanges = 0
@@ -87,7 +89,7 @@ export class LocalGroup {
       asyncStorageWrites: true,
       maxSizePerMessage: bounds.messageBytes,
       maxInflightBytes: bounds.inflightBytes,
-      // A write is only valid on top of the same region leader's earlier writes.
+      // A write depends on the earlier writes of the same region leader, so it must not be forwarded to another.
       disableProposalForwarding: true,
       random: ports.random,
       log: ports.log('local'),
@@ -101,8 +103,8 @@ export class LocalGroup {
   }
 
   /**
-   * True if a restart would find the current configuration. Otherwise it might need the vote of a member that was just
-   * removed.
+   * True if a restart would find the current configuration. With an older configuration, this member might need the
+   * vote of a member that was just removed.
    */
   get isConfDurable(): boolean {
     return this.#unsyncedChanges === 0

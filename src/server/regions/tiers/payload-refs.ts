@@ -1,6 +1,6 @@
 /**
  * Avoids sending a proposal's payload over the same link twice. A region leader numbers and keeps the payloads that it
- * forwards to the global leader, whose append to that region then carries the number instead of the data.
+ * forwards to the global leader. The global leader's append to that region then carries the number instead of the data.
  *
  * A region has one leader per local term, so region, local term and number identify a payload exactly. An append with
  * an unknown number is dropped as if it were lost. The global leader uses each number only once, so the next attempt

@@ -9,7 +9,7 @@ import type { Announcement, MemberStatus } from '../../../generated/keelson/regi
 /** A region's id as a member of the global group. */
 export type RegionId = bigint
 
-/** See `keelson.regions.GlobalMessage`. */
+/** A Raft message between regions. `proto/keelson/regions.proto` describes the fields. */
 export interface GlobalMessage {
   readonly message: Message
   readonly decisive: boolean
@@ -17,7 +17,7 @@ export interface GlobalMessage {
   readonly numbers: readonly number[]
 }
 
-/** See `keelson.regions.Packet`. */
+/** A message between members. `proto/keelson/regions.proto` describes the cases. */
 export type Packet =
   | { readonly case: 'local' | 'request' | 'committed'; readonly value: Message }
   | { readonly case: 'global'; readonly value: GlobalMessage }
@@ -83,7 +83,7 @@ export interface TierPorts {
   /** Called when a global write is committed locally, or the region leader is confirmed for reads. */
   onLocalRound(kind: 'write' | 'read', tookMs: number): void
   nowMs(): number
-  /** Schedules a call of `work` after this delay. */
+  /** Schedules a call of `Tiers.work` after this delay. */
   wakeIn(ms: number): void
   readonly random: RaftConfig['random']
   log(tier: 'local' | 'global'): NonNullable<RaftConfig['log']>
@@ -99,7 +99,7 @@ export interface TierSettings {
   readonly globalElectionTicks: number
   /** A disk, or a region's storage, is stalled when it has completed no pending write for this long. */
   readonly stallTicks: number
-  /** For the global group. The local group does not need it, because only its leader proposes. */
+  /** Applies to the global group. The local group needs no fast path, because only its leader proposes. */
   readonly fastPath: RaftConfig['fastPath']
   readonly batchEntriesMax: number
   readonly batchBytesMax: number

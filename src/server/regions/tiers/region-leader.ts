@@ -50,7 +50,9 @@ export class RegionLeader {
   /** The sender of the latest append, heartbeat or snapshot in the global group. */
   #lastGlobalLeader: MemberId = noMember
   #restoredIndex = 0
-  /** A predecessor may already have acted on a member list up to this index, so older lists are not reconciled. */
+  /**
+   * Reconciling waits until this index is applied, because an earlier leader may have acted on the member list there.
+   */
   #minMemberListIndex: Index
   #heldAppends = 0
   #ticks = 0
@@ -262,7 +264,7 @@ export class RegionLeader {
     else this.#send(message)
   }
 
-  /** Keeps appends in order. An append that overtook those waiting for a write would be rejected. */
+  /** Keeps appends in order. The follower would reject an append that overtook a decisive append still held here. */
   #sendAppend(append: Message): void {
     if (this.#earlyCommitLeader?.trySkip(append)) return
     const decisive = this.#earlyCommitLeader?.tryOffer(append) ?? false

@@ -26,7 +26,7 @@ export class Tiers {
   regionLeader: RegionLeader | undefined
   /** True while the state machine's disk is stalled. */
   stalled = false
-  /** The part of `local.silentTicks` during which entries were committed that this member could not apply. */
+  /** How many of the `local.silentTicks` passed while the cluster had committed entries that this member lacks. */
   heldTicks = 0
   readonly #settings: TierSettings
   readonly #ports: TierPorts
@@ -67,7 +67,7 @@ export class Tiers {
     const { localElectionTicks, globalHeartbeatTicks } = this.#settings
     const ticks = ++this.peers.ticks
     this.fetcher.tick()
-    // Neighbors wait for a member that is fetching, so they must learn if its disk hangs.
+    // Neighbors wait while this member fetches entries. Probe the disk, so that the status tells them if it hangs.
     if (this.fetcher.isBehind && ticks % localElectionTicks === 0) this.local.probeDisk()
     this.local.node.setStalled(this.#isDiskStalled)
     this.local.tick()
@@ -196,7 +196,7 @@ export class Tiers {
     if (role !== 'leader' || term !== this.regionLeader.localTerm) this.regionLeader = undefined
   }
 
-  /** Announces to all members, so that any future leader of another region knows where to send. */
+  /** Announces to all members, so that any future leader of another region knows who leads this region. */
   #announce(): void {
     if (this.regionLeader === undefined) return
     const { id: self, region, initialTopology } = this.#settings
@@ -212,7 +212,7 @@ export class Tiers {
     const listeners = new Set<MemberId>()
     for (const { members } of this.#ports.regions()) for (const { id } of members) listeners.add(id)
     // Also announce to the region leaders that have announced themselves. If this region was offline, its member list
-    // may lack the global leader, which is the only source of the new list.
+    // may lack the global leader, and only the global leader can send it the new list.
     for (const { regionLeader } of this.peers.announcements.values()) listeners.add(regionLeader)
     listeners.delete(self)
     for (const id of listeners) {

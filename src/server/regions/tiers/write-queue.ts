@@ -10,15 +10,15 @@ interface Write {
 }
 
 /**
- * Tracks a region leader's writes through the local log. An index identifies a write, because a region leader lasts
- * only one local term.
+ * Tracks a region leader's writes through the local log. The log index is enough to identify a write, because a region
+ * leader serves for only one local term.
  */
 export class WriteQueue {
   /** Ticks since the region last stored a write, while one is pending. */
   silentTicks = 0
   readonly #local: LocalGroup
   readonly #ports: TierPorts
-  /** The local group accepts no proposals during a leadership transfer. */
+  /** Writes wait here while the local group rejects proposals, as it does during a leadership transfer. */
   readonly #unproposed: Write[] = []
   readonly #proposed: { readonly localIndex: Index; readonly write: Write }[] = []
 

@@ -18,7 +18,7 @@ import { checkEndpoints, requirePrimary } from '../remote/check-remote.ts'
 import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Sender } from './sender.ts'
 
-/** The change that ends a feed or a guard. */
+/** The state change that makes this cluster stop feeding its target, or stop fencing its former source. */
 export const withoutRemote = {
   phase: ReplicaPhase.PRIMARY,
   endpoints: [],
@@ -124,7 +124,8 @@ export class Feeder {
     await local.waitUntil(() => this.#sender?.revision === local.revision, { signal })
     const sender = await this.#getSender(signal)
     await sender.reconcile(signal)
-    // Every renewal that this cluster acknowledged came before the pause, so this one outlasts them all.
+    // This cluster has acknowledged no renewal since the pause began. After one more renewal at the target, no lease
+    // expires there earlier than its client expects.
     await sender.leases.renewAll()
     sender.leases.checkComplete()
     const [[alarm], revision] = await Promise.all([sender.target.listAlarms(), checkTarget(local, sender.target)])
@@ -135,7 +136,10 @@ export class Feeder {
     return { phase: ReplicaPhase.FOLLOWING, ...source }
   }
 
-  /** Compares hashes before the first revision is sent, and then records the target's ID, which freezes users and roles. */
+  /**
+   * Compares hashes before the first revision is sent, and then records the target's ID. From then on, users and roles
+   * cannot be changed.
+   */
   async #accept(sender: Sender, signal: AbortSignal): Promise<void> {
     const { local } = this.#context
     await sender.leases.load()

@@ -12,12 +12,12 @@ import { HistoryMismatch } from '../errors.ts'
 
 /** etcd's default `--max-txn-ops`. For a nested transaction, the operations of its ancestors count too. */
 const txnOpsMax = 128
-/** Four levels of 32 stay within that limit, and hold more operations than fit into a request. */
+/** Operations per nested transaction. Four levels stay within `txnOpsMax`, and are enough for the largest request. */
 const fanOut = 32
 
 /**
  * @param events all changes of one revision
- * @param isWholeRange true if they delete every key from the first to the last
+ * @param isWholeRange true if the events delete every key between their first and their last key
  * @throws HistoryMismatch if etcd accepts no transaction with these changes
  */
 export function buildRevisionTxn(events: readonly Event[], isWholeRange: boolean): TxnRequestInit {
@@ -35,7 +35,7 @@ export function buildRevisionTxn(events: readonly Event[], isWholeRange: boolean
   return { compare, success: level }
 }
 
-/** True if the events could be one range deletion: several deletes in ascending key order. */
+/** True if the events are deletes in ascending key order, as from a range deletion, and too many for a transaction. */
 export function areAscendingDeletes(events: readonly Event[]): boolean {
   const isNext = ({ type, kv }: Event, i: number): boolean =>
     type === 'delete' && kv.key > (events[i - 1]?.kv.key ?? '')
@@ -43,8 +43,8 @@ export function areAscendingDeletes(events: readonly Event[]): boolean {
 }
 
 /**
- * Compares the first key with its state before the revision, so that a repeated transaction has no effect. The exception
- * is a key that the revision created and a later one deleted, because a comparison cannot see a deleted key.
+ * Requires the first key to be as it was before the revision, so that a repeated transaction has no effect. The guard
+ * misses one case: the revision created the key and a later revision deleted it, which looks like the earlier state.
  */
 function buildGuard({ type, kv }: Event): CompareInit[] {
   const { key, version, modRevision } = kv

@@ -20,7 +20,7 @@ import { runUntilFailure } from '../tasks.ts'
 import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
 import { TargetLeases } from './target-leases.ts'
 
-/** Above this, the local watch falls behind and later reads the revisions from the store. */
+/** When the queue reaches this size, the local watch pauses. It later reads the missed revisions from the store. */
 const queueBytesMax = 8 * 1024 * 1024
 
 export class Sender {

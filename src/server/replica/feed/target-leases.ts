@@ -13,7 +13,10 @@ import { forEachLimited } from '../tasks.ts'
 
 interface TargetLease {
   ttlSeconds: number
-  /** The TTL in the grant request, which the target may have raised to its minimum. 0 if the lease was found there. */
+  /**
+   * The TTL in the grant request, which the target may have raised to its minimum. 0 if the target already had the
+   * lease.
+   */
   requestedTtlSeconds: number
   renewAtMs: number
   /** Set once the lease is gone in this cluster. The target's lease has no keys from this revision on. */
@@ -33,7 +36,7 @@ export class TargetLeases {
     this.#target = target
   }
 
-  /** Finds and renews the leases that the target already has. Call it after a linearizable read there. */
+  /** Finds and renews the leases that the target already has. Call it after a linearizable read at the target. */
   async load(): Promise<void> {
     for (const id of await this.#target.listLeases()) this.#track(id)
     await this.renewAll()
@@ -86,7 +89,7 @@ export class TargetLeases {
 
   /**
    * True if a client has revoked the lease and granted the same ID with another TTL. The target's lease can be replaced
-   * only while it is empty, which it is just before the first key is attached to the new lease.
+   * only while it has no keys. That is the case just before the first key is attached to the new lease.
    */
   #isOutdated(id: bigint): boolean {
     const lease = this.#leases.get(id)

@@ -1,6 +1,6 @@
 /**
  * Copies the source's revisions over one connection. One watch over all keys delivers them, and the leader proposes
- * what has arrived, one log entry at a time.
+ * them in batches, with one log entry in flight at a time.
  *
  * The watch does not request fragments, because etcd takes quadratic time to fragment a large revision.
  */
@@ -18,12 +18,12 @@ import { copyAuthForever } from './copy-auth.ts'
 import { SourcePoller } from './source-poller.ts'
 
 const MiB = 1024 * 1024
-/** Limits for an entry with several revisions, which is applied without yielding. */
+/** Limits for batching revisions into one entry, because an entry is applied without yielding to the event loop. */
 const entryEventsMax = 512
 const entryBytesMax = MiB
 /** A revision must fit into one log entry, and a larger entry would delay heartbeats. */
 const revisionBytesMax = 32 * MiB
-/** Reading from the watch pauses while this much is waiting for the log. */
+/** Reading from the watch pauses while this many bytes wait to be proposed. */
 const queueBytesMax = 16 * MiB
 /** A watch that is behind and delivers nothing for this long is replaced. */
 const stallMs = 30_000

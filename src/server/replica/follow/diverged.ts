@@ -5,8 +5,8 @@ import { copyAuthForever } from './copy-auth.ts'
 import { liftAbortedFences } from './fence.ts'
 
 /**
- * The leader's work on a diverged replica. It still needs current users, because it checks the permissions for the
- * requests that it proxies, and an aborted promotion may have left a fence.
+ * The leader's work on a diverged replica. Users are still copied, because the replica checks permissions for the
+ * requests that it proxies. Fences are still lifted, because an aborted promotion may have left one.
  */
 export async function runWhileDiverged(context: LeaderContext, signal: AbortSignal): Promise<never> {
   const source = await context.remote.member()

@@ -30,7 +30,7 @@ export function nextFenceId({ fenceId }: ReplicaState): bigint {
   return fenceId + 1n
 }
 
-/** True if both IDs belong to one period of following one source. */
+/** True if the fence IDs differ at most in the attempt, so the replica has followed the same source in between. */
 export function isSameReplica(a: bigint, b: bigint): boolean {
   return a >> attemptBits === b >> attemptBits
 }
@@ -66,8 +66,8 @@ export async function liftAbortedFences(
 }
 
 /**
- * Keeps the former source fenced. `etcdctl alarm disarm` lifts every alarm, and a source that was lost at the promotion
- * comes back without one.
+ * Keeps the former source fenced. `etcdctl alarm disarm` lifts every alarm, and a source that was unreachable during
+ * the promotion was never fenced.
  */
 export async function guardFence(context: LeaderContext, signal: AbortSignal): Promise<never> {
   const { local, remote, progress, logger } = context

@@ -153,7 +153,7 @@ export class Follower {
     return alarms
   }
 
-  /** Copying ignores this cluster's alarms and quota, but they would reject the first write after the promotion. */
+  /** Copying ignores this cluster's alarms and quota. After the promotion, either would make client writes fail. */
   #checkOwnCluster(): void {
     const { maintenance } = this.#context.local.member
     const [alarm] = maintenance.alarms()
@@ -195,5 +195,5 @@ export class Follower {
   }
 }
 
-/** A condition that repeating the steps of the promotion does not change. */
+/** Aborts the promotion, because repeating its steps would not help. */
 class SourceNotReady extends ReplicaError {}

@@ -1,6 +1,6 @@
 /**
- * Serves reads and watches of a diverged replica from its source, so that the clients that have already moved keep
- * working. Permissions are still checked here.
+ * Serves reads and watches of a diverged replica from its source, so that clients that have already moved to the
+ * replica keep working. Permissions are still checked here.
  */
 
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
@@ -47,7 +47,7 @@ export class ProxiedKeys implements KeysPort {
     yield await this.range(request, call)
   }
 
-  /** The console explores the local copy, which helps to find out how it differs. */
+  /** The console explores the local copy, which helps to find out how it differs from the source. */
   survey(call: Call, throwIfCancelled: () => void): KeyspaceReader {
     return this.#local.member.keys.survey(call, throwIfCancelled)
   }
@@ -62,7 +62,7 @@ export class ProxiedKeys implements KeysPort {
   }
 }
 
-/** Relays one client's watch stream over a stream of its own. */
+/** Relays one client's watch stream over a dedicated stream to the source. */
 class ProxiedWatch implements WatchStream {
   readonly #sink: WatchSink
   #source: SourceWatch | undefined

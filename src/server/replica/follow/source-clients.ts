@@ -39,7 +39,7 @@ export function hasClients({ watchStreams, keepAliveStreams, ranges }: SourceCli
 
 export class SourceClientCounter {
   readonly #context: LeaderContext
-  /** Locating the members takes a login at each, so the addresses are kept until the member list changes. */
+  /** The addresses are cached until the member list changes, because finding them takes a login at each member. */
   #located: { readonly memberList: string; readonly members: readonly MemberAddress[] } | undefined
   latest: SourceClients | undefined
 
@@ -80,7 +80,7 @@ export class SourceClientCounter {
     return located.members
   }
 
-  /** `--follow` may name only some members, but the others must be found when those are down. */
+  /** Stores the URLs of all source members, as a fallback for when the members named in `--follow` are down. */
   async #storeMemberUrls(members: readonly MemberAddress[]): Promise<void> {
     const { local } = this.#context
     const stored = local.state.memberUrls

@@ -44,7 +44,9 @@ export class SourceLeases {
     return ttl < 0 ? undefined : { remainingSeconds: ttl, grantedSeconds: grantedTtl, keys }
   }
 
-  /** @throws RequestError `LeaderChanged` once the owner of the leases may have changed, which makes the caller retry */
+  /**
+   * @throws RequestError `LeaderChanged`, which makes the caller retry, if the primary or the leader may have changed
+   */
   async #callSource<T>(call: (member: RemoteMember) => Promise<T>): Promise<T> {
     const local = this.#local
     const { state } = local

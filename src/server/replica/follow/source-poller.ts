@@ -9,7 +9,7 @@ import type { RemoteMember } from '../remote/remote-member.ts'
 import { forEachLimited } from '../tasks.ts'
 import { liftAbortedFences } from './fence.ts'
 
-/** The largest share of the time that listing leases may take, because a long list is expensive for the source. */
+/** Listing leases takes at most this fraction of the time, because a long list is expensive for the source. */
 const leaseListShare = 0.1
 const leasesPerEntry = 5_000
 const rereadsPerPoll = 16
@@ -45,8 +45,8 @@ export class SourcePoller {
 
   /**
    * Makes this cluster's leases match the source's. If the source is fenced, they match exactly afterwards.
-   * @param reread how many known leases have their TTL read again, in turn. A client may revoke a lease and grant the
-   * same ID with another TTL between two polls.
+   * @param reread how many known leases get their TTL read again, in round-robin order. This is needed because a client
+   * may revoke a lease and grant the same ID with another TTL between two polls.
    */
   copyLeases(signal: AbortSignal, reread = 0): Promise<void> {
     const { local } = this.#context

@@ -1,5 +1,5 @@
 /**
- * Loads a new replica's initial state, the base, from a snapshot of the source. Only a snapshot has the key history and
+ * Loads a new replica's initial state from a snapshot of the source. Only a snapshot has the key history and
  * the password hashes.
  */
 import { hexId } from '../../../base/bytes.ts'

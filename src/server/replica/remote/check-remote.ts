@@ -59,7 +59,10 @@ function checkVersion(endpoint: string, version: string, logger: Logger): void {
   }
 }
 
-/** A fence on a replica would not stop the writes that it copies from its own source. */
+/**
+ * Rejects a remote cluster that is itself a replica, because a fence would not stop the writes that it copies from its
+ * own source.
+ */
 export async function requirePrimary(member: RemoteMember): Promise<void> {
   try {
     const { phase, endpoints } = await member.call(ReplicaService.methods.status, {})

@@ -159,7 +159,7 @@ class GrpcConnection implements Connection {
     this.#transport.close()
   }
 
-  /** The transport would reconnect silently, possibly to another cluster. A new connection is checked before it is used. */
+  /** Keeps the transport from reconnecting silently, because the endpoint may now belong to another cluster. */
   #requireReady(): void {
     if (!this.isReady) throw new NotSent(`the connection to ${this.#link.endpoint} was lost`)
   }

@@ -2,7 +2,7 @@
  * Renews any number of leases on one stream.
  *
  * etcd serves a stream's renewals in order, and blocks on an expired lease until that lease is revoked. The stream
- * carries the renewals of all clients, so those behind a blocked renewal move to a new stream.
+ * carries the renewals of all clients, so the renewals that are queued behind a blocked one move to a new stream.
  */
 import { RequestError } from '../../../base/errors.ts'
 import type { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
@@ -19,7 +19,7 @@ interface Renewal {
 
 /** How long a renewal may block the ones behind it. */
 const blockedMs = 500
-/** How long a blocked renewal then waits alone. */
+/** How long the blocked renewal keeps waiting on the old stream before it fails. */
 const abandonMs = 7_000
 
 export class KeepAlives {

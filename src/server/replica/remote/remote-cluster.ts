@@ -30,7 +30,7 @@ export interface MemberAddress {
 
 /** After all endpoints have failed, requests fail for this long without another attempt. */
 const failureCacheMs = 100
-/** The same after a failed login, which costs the remote member a password hash. */
+/** Replaces `failureCacheMs` after a failed login, because each login costs the remote member a password hash. */
 const deniedCacheMs = 3_000
 
 export class RemoteCluster implements Disposable {
@@ -60,7 +60,7 @@ export class RemoteCluster implements Disposable {
   }
 
   /**
-   * Returns the shared member, which belongs to the expected cluster and had a quorum when it was chosen.
+   * Returns the member that all requests share. It belongs to the expected cluster and had a quorum when it was chosen.
    * @throws NotSent with the failure of each endpoint
    */
   async member(): Promise<RemoteMember> {
@@ -100,7 +100,8 @@ export class RemoteCluster implements Disposable {
   async locateMembers(): Promise<MemberAddress[]> {
     const shared = await this.member()
     const { members } = await shared.call(ClusterService.methods.memberList, {})
-    // etcd advertises localhost by default. From here, that may be an unrelated etcd with the same default IDs.
+    // etcd advertises localhost by default. On this machine, that URL may reach an unrelated etcd with the same default
+    // IDs.
     const isUsable = (url: string): boolean => members.length > 1 && (!isSameMachineUrl(url) || isSameMachineUrl(shared.endpoint))
     const advertised = members.flatMap(({ clientUrls }) => clientUrls.filter(isUsable))
     const urls = [...new Set([...advertised, ...this.endpoints])]
@@ -160,7 +161,7 @@ export class RemoteCluster implements Disposable {
   }
 }
 
-/** True if the URL leads to the machine that dials it. */
+/** True for a Unix socket, a loopback host and a wildcard host. */
 function isSameMachineUrl(url: string): boolean {
   return /^(unixs?:|https?:\/\/(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])?(:|\/|$))/i.test(url)
 }

@@ -34,7 +34,7 @@ export interface OwnStreams {
 
 /** As long as etcd's own request timeout with its default settings. */
 const callTimeoutMs = 7_000
-/** Any key will do for reading the revision. */
+/** An arbitrary key, for reads of which only the revision matters. */
 const probeKey = '\0'
 
 export class RemoteMember implements Disposable {
