@@ -85,7 +85,9 @@ export function connectMetrics(metrics: Metrics, host: Host, config: Config): vo
     valueCacheHits: ofMember(({ machine }) => machine.store.stats.cacheHits),
     valueCacheMisses: ofMember(({ machine }) => machine.store.stats.cacheMisses),
     memoryHeadroom: () => Math.max(0, 1 - (host.running?.background.memory.usage ?? 0)),
-    memoryDataBytes: ofMember(({ background: { memory } }) => memory.footprint.heapBytes + memory.footprint.offHeapBytes),
+    memoryDataBytes: ofMember(
+      ({ background: { memory } }) => memory.footprint.heapBytes + memory.footprint.offHeapBytes,
+    ),
     valueCacheBytes: ofMember(({ machine }) => machine.store.cachedBytes),
     writeBehindBytes: ofMember(({ machine }) => machine.pendingBytes),
     engineFlushedIndex: ofMember(({ machine }) => machine.flushedIndex),
@@ -217,7 +219,8 @@ export function grpcObserver(metrics: Metrics): Observer {
         if (span !== undefined) time.addExemplar(seconds, span)
       }
       const streamLabel = streamFailureLabels[path]
-      if (streamLabel !== undefined && !normalCloseCodes.has(code)) metrics.streamFailures.with('receive', streamLabel).value++
+      if (streamLabel !== undefined && !normalCloseCodes.has(code))
+        metrics.streamFailures.with('receive', streamLabel).value++
     },
     onWatchSent: (what, seconds, events) => {
       if (what === 'control') watchSendControl.observe(seconds)

@@ -16,7 +16,11 @@ const names: { readonly [Work in TimedWork]?: string } = {
  */
 export function observeWithSpans(
   observe: MemberObserver | undefined,
-  { tracer, nowMs, storeAttributes }: { tracer: Pick<Tracer, 'start'>; nowMs: () => number; storeAttributes: () => Attributes },
+  {
+    tracer,
+    nowMs,
+    storeAttributes,
+  }: { tracer: Pick<Tracer, 'start'>; nowMs: () => number; storeAttributes: () => Attributes },
 ): MemberObserver {
   return {
     onWork: (work, seconds) => {

@@ -160,7 +160,9 @@ export class Copier {
         const ownRevision = local.revision
         if (await local.waitUntil(() => local.revision > ownRevision, { signal, timeoutMs: stallMs })) continue
         this.source.connection.close()
-        throw new ReplicaError(`${this.source.endpoint} has not sent revision ${ownRevision + 1} for ${stallMs / 1000} s`)
+        throw new ReplicaError(
+          `${this.source.endpoint} has not sent revision ${ownRevision + 1} for ${stallMs / 1000} s`,
+        )
       }
       progress.onReached(sampleMs)
       await local.sleep(remotePollIntervalMs, signal)

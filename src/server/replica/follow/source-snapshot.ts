@@ -88,7 +88,10 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
   }
 }
 
-function createProgressLogger({ clock, logger }: SourceSnapshotOptions): (message: string, bytes: number, total: number) => void {
+function createProgressLogger({
+  clock,
+  logger,
+}: SourceSnapshotOptions): (message: string, bytes: number, total: number) => void {
   let lastMs = clock.monotonicMs()
   return (message, bytes, total) => {
     if (clock.monotonicMs() - lastMs < progressIntervalMs) return

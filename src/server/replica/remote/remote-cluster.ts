@@ -102,7 +102,8 @@ export class RemoteCluster implements Disposable {
     const { members } = await shared.call(ClusterService.methods.memberList, {})
     // etcd advertises localhost by default. On this machine, that URL may reach an unrelated etcd with the same default
     // IDs.
-    const isUsable = (url: string): boolean => members.length > 1 && (!isSameMachineUrl(url) || isSameMachineUrl(shared.endpoint))
+    const isUsable = (url: string): boolean =>
+      members.length > 1 && (!isSameMachineUrl(url) || isSameMachineUrl(shared.endpoint))
     const advertised = members.flatMap(({ clientUrls }) => clientUrls.filter(isUsable))
     const urls = [...new Set([...advertised, ...this.endpoints])]
     const results = await Promise.allSettled(urls.map((url) => this.#identify(url)))
