@@ -37,8 +37,9 @@ export interface VersionMonitorOptions {
   readonly downgradeCheckMs: number
 }
 
-/** The polling interval, as in etcd. The shorter `retryMs` applies while a member does not respond, so that a cluster whose members start
- * one by one gets its version quickly.
+/**
+ * The polling interval, as in etcd. The shorter `retryMs` applies while a member does not respond, so that a cluster
+ * whose members start one by one gets its version quickly.
  */
 const checkMs = 4_000
 const retryMs = 1_000
