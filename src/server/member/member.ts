@@ -124,7 +124,8 @@ export class Member implements MemberPort {
     return this.#stopping
   }
 
-  /** If the log is empty, asks the peers whether this member is new or has lost its data. Call it before `start`.
+  /**
+   * If the log is empty, asks the peers whether this member is new or has lost its data. Call it before `start`.
    * @throws StartupError if this member is not new
    */
   async prepare(tls: NewcomerOptions['tls']): Promise<void> {

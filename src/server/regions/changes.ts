@@ -159,8 +159,9 @@ export class RegionChanges {
     return this.#retryUntil(isDone, () => this.#propose('addNode', { id, promote: true }))
   }
 
-  /** Marks the member as leaving only if the member list has not changed since `check` ran. Otherwise two concurrent removals could
-   * each rely on the member that the other removes.
+  /**
+   * Marks the member as leaving only if the member list has not changed since `check` ran. Otherwise two concurrent
+   * removals could each rely on the member that the other removes.
    */
   #markLeaving({ id }: PlacedMember, flag: 'leaving' | 'regionLeaving', check: () => void): Promise<void> {
     const attempt = (): void => {

@@ -286,8 +286,9 @@ export class Lessor {
     if (this.#checkpointing.get(checkpoint.id) === checkpoint) this.#checkpointing.delete(checkpoint.id)
   }
 
-  /** Resolves once the checkpoint is cleared through the log, which restores the lease's full TTL. Calls made while an entry is in flight
-   * share the next entry.
+  /**
+   * Resolves once the checkpoint is cleared through the log, which restores the lease's full TTL. Calls made while an
+   * entry is in flight share the next entry.
    */
   #clearCheckpoint(id: bigint): Promise<void> {
     return toPromise((finish) => {

@@ -13,7 +13,9 @@ import {
 import type { Member } from '../member.ts'
 
 export function changeCalls(member: () => Member): Record<'memberChange' | 'memberAdd' | 'memberPromote', PeerRpc> {
-  /** Rejects a forwarded change on a follower instead of forwarding it again. Otherwise two members that each consider the other the leader would pass it back and forth.
+  /**
+   * Rejects a forwarded change on a follower instead of forwarding it again. Otherwise two members that each consider
+   * the other the leader would pass it back and forth.
    */
   const leader = (): Member => {
     if (!member().isLeader) throw new RequestError('NotLeader')
