@@ -87,10 +87,12 @@ async function executeStep(step: Step, observation: Observation, options: ActOpt
   switch (step.kind) {
     case 'latch':
       return writeMembership(withBootstrapRecord(membership, step.record))
-    case 'forget':
-      // Also clear the annotation, which is the fallback for a deleted ConfigMap.
-      await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })
-      return writeMembership(withBootstrapRecord(membership, undefined))
+    case 'forget': {
+      const outcome = await writeMembership(withBootstrapRecord(membership, undefined))
+      // The cluster ID annotation is the record's fallback. It is cleared last, so an interrupted step is repeated.
+      if (outcome === done) await kube.annotateSet({ [metadataKeys.clusterId]: '', [metadataKeys.forgetCluster]: '' })
+      return outcome
+    }
     case 'permit':
       await lifecycle.permit(getPodUrl(step.slot), step.volumeId, step.token)
       return done

@@ -288,6 +288,21 @@ test('a new StatefulSet gets the bootstrap record, then the permit, then one lea
   assert.match(world.map?.data['status.yaml'] ?? '', /type: MembershipSynced\n {4}status: "True"/)
 })
 
+test('after all volumes are lost, the forget-cluster annotation lets a new cluster bootstrap', async () => {
+  const world = new World()
+  world.controller().start()
+  await world.live(20)
+  world.members = []
+  for (const slot of world.volumes.keys()) world.volumes.set(slot, { id: `new-volume-${slot}`, memberId: 0n })
+  await world.live(40)
+  assert.deepEqual(world.steps, install)
+
+  await world.kube().annotateSet({ 'keelson/forget-cluster': 'c1' })
+  await world.live(60)
+  assert.deepEqual(world.steps.slice(install.length), ['latch undefined', ...install])
+  assert.equal(world.set?.annotations['keelson/forget-cluster'], '')
+})
+
 test('a StatefulSet without a replica count is scaled exactly once', async () => {
   const world = new World()
   assert.ok(world.set !== undefined)

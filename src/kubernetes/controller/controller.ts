@@ -202,7 +202,8 @@ export class Controller {
         ? withLeaderRejection(observation.observed, planned, step.slot, outcome.why)
         : planned
     this.#updateBlockedMetric(reported.held)
-    await this.#reporter.onPass(observation, reported)
+    // The observation still contains the forgotten record, which the reporter would write back.
+    if (step?.kind !== 'forget') await this.#reporter.onPass(observation, reported)
     // After a bootstrap permit, the initial member needs a moment to start.
     if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? immediateMs : busyMs
     const isIdle =
