@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { KvService, RangeRequest, TxnRequest, TxnResponse } from '../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import { LockService, UnlockRequest } from '../../generated/v3lockpb/v3lock.ts'
 import { Namespace } from './namespace.ts'
@@ -63,6 +64,11 @@ test('the namespace is stripped from keys in responses at any depth', () => {
 test('a lock outside the namespace cannot be released', () => {
   const asked = there(LockService.methods.unlock, UnlockRequest.create({ key: 'theirs/1' })) as UnlockRequest
   assert.equal(asked.key, 'ns/theirs/1')
+})
+
+test('a lease reports only its keys in the namespace', () => {
+  const rewrite = rewrites.get(LeaseService.methods.leaseTimeToLive.path)
+  assert.deepEqual(rewrite?.response?.({ keys: ['n', 'ns/ours', 'other/theirs'] } as never), { keys: ['ours'] })
 })
 
 test('without a namespace nothing is rewritten', () => {

@@ -71,7 +71,7 @@ export class Namespace {
         response: (response) => keys.txnResponse(response),
       }),
       rewriteEntry(LeaseService.methods.leaseTimeToLive, {
-        response: (response) => ({ ...response, keys: response.keys.map((key) => this.#stripKey(key)) }),
+        response: (response) => ({ ...response, keys: keys.leaseKeys(response.keys) }),
       }),
       rewriteEntry(lock, {
         request: prefixName,
