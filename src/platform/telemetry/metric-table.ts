@@ -7,7 +7,7 @@
  * `keelson_` and follow the conventions: `_total` for counters, and the unit last.
  */
 
-interface Row<Kind extends 'counter' | 'gauge' | 'histogram', Labels extends readonly string[]> {
+export interface Row<Kind extends 'counter' | 'gauge' | 'histogram', Labels extends readonly string[]> {
   readonly kind: Kind
   readonly name: string
   readonly help: string
