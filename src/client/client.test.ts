@@ -179,6 +179,19 @@ test('a token is fetched once, sent with each call, and renewed when it is rejec
   assert.deepEqual(tokens, ['token1', 'token1', 'token1', 'token2'])
 })
 
+test('a stream is not opened if its signal aborts while the token is fetched', async () => {
+  const abort = new AbortController()
+  await using server = await FakeServer.start(
+    unaryHandler(AuthService.methods.authenticate, () => {
+      abort.abort(new Error('enough'))
+      return { token: 'token' }
+    }),
+    streamHandler(KvService.methods.rangeStream, (stream) => stream.end()),
+  )
+  await using client = new Client({ endpoints: [server.endpoint], credentials: { user: 'root', password: 'secret' } })
+  await assert.rejects(client.kv.getStream('k', { signal: abort.signal }).next(), { message: 'enough' })
+})
+
 const event = (modRevision: number) => ({ type: EventType.PUT, kv: { key: 'k', modRevision } })
 
 test('a watch resumes after the last delivered event when its stream breaks', async () => {

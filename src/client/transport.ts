@@ -252,6 +252,7 @@ export class Transport {
     const deadlineMs = options.timeoutMs ? performance.now() + options.timeoutMs : Number.POSITIVE_INFINITY
     const token = options.token ?? (await this.#tokenFor(method, link, deadlineMs))
     this.closed.throwIfAborted()
+    options.signal?.throwIfAborted()
     return { link, metadata: createMetadata(options, token), deadline: { deadline: toWallClockMs(deadlineMs) } }
   }
 
