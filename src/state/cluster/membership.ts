@@ -59,7 +59,8 @@ export class Membership implements Members {
   #sorted: readonly MemberRow[] | undefined
   #digest: string | undefined
   #clusterId = 0n
-  #version: string | undefined
+  /** Decoded when it is set, because every request reads it. */
+  #version: { readonly encoded: string; readonly plain: string; readonly level: number } | undefined
   #downgradeTarget = ''
   #replica = standaloneState
   #ops: WriteOp[] = []
@@ -76,17 +77,17 @@ export class Membership implements Members {
 
   /** The cluster version, for example `3.7.0`, or undefined if it has not been decided yet. */
   get version(): string | undefined {
-    return this.#version === undefined ? undefined : stripLevel(this.#version)
+    return this.#version?.plain
   }
 
   /** The cluster version as it is stored, encoded with the protocol level. */
   get encodedVersion(): string | undefined {
-    return this.#version
+    return this.#version?.encoded
   }
 
   /** The `ProtocolLevel` in use. All members support it. */
   get protocolLevel(): number {
-    return decodeLevel(this.#version ?? '')
+    return this.#version?.level ?? decodeLevel('')
   }
 
   get downgrade(): Downgrade {
@@ -224,7 +225,7 @@ export class Membership implements Members {
     if (from === undefined) this.#counts.add('cluster', 1)
     // Older releases cannot read the replica row. A downgrade starts only while there is no remote cluster.
     if (this.downgrade.enabled && decodeLevel(version) < ProtocolLevel.Replica) this.setReplica(standaloneState)
-    this.#version = version
+    this.#version = decodeVersion(version)
     this.#ops.push({ key: versionKey, value: Buffer.from(version) })
     return { from, to: stripLevel(version) }
   }
@@ -277,7 +278,7 @@ export class Membership implements Members {
 
   #restoreSetting(name: string, value: Buffer): void {
     if (name === 'id') this.#clusterId = value.readBigUInt64BE(0)
-    else if (name === 'version') this.#version = value.toString()
+    else if (name === 'version') this.#version = decodeVersion(value.toString())
     else if (name === 'downgrade') this.#downgradeTarget = value.toString()
     else if (name === 'replica') this.#replica = ReplicaState.decode(value)
     else assert(false, 'the cluster setting is known to this version', name)
@@ -320,4 +321,8 @@ function computeMembershipDigest(members: readonly MemberRow[]): string {
       JSON.stringify([id.toString(16), isLearner, peerUrls, volumeId]) + placement.toString('hex'),
   )
   return createHash('sha256').update(encoded.join()).digest('hex').slice(0, 16)
+}
+
+function decodeVersion(encoded: string): { encoded: string; plain: string; level: number } {
+  return { encoded, plain: stripLevel(encoded), level: decodeLevel(encoded) }
 }
