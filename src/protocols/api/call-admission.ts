@@ -41,6 +41,8 @@ export class CallAdmission implements CallInterceptor {
   /** Maps each long-lived stream to its method path. */
   readonly #longLivedStreams = new Map<OpenStream, string>()
   #stopped = false
+  /** Nearly all calls send the same `client-api-version`, so it is validated once. */
+  #lastValidApiVersion = ''
   #clusterVersion: string | undefined
   #capable = true
 
@@ -89,8 +91,9 @@ export class CallAdmission implements CallInterceptor {
 
   #checkMetadata(type: 'unary' | 'stream', call: CallContext): RequestError | undefined {
     const version = call.metadata('client-api-version')
-    if (version !== undefined && !isUtf8(Buffer.from(version, 'latin1'))) {
-      return new RequestError('InvalidClientApiVersion')
+    if (version !== undefined && version !== this.#lastValidApiVersion) {
+      if (!isUtf8(Buffer.from(version, 'latin1'))) return new RequestError('InvalidClientApiVersion')
+      this.#lastValidApiVersion = version
     }
     this.#observer.onClientRequest(type, version === undefined || version === '' ? 'unknown' : version)
     return requiresLeader(call) && !isFollowingLeader(this.#backend) ? new RequestError('NoLeader') : undefined
