@@ -4,6 +4,7 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type KeyIndex, newest } from './key-index.ts'
 import type { KeyValue } from './key-value.ts'
+import { RecentMisses } from './recent-misses.ts'
 import type { RowRef } from './requests.ts'
 import { RevisionPins } from './revision-pins.ts'
 import { decodeRow } from './row.ts'
@@ -89,6 +90,7 @@ export class StoreState {
   readonly stats = new StoreStats()
   readonly yieldToLoop: () => Promise<void>
   readonly steps: StepSizes
+  readonly #recentMisses = new RecentMisses()
   /** The revision of the last apply that changed a key, or 1 for an empty store. */
   revision = 1
   /**
@@ -172,8 +174,8 @@ export class StoreState {
   }
 
   /**
-   * Reads rows from the storage engine in batches, and caches those that are a key's newest revision. The caller must
-   * hold a pin, so that compaction does not delete them in the meantime.
+   * Reads rows from the storage engine in batches. A key's newest revision is cached if the cache has room, or if the
+   * row was also read recently. The caller must hold a pin, so that compaction does not delete the rows in the meantime.
    * @param isScan true if the values are unlikely to be read again soon, and so must not evict others
    */
   async load(refs: readonly RowRef[], into: LoadedRows, isScan = refs.length >= scanRowsMin): Promise<void> {
@@ -186,7 +188,9 @@ export class StoreState {
         if (row === undefined)
           throw new Error(`revision ${ref.main}/${ref.sub} is in the key index but missing from the storage engine`)
         into.set(ref.main, ref.sub, row)
-        if (!isScan || this.cache.hasRoomFor(row.length)) this.#cacheIfNewest(ref, decodeRow(row))
+        const isAdmitted =
+          this.cache.hasRoomFor(row.length) || (!isScan && this.#recentMisses.isRepeated(ref.main, ref.sub))
+        if (isAdmitted) this.#cacheIfNewest(ref, decodeRow(row))
       }
     }
   }
