@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { eventually } from '../../../test/support/eventually.ts'
 import {
   openStore,
   putOf,
@@ -380,6 +381,35 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
   for (const value of ['2', '3']) test.store.applyPut(putOf('a', value))
   await test.store.applyCompaction(test.store.revision).ok?.finished
   assert.equal(await isMade(), true)
+})
+
+test('checkpoint blocks are small under light load, and larger under heavy load and at shutdown', async () => {
+  const keys = 20_000
+  const countBlocks = async (readsPerBlock: number, atShutdown = false): Promise<number> => {
+    const copy = new TestCheckpoint()
+    const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+    for (let i = 0; i < keys; i++) test.store.applyPut(putOf(`key ${i}`, ''))
+    await test.flush()
+    const { state } = test.store
+    copy.onBlock = () => {
+      state.stats.ranges += readsPerBlock
+    }
+    const checkpointer = new IndexCheckpointer(state, {
+      rows: () => 60_000,
+      finishedCompactRevision: () => test.store.finishedCompactRevision,
+      onCheckpointFailed: (error) => assert.fail(error),
+      onFailure: (error) => assert.fail(error),
+    })
+    if (atShutdown) await checkpointer.finish()
+    else checkpointer.checkpointIfDue()
+    await eventually('the checkpoint', () => copy.blocks.length > 0 || undefined)
+    const { checkpointLoadResult } = (await restarted(test)).store
+    assert.deepEqual(checkpointLoadResult, { revision: keys + 1, compactRevision: -1, rowsBehind: 0 })
+    return copy.blocks.length
+  }
+  assert.ok((await countBlocks(0)) > keys / 200)
+  assert.ok((await countBlocks(1000)) < keys / 1000)
+  assert.ok((await countBlocks(0, true)) < keys / 1000)
 })
 
 test('a failed checkpoint write is tolerated, but an engine failure during it is a disk failure', async () => {

@@ -12,7 +12,7 @@
  * put in random order, writing alone would take 6.5 s of CPU time instead of 1.3 s.
  *
  *   | 1 | revision | compactRevision + 1 |                               first block
- *   | 2 | key, key, ... |                                                a few thousand revisions per block
+ *   | 2 | key, key, ... |                                                up to 4,096 revisions per block
  *   | 4 | leaf, leaf, ... |                                              all keys in order; if absent, the keys were written sorted
  *   | 3 | number of revisions | newest revision seen while writing |     last block
  *
@@ -35,8 +35,8 @@ const keysTag = 2
 const endTag = 3
 const leavesTag = 4
 
-/** Revisions, or leaf keys, per block: about a millisecond of work. */
-const blockRevisions = 4096
+/** The most revisions, or leaf keys, in one block: a few milliseconds of work. */
+export const blockRevisionsMax = 4096
 const leaseBytes = 8
 const headBytes = 4
 
@@ -58,6 +58,8 @@ export interface IndexCheckpointSource {
    * later one that reused the revision.
    */
   readonly revisionNow: () => number
+  /** Returns the number of revisions for the next block. Defaults to `blockRevisionsMax`. */
+  readonly nextBlockRevisions?: () => number
 }
 
 /** Each block is valid only until the next one is requested. */
@@ -66,15 +68,16 @@ export function* writeIndex({
   revision,
   compactRevision,
   revisionNow,
+  nextBlockRevisions = () => blockRevisionsMax,
 }: IndexCheckpointSource): Generator<Buffer> {
-  const block = new BlockWriter(index)
+  const block = new BlockWriter(index, nextBlockRevisions)
   block.begin(beginTag)
   block.number(revision)
   block.number(compactRevision + 1)
   yield block.bytes
   // Slot numbers are stable while the checkpoint is written: every key that it includes keeps its slot. A slot that is
   // allocated in the meantime belongs to a key that is newer than the checkpoint, and is omitted.
-  const positions = new Int32Array(index.slots.highWaterMark).fill(-1)
+  const positions = new Int32Array(index.slots.highWaterMark)
   let keys = 0
   let revisions = 0
   let newestSeen = revision
@@ -82,7 +85,7 @@ export function* writeIndex({
   for (let slot = 0; slot < positions.length; slot++) {
     const count = countRevisionsAt(index, slot, revision)
     if (count === 0) continue
-    positions[slot] = keys++
+    positions[slot] = ++keys
     revisions += count
     for (let written = 0; written < count; ) {
       if (block.isFull) {
@@ -123,6 +126,8 @@ function countRevisionsAt(index: KeyIndex, slot: number, revision: number): numb
 
 class BlockWriter {
   readonly #index: KeyIndex
+  readonly #nextCapacity: () => number
+  #capacity = 0
   #buffer = Buffer.allocUnsafeSlow(256 << 10)
   #at = 0
   /** The number of revisions, or leaf keys, in this block. */
@@ -132,8 +137,9 @@ class BlockWriter {
   #key = new KeyBytes()
   #expectedPosition = 0
 
-  constructor(index: KeyIndex) {
+  constructor(index: KeyIndex, nextCapacity: () => number) {
     this.#index = index
+    this.#nextCapacity = nextCapacity
   }
 
   get bytes(): Buffer {
@@ -141,12 +147,13 @@ class BlockWriter {
   }
 
   get isFull(): boolean {
-    return this.#written >= blockRevisions
+    return this.#written >= this.#capacity
   }
 
   begin(tag: number): void {
     this.#at = 0
     this.#written = 0
+    this.#capacity = this.#nextCapacity()
     this.number(tag)
   }
 
@@ -164,7 +171,7 @@ class BlockWriter {
     const { slots } = this.#index
     const key = this.#key
     slots.keys.locate(slot, key)
-    const until = Math.min(count, from + blockRevisions - this.#written)
+    const until = Math.min(count, from + this.#capacity - this.#written)
     this.#written += until - from
     this.#reserve(key.length + (3 + (until - from) * recordNumbers) * varintBytesMax + leaseBytes)
     this.#keySuffix(key, this.#previousKey)
@@ -179,7 +186,7 @@ class BlockWriter {
     return until
   }
 
-  /** @param positions the position of each written key, indexed by slot; other keys are omitted */
+  /** @param positions 1 + the position of each written key, indexed by slot; other keys are omitted */
   leaf({ from, skip, slots, heads }: LeafPart, positions: Int32Array): void {
     let written = 0
     for (let i = 0; i < slots.length; i++) if (getPosition(positions, slots[i] as number) >= 0) written++
@@ -237,7 +244,7 @@ class BlockWriter {
 }
 
 function getPosition(positions: Int32Array, slot: number): number {
-  return slot < positions.length ? (positions[slot] as number) : -1
+  return slot < positions.length ? (positions[slot] as number) - 1 : -1
 }
 
 /** Loads the blocks of a checkpoint into an empty index. The caller must then call `finishRestore`. */

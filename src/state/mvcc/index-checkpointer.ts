@@ -7,7 +7,7 @@
  * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
  */
-import { type IndexCheckpointSource, unreachableRevision, writeIndex } from './index-checkpoint.ts'
+import { blockRevisionsMax, type IndexCheckpointSource, unreachableRevision, writeIndex } from './index-checkpoint.ts'
 import type { StoreState } from './state.ts'
 
 /** Below this number of rows, startup is fast without a checkpoint. */
@@ -17,6 +17,10 @@ const rowsMin = 50_000
  * 1/16 of the rows are new.
  */
 const rowsPerRead = 16
+/** A request waits for several blocks, so blocks take only about 0.1 ms while the load is light. */
+const blockRevisionsMin = 128
+/** Blocks grow with the load, because a busy event loop would take too long to finish many small ones. */
+const blockRevisionsPerOperation = 16
 
 export interface IndexCheckpointerOptions {
   /** The current number of rows in the store. */
@@ -46,6 +50,9 @@ export class IndexCheckpointer {
   #last: LastCheckpoint
   #running: Promise<void> | undefined
   #hasTime: () => boolean = () => true
+  #isClosing = false
+  /** The number of rows written and ranges read when the last block began. */
+  #operationsSeen = 0
   /** Set when a checkpoint was abandoned for lack of time. */
   #timeoutError: Error | undefined
 
@@ -78,6 +85,7 @@ export class IndexCheckpointer {
    */
   async close(hasTime: () => boolean): Promise<void> {
     this.#hasTime = hasTime
+    this.#isClosing = true
     await this.#running
   }
 
@@ -86,6 +94,7 @@ export class IndexCheckpointer {
    * @throws StorageError if the storage engine failed in the meantime
    */
   async finish(): Promise<void> {
+    this.#isClosing = true
     const compacted = this.#state.compactRevision !== this.#last.compactRevision
     if (compacted || this.#rowsBehind > this.#options.rows() / rowsPerRead) this.#write()
     await this.#running
@@ -119,6 +128,7 @@ export class IndexCheckpointer {
         usable &&= !(mayRollBack && indexRevision > revision)
         return usable ? indexRevision : unreachableRevision
       },
+      nextBlockRevisions: () => this.#nextBlockRevisions(),
     }
     // Record the attempt even if it fails, so that a full disk is not retried immediately.
     this.#last = { revision: checkpoint.revision, compactRevision, rowsAdded: log.rowsAdded - log.unflushed.length }
@@ -137,6 +147,14 @@ export class IndexCheckpointer {
         unpin()
         this.#running = undefined
       })
+  }
+
+  #nextBlockRevisions(): number {
+    const operations = this.#state.log.rowsAdded + this.#state.stats.ranges
+    const sinceLastBlock = Math.max(0, operations - this.#operationsSeen)
+    this.#operationsSeen = operations
+    if (this.#isClosing) return blockRevisionsMax
+    return Math.min(blockRevisionsMax, blockRevisionsMin + blockRevisionsPerOperation * sinceLastBlock)
   }
 
   *#withDeadline(blocks: Iterable<Buffer>): Generator<Buffer> {

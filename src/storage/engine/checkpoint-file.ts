@@ -25,6 +25,8 @@ const pieceBytes = 256 << 10
  * whole file.
  */
 const syncedBytes = 8 << 20
+/** Small blocks are written while requests are served. They are synced sooner, because a sync delays the WAL's. */
+const syncedBlocks = 64
 
 export const checkpointFileName = 'kept.copy'
 const unfinishedName = 'kept.copy.unfinished'
@@ -131,6 +133,7 @@ async function writeAll(
   let crc = crc32c(fileHeader)
   let position = fileHeader.length
   let synced = 0
+  let unsyncedBlocks = 0
   const write = async (block: Buffer): Promise<void> => {
     const length = Buffer.allocUnsafe(lengthBytes)
     length.writeUInt32LE(block.length)
@@ -139,8 +142,9 @@ async function writeAll(
     trailer.writeUInt32LE(crc)
     await file.write([length, block, trailer], position)
     position += lengthBytes + block.length + crcBytes
-    if (position - synced < syncedBytes) return
+    if (++unsyncedBlocks < syncedBlocks && position - synced < syncedBytes) return
     await sync()
+    unsyncedBlocks = 0
     synced = position
   }
   await write(owner)
