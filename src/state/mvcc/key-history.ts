@@ -4,12 +4,11 @@
  * A short history is a record in its page's arena, with a capacity that doubles as it grows. A long one has chunks of
  * its own, so that neither growth nor compaction copies it.
  */
-import { PageArena } from './page-arena.ts'
-import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
+import { numberBytes, PageArena } from './page-arena.ts'
+import { LazyPages, pageOffset, pageSlots } from './slot-page.ts'
 
 /** The numbers in one revision: main, sub, createRevision, version, rowBytes. */
 export const recordNumbers = 5
-const numberBytes = Float64Array.BYTES_PER_ELEMENT
 
 /** The capacity of the largest history in an arena. */
 const shortNumbersMax = 64 * recordNumbers
@@ -53,7 +52,7 @@ class HistoryPage extends PageArena {
 
 export class KeyHistories {
   /** A page is allocated when one of its keys first gets a history. */
-  readonly #pages: (HistoryPage | undefined)[] = []
+  readonly #pages = new LazyPages(() => new HistoryPage())
   /** The total capacity of the short histories. */
   #shortBytes = 0
   #chunks = 0
@@ -69,14 +68,13 @@ export class KeyHistories {
 
   /** The count of numbers in a slot's history. */
   lengthOf(slot: number): number {
-    const number = pageNumber(slot)
-    const page = number < this.#pages.length ? this.#pages[number] : undefined
+    const page = this.#pages.find(slot)
     return page === undefined ? 0 : (page.counts[pageOffset(slot)] as number)
   }
 
   /** `index` must be below `lengthOf(slot)`. */
   numberAt(slot: number, index: number): number {
-    const page = this.#page(slot)
+    const page = this.#pages.get(slot)
     const at = pageOffset(slot)
     const long = page.long?.[at]
     if (long !== undefined) return long.get(index)
@@ -85,9 +83,7 @@ export class KeyHistories {
 
   /** Appends one revision. */
   push(slot: number, main: number, sub: number, create: number, version: number, rowBytes: number): void {
-    while (this.#pages.length <= pageNumber(slot)) this.#pages.push(undefined)
-    this.#pages[pageNumber(slot)] ??= new HistoryPage()
-    const page = this.#page(slot)
+    const page = this.#pages.getOrCreate(slot)
     const at = pageOffset(slot)
     const length = page.counts[at] as number
     const long = page.long?.[at] ?? (length === shortNumbersMax ? this.#makeLong(page, at) : undefined)
@@ -114,13 +110,13 @@ export class KeyHistories {
 
   /** Removes the newest revision. */
   pop(slot: number): void {
-    this.#shrink(this.#page(slot), pageOffset(slot), this.lengthOf(slot) - recordNumbers)
+    this.#shrink(this.#pages.get(slot), pageOffset(slot), this.lengthOf(slot) - recordNumbers)
   }
 
   /** Removes the first `count` numbers. */
   dropFirst(slot: number, count: number): void {
     if (count === 0) return
-    const page = this.#page(slot)
+    const page = this.#pages.get(slot)
     const at = pageOffset(slot)
     const length = page.counts[at] as number
     const long = page.long?.[at]
@@ -133,10 +129,6 @@ export class KeyHistories {
       this.#chunks += long.chunks.length
     }
     this.#shrink(page, at, length - count)
-  }
-
-  #page(slot: number): HistoryPage {
-    return this.#pages[pageNumber(slot)] as HistoryPage
   }
 
   /** Sets the capacity of a short history to fit `length` numbers. */

@@ -9,7 +9,7 @@ import { pageSlots } from './slot-page.ts'
 
 const minBufferBytes = 1024
 const growthFactor = 1.5
-const numberBytes = Float64Array.BYTES_PER_ELEMENT
+export const numberBytes = Float64Array.BYTES_PER_ELEMENT
 
 export class PageArena {
   bytes: Buffer

@@ -14,7 +14,7 @@
  * remaining values of mostly empty segments are moved once the holes exceed a quarter of the cache's size.
  */
 import { emptyValue } from './key-value.ts'
-import { pageNumber, pageOffset, pageSlots } from './slot-page.ts'
+import { LazyPages, pageOffset, pageSlots } from './slot-page.ts'
 
 const headerBytes = 8
 const alignmentBytes = 8
@@ -57,7 +57,7 @@ class LocationPage {
 export class ValueCache {
   readonly #limitBytes: number
   readonly #segmentBytes: number
-  readonly #pages: (LocationPage | undefined)[] = []
+  readonly #pages = new LazyPages(() => new LocationPage())
   /** Indexed by id. Id 0 is not used. */
   readonly #segments: (Segment | undefined)[] = [undefined]
   readonly #freeIds: number[] = []
@@ -127,17 +127,12 @@ export class ValueCache {
   }
 
   #segmentOf(slot: number): Segment | undefined {
-    const number = pageNumber(slot)
-    const page = number < this.#pages.length ? this.#pages[number] : undefined
+    const page = this.#pages.find(slot)
     return page === undefined ? undefined : this.#segments[page.segmentIds[pageOffset(slot)] as number]
   }
 
   #offsetOf(slot: number): number {
-    return (this.#page(slot).offsets[pageOffset(slot)] as number) * alignmentBytes
-  }
-
-  #page(slot: number): LocationPage {
-    return this.#pages[pageNumber(slot)] as LocationPage
+    return (this.#pages.get(slot).offsets[pageOffset(slot)] as number) * alignmentBytes
   }
 
   #append(slot: number, value: Buffer): void {
@@ -150,9 +145,7 @@ export class ValueCache {
     segment.end += bytes
     segment.liveBytes += bytes
     this.#liveBytes += bytes
-    while (this.#pages.length <= pageNumber(slot)) this.#pages.push(undefined)
-    this.#pages[pageNumber(slot)] ??= new LocationPage()
-    const page = this.#page(slot)
+    const page = this.#pages.getOrCreate(slot)
     page.segmentIds[pageOffset(slot)] = segment.id
     page.offsets[pageOffset(slot)] = offset / alignmentBytes
   }
@@ -161,7 +154,7 @@ export class ValueCache {
     const bytes = recordBytes((segment.words[this.#offsetOf(slot) / 4 + 1] as number) >>> 1)
     segment.liveBytes -= bytes
     this.#liveBytes -= bytes
-    this.#page(slot).segmentIds[pageOffset(slot)] = 0
+    this.#pages.get(slot).segmentIds[pageOffset(slot)] = 0
   }
 
   #segmentWithRoomFor(bytes: number): Segment {
