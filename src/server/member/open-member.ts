@@ -310,6 +310,8 @@ function createLogTruncator({ options, disk, running }: Assembly, machine: State
       logger,
       snapshotCount: config.snapshotCount,
       keepEntries: config.snapshotCatchupEntries,
+      // Regions read the log to supply their own members, which the Raft core does not track.
+      replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
       pinnedBytesMax: createMemoryBudget(config).pinnedLogBytesMax,
       onFailure: (error) => running().consensus.onDiskFailure(error),
       onMarked: (seconds) => options.observe?.onWork('mark', seconds),

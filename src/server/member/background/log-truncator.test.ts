@@ -33,6 +33,7 @@ test('the log is not truncated after a failed engine sync', async () => {
   let syncs = 0
   const machine = {
     appliedIndex: 0,
+    flushedIndex: 0,
     syncedIndex: 0,
     appliedBytes: 0,
     confStateRecord: encodeConfState(confState),
@@ -73,7 +74,14 @@ test('the log is not truncated after a failed engine sync', async () => {
 test('truncating past the synced index fails an assertion and truncates nothing', async () => {
   const { log, storage } = await logOfSixty()
   const confStateRecord = encodeConfState(confState)
-  const machine = { appliedIndex: 60, syncedIndex: 40, appliedBytes: 0, confStateRecord, sync: async () => 60 }
+  const machine = {
+    appliedIndex: 60,
+    flushedIndex: 60,
+    syncedIndex: 40,
+    appliedBytes: 0,
+    confStateRecord,
+    sync: async () => 60,
+  }
   const rest = { logger: silentLogger, snapshotCount: 20, keepEntries: 0, onFailure: assert.ifError }
   await assert.rejects(
     new LogTruncator({ machine, storage, log, ...rest }, 0).truncate(0),
@@ -86,7 +94,14 @@ test('truncating past the synced index fails an assertion and truncates nothing'
 test('a pin keeps the log only until the pinned entries exceed their limit', async () => {
   const { log, storage } = await logOfSixty()
   const confStateRecord = encodeConfState(confState)
-  const machine = { appliedIndex: 0, syncedIndex: 60, appliedBytes: 0, confStateRecord, sync: async () => 0 }
+  const machine = {
+    appliedIndex: 0,
+    flushedIndex: 60,
+    syncedIndex: 60,
+    appliedBytes: 0,
+    confStateRecord,
+    sync: async () => 0,
+  }
   machine.sync = async () => machine.appliedIndex
   const rest = { logger: silentLogger, snapshotCount: 10, keepEntries: 0, onFailure: assert.ifError }
   const truncator = new LogTruncator({ machine, storage, log, pinnedBytesMax: 2500, ...rest }, 0)
@@ -105,4 +120,60 @@ test('a pin keeps the log only until the pinned entries exceed their limit', asy
     [51, 0],
   ])
   await log.close()
+})
+
+/** A leader whose sixty entries are all applied and written to the engine. */
+async function leaderOfSixty() {
+  const { options, log, storage } = await logOfSixty()
+  const confStateRecord = encodeConfState(confState)
+  const machine = {
+    appliedIndex: 60,
+    flushedIndex: 60,
+    syncedIndex: 60,
+    appliedBytes: 0,
+    confStateRecord,
+    sync: async () => 5,
+  }
+  const cluster = { replicatedIndex: 60 }
+  const rest = { logger: silentLogger, snapshotCount: 1000, keepEntries: 0, onFailure: assert.ifError }
+  const truncator = new LogTruncator(
+    { machine, storage, log, replicatedIndex: () => cluster.replicatedIndex, ...rest },
+    0,
+  )
+  return { options, log, storage, machine, cluster, truncator }
+}
+
+const droppedFromMemory = [
+  { name: 'up to the slowest member', replicatedIndex: 50, firstIndex: 51 },
+  { name: 'up to what the engine holds', flushedIndex: 45, firstIndex: 46 },
+  { name: 'not while a member is far behind', replicatedIndex: 0, firstIndex: 6 },
+  { name: 'not while the log is pinned', isPinned: true, firstIndex: 6 },
+  { name: 'not while the log is complete', isComplete: true, firstIndex: 1 },
+]
+for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isComplete, firstIndex } of droppedFromMemory) {
+  test(`a leader drops replicated entries from memory, but not from disk: ${name}`, async () => {
+    const { options, log, storage, machine, cluster, truncator } = await leaderOfSixty()
+    if (!isComplete) await truncator.truncate(0)
+    if (isPinned) truncator.pin(5)
+    machine.flushedIndex = flushedIndex
+    cluster.replicatedIndex = replicatedIndex
+    truncator.onApplied()
+    assert.equal(storage.firstIndex(), firstIndex)
+    assert.equal(storage.snapshot().index, firstIndex - 1)
+    await log.close()
+    assert.equal((await Wal.open(options)).entries.length, isComplete ? 60 : 55)
+  })
+}
+
+test('the log on disk is still truncated after its entries have left memory', async () => {
+  const { options, log, storage, machine, truncator } = await leaderOfSixty()
+  await truncator.truncate(0)
+  truncator.onApplied()
+  assert.equal(storage.firstIndex(), 61)
+  const segments = log.segmentCount
+  machine.sync = async () => 60
+  await truncator.truncate(10)
+  assert.ok(log.segmentCount < segments)
+  await log.close()
+  assert.equal((await Wal.open(options)).snapshot.index, 60)
 })

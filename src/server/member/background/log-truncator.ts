@@ -5,10 +5,14 @@
  * snapshot marker is written to the WAL. Entries more than `keepEntries` before the marker are then dropped from memory
  * and disk. The log is never truncated past the engine's synced index, because a restart replays from there.
  *
+ * A leader also drops entries from memory as soon as the engine and all other members have them. That lets most
+ * entries die before the garbage collector promotes them. The WAL keeps them until the next marker.
+ *
  * A member that is receiving a snapshot pins the log, which then grows in memory with every write. Above
  * `pinnedBytesMax` the pins are dropped, because sending another snapshot is better than running out of memory.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
+import { noData } from '../../../consensus/raft/entry.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { limits } from '../limits.ts'
@@ -16,13 +20,21 @@ import type { Log } from '../loop/log.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
+/** Replicated entries are dropped from memory in groups of at least this many. */
+const droppedEntriesMin = 32
+
 export interface LogTruncatorOptions {
-  readonly machine: Pick<StateMachine, 'appliedIndex' | 'syncedIndex' | 'appliedBytes' | 'confStateRecord' | 'sync'>
+  readonly machine: Pick<
+    StateMachine,
+    'appliedIndex' | 'flushedIndex' | 'syncedIndex' | 'appliedBytes' | 'confStateRecord' | 'sync'
+  >
   readonly storage: MemoryStorage
   readonly log: Log
   readonly logger: Logger
   readonly snapshotCount: number
   readonly keepEntries: number
+  /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
+  readonly replicatedIndex?: (() => number) | undefined
   /** Defaults to no limit. */
   readonly pinnedBytesMax?: number
   readonly onFailure: (error: unknown) => void
@@ -66,6 +78,7 @@ export class LogTruncator {
   onApplied(): void {
     const { machine, snapshotCount } = this.#options
     if (this.#running !== undefined || this.#failed) return
+    this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
     if (entries < snapshotCount && machine.appliedBytes < limits.logInMemory.bound) return
     // Keep fewer entries when they are large, because memory use depends on their size.
@@ -121,18 +134,37 @@ export class LogTruncator {
     await log.markSnapshot({ index: synced, term, data: confState })
     this.#options.onMarked?.((nowMs() - startMs) / 1000)
     this.#markedIndex = synced
-    storage.createSnapshot({ index: synced, confState: decodeConfState(confState), data: Buffer.alloc(0) })
+    this.#advanceSnapshot(synced, confState)
     this.#markers.push({ index: synced, bytes })
     this.#dropPinsIfTooLarge()
     let releaseTo = Math.max(synced - keepEntries, 0)
     for (const { index } of this.#pins) releaseTo = Math.min(releaseTo, index)
-    if (releaseTo >= storage.firstIndex()) {
-      assert(releaseTo <= this.#markedIndex, 'only entries below a durable snapshot marker are released', releaseTo)
-      storage.compact(releaseTo)
-      this.#markers = this.#markers.filter(({ index }) => index > releaseTo)
-      await log.release(releaseTo)
-    }
+    assert(releaseTo <= this.#markedIndex, 'only entries below a durable snapshot marker are released', releaseTo)
+    storage.compact(releaseTo)
+    this.#markers = this.#markers.filter(({ index }) => index > releaseTo)
+    await log.release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': storage.firstIndex() })
+  }
+
+  /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */
+  #dropReplicatedEntries(): void {
+    const { machine, storage, replicatedIndex } = this.#options
+    const firstIndex = storage.firstIndex()
+    // While the log is complete, a new member can join without a snapshot.
+    if (replicatedIndex === undefined || firstIndex === 1 || this.#pins.size > 0) return
+    const lowestUseful = firstIndex + droppedEntriesMin - 1
+    if (machine.flushedIndex < lowestUseful) return
+    const index = Math.min(machine.flushedIndex, replicatedIndex(), storage.lastIndex())
+    if (index < lowestUseful) return
+    this.#advanceSnapshot(index, machine.confStateRecord)
+    storage.compact(index)
+  }
+
+  /** Tells the Raft core that a snapshot covers `index`. The snapshot's contents are read when it is sent. */
+  #advanceSnapshot(index: number, confState: Buffer): void {
+    const { storage } = this.#options
+    if (index <= storage.snapshot().index) return
+    storage.createSnapshot({ index, confState: decodeConfState(confState), data: noData })
   }
 
   #dropPinsIfTooLarge(): void {
