@@ -30,7 +30,7 @@ function openFileLimit(): number {
 function shareFiles(limit: number): FileShares {
   const share = (divisor: number, max: number): number => Math.min(max, Math.floor(limit / divisor))
   // A read of a table file that is not open loads the file's whole index. 8,192 files hold more than 100 GB.
-  const storage = share(8, 8_192)
+  const storage = Math.max(share(8, 500), share(16, 8_192))
   const peerConnections = share(8, 2_048)
   const metricsConnections = share(32, 256)
   // Log segments, outgoing connections, DNS queries, worker threads and Node.js itself.
