@@ -186,7 +186,7 @@ test('a stream is not opened if its signal aborts while the token is fetched', a
       abort.abort(new Error('enough'))
       return { token: 'token' }
     }),
-    streamHandler(KvService.methods.rangeStream, (stream) => stream.end()),
+    streamHandler(KvService.methods.rangeStream, ({ end }) => end),
   )
   await using client = new Client({ endpoints: [server.endpoint], credentials: { user: 'root', password: 'secret' } })
   await assert.rejects(client.kv.getStream('k', { signal: abort.signal }).next(), { message: 'enough' })
