@@ -71,10 +71,19 @@ const datascale = command({
   },
 })
 
-async function writePairs(clients: readonly Client[], prefix: string, count: number, signal: AbortSignal) {
+/** Writes `count` key-value pairs, and shows a progress bar until all puts have finished. */
+export async function writePairs(clients: readonly Client[], prefix: string, count: number, signal: AbortSignal) {
   using progress = showProgress({ label: 'writing', unit: 'keys', total: count })
   const half = pairBytes / 2
-  return runPuts({ clients, prefix, keyBytes: half, valueBytes: half, count, signal, onPut: () => progress.add(1) })
+  return await runPuts({
+    clients,
+    prefix,
+    keyBytes: half,
+    valueBytes: half,
+    count,
+    signal,
+    onPut: () => progress.add(1),
+  })
 }
 
 /** Returns the resident memory of the first endpoint's member in bytes, or fails the check if it is unavailable. */
