@@ -148,12 +148,12 @@ const droppedFromMemory = [
   { name: 'up to what the engine holds', flushedIndex: 45, firstIndex: 46 },
   { name: 'not while a member is far behind', replicatedIndex: 0, firstIndex: 6 },
   { name: 'not while the log is pinned', isPinned: true, firstIndex: 6 },
-  { name: 'not while the log is complete', isComplete: true, firstIndex: 1 },
+  { name: 'also before the first truncation', isNew: true, firstIndex: 61 },
 ]
-for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isComplete, firstIndex } of droppedFromMemory) {
+for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isNew, firstIndex } of droppedFromMemory) {
   test(`a leader drops replicated entries from memory, but not from disk: ${name}`, async () => {
     const { options, log, storage, machine, cluster, truncator } = await leaderOfSixty()
-    if (!isComplete) await truncator.truncate(0)
+    if (!isNew) await truncator.truncate(0)
     if (isPinned) truncator.pin(5)
     machine.flushedIndex = flushedIndex
     cluster.replicatedIndex = replicatedIndex
@@ -161,7 +161,7 @@ for (const { name, replicatedIndex = 60, flushedIndex = 60, isPinned, isComplete
     assert.equal(storage.firstIndex(), firstIndex)
     assert.equal(storage.snapshot().index, firstIndex - 1)
     await log.close()
-    assert.equal((await Wal.open(options)).entries.length, isComplete ? 60 : 55)
+    assert.equal((await Wal.open(options)).entries.length, isNew ? 60 : 55)
   })
 }
 

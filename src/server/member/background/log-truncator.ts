@@ -149,10 +149,8 @@ export class LogTruncator {
   /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */
   #dropReplicatedEntries(): void {
     const { machine, storage, replicatedIndex } = this.#options
-    const firstIndex = storage.firstIndex()
-    // While the log is complete, a new member can join without a snapshot.
-    if (replicatedIndex === undefined || firstIndex === 1 || this.#pins.size > 0) return
-    const lowestUseful = firstIndex + droppedEntriesMin - 1
+    if (replicatedIndex === undefined || this.#pins.size > 0) return
+    const lowestUseful = storage.firstIndex() + droppedEntriesMin - 1
     if (machine.flushedIndex < lowestUseful) return
     const index = Math.min(machine.flushedIndex, replicatedIndex(), storage.lastIndex())
     if (index < lowestUseful) return
