@@ -35,37 +35,37 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   readonly reservedBytes: number
   readonly #ports: ChunkedRangePorts
   /** All fields except the keys. They are sent with the first chunk. */
-  #rest: RangeResponseInit
+  #otherFields: RangeResponseInit
   /** The buffered keys. `#at` is the number already sent. */
   #kvs: readonly KeyValue[]
   #at = 0
   /** The number of keys left to send, buffered or not. */
-  #left: number
+  #unsentKeys: number
   /** The key at which reading resumes. */
   #next: string
-  #holdsAll = true
+  #holdsReservation = true
   /** Supplies the keys until eviction, if the store has deferred reading their values. */
   #deferred: DeferredKeyValues | undefined
   #source: AsyncIterator<RangeResult> | undefined
 
-  /** @param whole the complete response, including all of `kvs` */
-  constructor({ kvs, deferred }: RangeResult, whole: RangeResponseInit, ports: ChunkedRangePorts) {
+  /** @param response the complete response, including all of `kvs` */
+  constructor({ kvs, deferred }: RangeResult, response: RangeResponseInit, ports: ChunkedRangePorts) {
     const first = kvs[0]
     assert(first !== undefined, 'a large range response has keys')
-    this.#rest = { ...whole, kvs: [] }
+    this.#otherFields = { ...response, kvs: [] }
     this.bytes =
-      deferred === undefined ? RangeResponse.size(whole) : RangeResponse.size(this.#rest) + deferred.encodedBytes
+      deferred === undefined ? RangeResponse.size(response) : RangeResponse.size(this.#otherFields) + deferred.encodedBytes
     // Deferred values count in full, because a compaction makes the store read all of them.
     this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
     this.#ports = ports
     this.#kvs = deferred === undefined ? kvs : []
     this.#deferred = deferred
-    this.#left = kvs.length
+    this.#unsentKeys = kvs.length
     this.#next = first.key
   }
 
   next(): RangeResponseInit | undefined | Promise<RangeResponseInit> {
-    if (this.#left === 0) return undefined
+    if (this.#unsentKeys === 0) return undefined
     if (this.#at < this.#kvs.length) return this.#nextChunk()
     return (this.#deferred?.next() ?? this.#reread()).then((kvs) => {
       this.#kvs = kvs
@@ -76,14 +76,14 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
 
   close(): void {
     this.evict()
-    this.#left = 0
-    void this.#source?.return?.() // closes the reader, which has nothing left that could fail
+    this.#unsentKeys = 0
+    void this.#source?.return?.() // closes the reader, which has nothing unsentKeys that could fail
   }
 
   /** Drops the buffered keys. Those not yet sent are reread. */
   evict(): void {
-    if (!this.#holdsAll) return
-    this.#holdsAll = false
+    if (!this.#holdsReservation) return
+    this.#holdsReservation = false
     this.#deferred?.close()
     this.#deferred = undefined
     this.#kvs = []
@@ -92,10 +92,10 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   }
 
   async #reread(): Promise<readonly KeyValue[]> {
-    this.#source ??= this.#ports.readFrom(this.#next, this.#left)[Symbol.asyncIterator]()
+    this.#source ??= this.#ports.readFrom(this.#next, this.#unsentKeys)[Symbol.asyncIterator]()
     const { value, done } = await this.#source.next()
     if (done === true || value.kvs.length === 0)
-      throw new Error(`${this.#left} keys were missing when the range was reread`)
+      throw new Error(`${this.#unsentKeys} keys were missing when the range was reread`)
     return value.kvs
   }
 
@@ -103,11 +103,11 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     const end = findChunkEnd(this.#kvs, this.#at, ({ key, value }) => key.length + value.length)
     const kvs = this.#kvs.slice(this.#at, end)
     this.#at = end
-    this.#left -= kvs.length
+    this.#unsentKeys -= kvs.length
     this.#next = `${kvs.at(-1)?.key}\0` // the smallest possible next key
-    const rest = this.#rest
-    this.#rest = {}
-    if (this.#left === 0) this.evict()
-    return { ...rest, kvs }
+    const otherFields = this.#otherFields
+    this.#otherFields = {}
+    if (this.#unsentKeys === 0) this.evict()
+    return { ...otherFields, kvs }
   }
 }

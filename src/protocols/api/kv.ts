@@ -35,36 +35,36 @@ import { estimateRangeSize, estimateTxnSize, estimateWriteSize } from './respons
 import { sendAll } from './send-all.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 
-/** @param longReads paces large linearizable reads, which tend to become ready together */
+/** @param largeReads paces large linearizable reads, which tend to become ready together */
 export function kvHandlers(
   backend: MemberPort,
-  longReads = new LargeReadPacer(),
-  answers = new LargeResponses(backend),
+  largeReads = new LargeReadPacer(),
+  largeResponses = new LargeResponses(backend),
 ): Handlers<typeof KvService> {
-  const long = { reads: longReads, answers }
+  const controls = { reads: largeReads, largeResponses }
   return {
     range(request, call) {
-      const wrong = checkRange(request)
-      if (wrong !== undefined) return call.fail(wrong)
-      const read = (): void => serveRange(backend, request, call, long)
-      const readWhenRoom = (): void => answers.whenMemoryAvailable(call, request, estimateRangeSize, read)
-      if (request.serializable) return readWhenRoom()
-      backend.linearize(call, (error) => (error === undefined ? longReads.run(call, readWhenRoom) : call.fail(error)))
+      const invalid = checkRange(request)
+      if (invalid !== undefined) return call.fail(invalid)
+      const read = (): void => serveRange(backend, request, call, controls)
+      const readWhenMemoryAvailable = (): void => largeResponses.whenMemoryAvailable(call, request, estimateRangeSize, read)
+      if (request.serializable) return readWhenMemoryAvailable()
+      backend.linearize(call, (error) => (error === undefined ? largeReads.run(call, readWhenMemoryAvailable) : call.fail(error)))
     },
 
     rangeStream(request, stream) {
-      const wrong = checkRangeStream(request)
-      if (wrong !== undefined) return stream.end(wrong)
+      const invalid = checkRangeStream(request)
+      if (invalid !== undefined) return stream.end(invalid)
       const start = (): void =>
-        answers.startStream(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
+        largeResponses.startStream(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
       if (request.serializable) return start()
       backend.linearize(stream, (error) => (error === undefined ? start() : stream.end(error)))
     },
 
     put(request, call) {
-      const wrong = backend.checkQuota(putCost(request)) ?? checkPut(request)
-      if (wrong !== undefined) return call.fail(wrong)
-      answers.whenMemoryAvailable(call, request, estimateWriteSize, () => {
+      const invalid = backend.checkQuota(putCost(request)) ?? checkPut(request)
+      if (invalid !== undefined) return call.fail(invalid)
+      largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
         backend.propose({ case: 'put', value: request }, call, (error, result) => {
           if (result === undefined) call.fail(error)
           else call.reply({ header: header(backend, result.revision), prevKv: result.prevKv })
@@ -73,25 +73,25 @@ export function kvHandlers(
     },
 
     deleteRange(request, call) {
-      const wrong = checkDeleteRange(request)
-      if (wrong !== undefined) return call.fail(wrong)
-      answers.whenMemoryAvailable(call, request, estimateWriteSize, () => {
+      const invalid = checkDeleteRange(request)
+      if (invalid !== undefined) return call.fail(invalid)
+      largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
         backend.propose({ case: 'deleteRange', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)
           const { revision, deleted, prevKvs } = result
-          answers.sendDeleteRange(call, result, { header: header(backend, revision), deleted, prevKvs })
+          largeResponses.sendDeleteRange(call, result, { header: header(backend, revision), deleted, prevKvs })
         })
       })
     },
 
     txn(request, call) {
-      const wrong = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
-      if (wrong !== undefined) return call.fail(wrong)
+      const invalid = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
+      if (invalid !== undefined) return call.fail(invalid)
       const isRead = isReadOnly(request)
       const start = (): void =>
-        answers.whenMemoryAvailable(call, request, estimateTxnSize, () => {
-          if (isRead) serveReadTxn(backend, request, call, answers)
-          else proposeTxn(backend, request, call, answers)
+        largeResponses.whenMemoryAvailable(call, request, estimateTxnSize, () => {
+          if (isRead) serveReadTxn(backend, request, call, largeResponses)
+          else proposeTxn(backend, request, call, largeResponses)
         })
       if (isRead && !isSerializable(request)) afterLinearize(backend, call, start)
       else start()
@@ -115,45 +115,45 @@ function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, read: () => 
 /** Keeps large responses from delaying other requests. */
 interface LargeResponseControls {
   readonly reads: LargeReadPacer
-  readonly answers: LargeResponses
+  readonly largeResponses: LargeResponses
 }
 
 function serveRange(
   backend: MemberPort,
   request: RangeRequest,
   call: UnaryCall<RangeResponseInit>,
-  long: LargeResponseControls,
+  controls: LargeResponseControls,
 ): void {
-  const answer = (read: RangeResult): void => {
-    long.reads.recordResponse(long.answers.sendRange(call, request, read, rangeResponse(backend, read)))
+  const respond = (read: RangeResult): void => {
+    controls.reads.recordResponse(controls.largeResponses.sendRange(call, request, read, rangeResponse(backend, read)))
   }
   const result = backend.keys.range(request, call, mayDeferValues(call, request))
   // The result is usually in memory and is sent synchronously. It is a promise only when values are read from disk.
-  if (result instanceof Promise) result.then(answer).catch((error: unknown) => call.fail(error))
-  else answer(result)
+  if (result instanceof Promise) result.then(respond).catch((error: unknown) => call.fail(error))
+  else respond(result)
 }
 
 function serveReadTxn(
   backend: MemberPort,
   request: TxnRequest,
   call: UnaryCall<TxnResponseInit>,
-  answers: LargeResponses,
+  largeResponses: LargeResponses,
 ): void {
-  const answer = (read: TxnResult): void => answers.sendTxn(call, read, txnResponse(backend, read))
+  const respond = (read: TxnResult): void => largeResponses.sendTxn(call, read, txnResponse(backend, read))
   const result = backend.keys.readTxn(request, call)
-  if (result instanceof Promise) result.then(answer).catch((error: unknown) => call.fail(error))
-  else answer(result)
+  if (result instanceof Promise) result.then(respond).catch((error: unknown) => call.fail(error))
+  else respond(result)
 }
 
 function proposeTxn(
   backend: MemberPort,
   request: TxnRequest,
   call: UnaryCall<TxnResponseInit>,
-  answers: LargeResponses,
+  largeResponses: LargeResponses,
 ): void {
   backend.propose({ case: 'txn', value: request }, call, (error, result) => {
     if (result === undefined) call.fail(error)
-    else answers.sendTxn(call, result, txnResponse(backend, result))
+    else largeResponses.sendTxn(call, result, txnResponse(backend, result))
   })
 }
 
@@ -211,10 +211,10 @@ async function* rangeChunks(
   request: RangeRequest,
   call: Call,
 ): AsyncGenerator<{ readonly rangeResponse: RangeResponseInit }> {
-  let held: RangeResult | undefined
+  let previous: RangeResult | undefined
   for await (const chunk of backend.keys.rangeStream(request, call)) {
-    if (held !== undefined) yield { rangeResponse: { kvs: held.kvs } }
-    held = chunk
+    if (previous !== undefined) yield { rangeResponse: { kvs: previous.kvs } }
+    previous = chunk
   }
-  if (held !== undefined) yield { rangeResponse: rangeResponse(backend, held) }
+  if (previous !== undefined) yield { rangeResponse: rangeResponse(backend, previous) }
 }

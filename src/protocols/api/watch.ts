@@ -120,35 +120,35 @@ class WatchCall {
    */
   #create(request: HubRequest): void {
     const { key, rangeEnd, startRevision } = request
-    const refused = startRevision < 0 ? undefined : this.#authorize(key, rangeEnd)
-    if (refused === undefined) this.#watches.create(request)
-    else if (refused instanceof RequestError) this.#rejectCreate(refused)
-    else this.#createLater(request, refused)
+    const rejection = startRevision < 0 ? undefined : this.#authorize(key, rangeEnd)
+    if (rejection === undefined) this.#watches.create(request)
+    else if (rejection instanceof RequestError) this.#rejectCreate(rejection)
+    else this.#createLater(request, rejection)
   }
 
   #authorize(key: string, rangeEnd: string): ReturnType<MemberPort['auth']['authorize']> {
     const { installing } = this.#backend
     if (installing !== undefined) return installing.then(() => this.#authorize(key, rangeEnd))
-    const verdict = this.#backend.auth.authorize(this.#stream, { read: key, rangeEnd })
-    if (!(verdict instanceof Promise)) return verdict
+    const authorization = this.#backend.auth.authorize(this.#stream, { read: key, rangeEnd })
+    if (!(authorization instanceof Promise)) return authorization
     // If a snapshot install starts in the meantime, authorization fails with `Stopped`. Clients do not retry a watch
     // that is canceled with that reason, so authorize again after the install.
-    return verdict.then((refused) =>
-      this.#backend.installing === undefined ? refused : this.#authorize(key, rangeEnd),
+    return authorization.then((rejection) =>
+      this.#backend.installing === undefined ? rejection : this.#authorize(key, rangeEnd),
     )
   }
 
   /**
    * Creates the watch once the member has caught up enough to verify the token. Later requests on the stream wait too.
    */
-  #createLater(request: HubRequest, verdict: Promise<RequestError | undefined>): void {
+  #createLater(request: HubRequest, authorization: Promise<RequestError | undefined>): void {
     this.#authorizing = true
     this.#stream.pause()
-    verdict
-      .then((refused) => {
+    authorization
+      .then((rejection) => {
         if (this.#stream.ended) return
-        if (refused === undefined) this.#watches.create(request)
-        else this.#rejectCreate(refused)
+        if (rejection === undefined) this.#watches.create(request)
+        else this.#rejectCreate(rejection)
         this.#authorizing = false
         if (!this.#full) this.#stream.resume()
       })
@@ -203,9 +203,9 @@ class WatchCall {
   }
 
   #write(message: WatchMessage): boolean {
-    const beganMs = this.#timers.nowMs()
+    const startMs = this.#timers.nowMs()
     const hasRoom = this.#stream.write(this.#response(message))
-    const seconds = (this.#timers.nowMs() - beganMs) / 1000
+    const seconds = (this.#timers.nowMs() - startMs) / 1000
     this.#observer.onWatchSent?.(this.#kindOf(message), seconds, message.events.length)
     return hasRoom
   }
@@ -221,11 +221,11 @@ class WatchCall {
     for (let at = 0; at < events.length; at += maxEventsPerSlice) {
       await nextTurn()
       if (this.#stream.ended) return
-      const beganMs = this.#timers.nowMs()
-      const some = events.slice(at, at + maxEventsPerSlice)
-      const part = at === 0 ? this.#response({ ...message, events: some }) : { events: toSharedEvents(some) }
+      const startMs = this.#timers.nowMs()
+      const slice = events.slice(at, at + maxEventsPerSlice)
+      const part = at === 0 ? this.#response({ ...message, events: slice }) : { events: toSharedEvents(slice) }
       parts.push(WatchResponse.encode(part))
-      seconds += (this.#timers.nowMs() - beganMs) / 1000
+      seconds += (this.#timers.nowMs() - startMs) / 1000
     }
     let hasRoom = this.#stream.writeEncoded?.(parts) ?? true
     this.#observer.onWatchSent?.('events', seconds, events.length)

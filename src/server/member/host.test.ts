@@ -117,19 +117,19 @@ class Group implements AsyncDisposable {
   /** Sends a snapshot of `source` in `term`. `whileItTravels` runs once the follower has started to receive it. */
   async sendState(term: number, whileItTravels: () => Promise<void> = async () => undefined): Promise<number> {
     await this.source.member.machine.drain()
-    const { applied, pieces, close } = await openStateStream(this.source.member.machine.engine)
+    const { applied, chunks, close } = await openStateStream(this.source.member.machine.engine)
     const { index } = applied
     const confState = decodeConfState(applied.confState)
     const snapshot = { index, term: applied.term, confState, data: Buffer.alloc(0) }
     const [from, to] = [this.#id('leader'), this.#id('follower')]
     async function* interrupted(): AsyncGenerator<Buffer> {
-      for await (const piece of pieces) yield piece
+      for await (const piece of chunks) yield piece
       await whileItTravels()
     }
     try {
       await this.#leader.sendSnapshot(to, {
         meta: peerCodec.encode(newMessage({ type: 'MsgSnap', to, from, term, snapshot })),
-        pieces: interrupted(),
+        chunks: interrupted(),
       })
     } finally {
       await close()

@@ -244,7 +244,7 @@ export class Host implements MemberPort {
         this.#member?.cluster.onRemovedByOthers()
         this.#options.onRemoved()
       },
-      onSnapshot: (message, pieces) => this.#onSnapshot(message, pieces),
+      onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
       observe: observePeers,
       tracer: this.#options.tracer,
       extraCalls: { ...this.#options.consoleCalls, ...this.#options.lifecycle },
@@ -272,13 +272,13 @@ export class Host implements MemberPort {
   }
 
   /** Receives a snapshot from the leader next to the current state, then installs it. */
-  async #onSnapshot(message: TracedMessage, pieces: AsyncIterable<Buffer>): Promise<void> {
+  async #onSnapshot(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
     if (this.#receiving) throw new RequestError('SnapshotBusy')
     if (!this.#needsSnapshot(message)) throw new RequestError('SnapshotStale')
     this.#receiving = true
     const span = startSnapshotInstallSpan(message, this.#options.tracer)
     try {
-      await this.#install(message, span === undefined ? pieces : countChunks(pieces, span))
+      await this.#install(message, span === undefined ? chunks : countChunks(chunks, span))
       span?.end()
     } catch (error) {
       span?.end(toError(error))
@@ -288,7 +288,7 @@ export class Host implements MemberPort {
     }
   }
 
-  async #install(message: TracedMessage, pieces: AsyncIterable<Buffer>): Promise<void> {
+  async #install(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
     const { logger, clock, observe } = this.#options
     const logFields = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
     logger.info('receiving database snapshot', logFields)
@@ -302,7 +302,7 @@ export class Host implements MemberPort {
         return incoming
       },
       message,
-      pieces,
+      chunks,
       nowMs: () => clock.monotonicMs(),
       onSynced: (seconds) => observe?.onWork('stateSync', seconds),
     }).catch((error: unknown) => {

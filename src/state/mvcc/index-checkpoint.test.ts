@@ -114,36 +114,36 @@ for (let seed = 1; seed <= 12; seed++) {
       if (foundCopy !== undefined && 'revision' in foundCopy) used++
       await store.settle()
     }
-    assert.ok(used > 3, `copies were used ${used} times`)
+    assert.ok(used > 3, `checkpoints were used ${used} times`)
   })
 }
 
 test('a checkpoint written during writes is complete, and valid only if those writes were persisted', async () => {
   const draw = draws(5)
-  const copy = new TestCheckpoint()
+  const checkpointStorage = new TestCheckpoint()
   const engine = new TestEngine()
-  engine.checkpointStorage = copy
+  engine.checkpointStorage = checkpointStorage
   const test = await TestStore.open({ engine })
   for (let i = 0; i < 300; i++) change(test, draw)
   await test.flush()
   const { revision } = test.store
-  copy.onBlock = () => {
+  checkpointStorage.onBlock = () => {
     for (let i = 0; i < 50; i++) change(test, draw)
   }
   await test.store.writeFinalCheckpoint()
-  copy.onBlock = () => undefined
-  const { blocks } = copy
+  checkpointStorage.onBlock = () => undefined
+  const { blocks } = checkpointStorage
 
   const older = await restarted(test) // simulates a crash that loses the concurrent writes
   assert.deepEqual(older.store.checkpointLoadResult, { unusable: 'rows are missing' })
-  assert.deepEqual(copy.blocks, [], 'it is removed, since it might seem to fit a later state')
+  assert.deepEqual(checkpointStorage.blocks, [], 'it is removed, since it might seem to fit a later state')
 
   // Repeat the same changes, and flush all of them this time.
   const sameDraw = draws(5)
-  const whole = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+  const whole = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   for (let i = 0; i < 300 + 50 * blocks.length; i++) change(whole, sameDraw)
   await whole.flush()
-  copy.blocks = blocks
+  checkpointStorage.blocks = blocks
   const { checkpointLoadResult: foundCopy } = (await restarted(whole)).store
   assert.ok(foundCopy !== undefined && 'revision' in foundCopy)
   assert.equal(foundCopy.revision, revision)
@@ -162,20 +162,20 @@ test('a checkpoint written during an apply lacks the leases that it detached, an
 })
 
 test('a key whose revisions span several blocks is restored completely, despite puts between blocks', async () => {
-  const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+  const checkpointStorage = new TestCheckpoint()
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   const put = (key: string, lease = 0n) => test.store.applyPut(putOf(key, 'x', { lease }))
   for (let i = 0; i < 10_000; i++) {
     put('often', BigInt(i % 3))
     if (i % 1_000 === 0) put(`${10_000 - i}`)
   }
   await test.flush()
-  copy.onBlock = () => {
+  checkpointStorage.onBlock = () => {
     put('often', 4n)
-    put(`new ${copy.blocks.length}`)
+    put(`new ${checkpointStorage.blocks.length}`)
   }
   await test.store.writeFinalCheckpoint()
-  assert.ok(copy.blocks.length > 5)
+  assert.ok(checkpointStorage.blocks.length > 5)
   await test.flush()
   const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
   assert.ok(foundCopy !== undefined && 'revision' in foundCopy)
@@ -216,14 +216,14 @@ test('key order is restored, and new keys are inserted in the right position', (
 })
 
 test('a checkpoint without leaf blocks, as written by earlier versions, is read as sorted', async () => {
-  const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+  const checkpointStorage = new TestCheckpoint()
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   for (let i = 100; i < 300; i++) test.store.applyPut(putOf(`key ${i}`, 'x'))
   await test.flush()
   await test.store.writeFinalCheckpoint()
-  const [begin, keys, order, end, ...more] = copy.blocks
+  const [begin, keys, order, end, ...more] = checkpointStorage.blocks
   assert.ok(begin && keys && order && end && more.length === 0)
-  copy.blocks = [begin, keys, end]
+  checkpointStorage.blocks = [begin, keys, end]
   test.store.applyPut(putOf('key 2', 'x'))
   await test.flush()
   const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
@@ -313,20 +313,20 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
   const want = dumpIndex(fromRows)
   assert.equal(fromRows.store.checkpointLoadResult, undefined)
   await fromRows.close()
-  for (const { name, copy, unusable } of [
-    { name: 'the newest', copy: newest },
-    { name: 'an older checkpoint', copy: older },
-    { name: 'a checkpoint older than a compaction', copy: passed, unusable: 'it is older than the last compaction' },
-    { name: 'a corrupt checkpoint', copy: changed, unusable: 'wrong checksum' },
-    { name: 'a truncated checkpoint', copy: newest.subarray(0, -20), unusable: 'it is truncated' },
-    { name: 'an empty checkpoint', copy: Buffer.alloc(0), unusable: 'its header is invalid' },
+  for (const { name, contents, unusable } of [
+    { name: 'the newest', contents: newest },
+    { name: 'an older checkpoint', contents: older },
+    { name: 'a checkpoint older than a compaction', contents: passed, unusable: 'it is older than the last compaction' },
+    { name: 'a corrupt checkpoint', contents: changed, unusable: 'wrong checksum' },
+    { name: 'a truncated checkpoint', contents: newest.subarray(0, -20), unusable: 'it is truncated' },
+    { name: 'an empty checkpoint', contents: Buffer.alloc(0), unusable: 'its header is invalid' },
     {
       name: 'a checkpoint of the same rows from another store',
-      copy: foreign,
+      contents: foreign,
       unusable: 'it belongs to another database',
     },
   ]) {
-    await writeFile(path, copy)
+    await writeFile(path, contents)
     const opened = await RocksDbStore.open(directory)
     assert.deepEqual(dumpIndex(opened), want, name)
     const { checkpointLoadResult: foundCopy } = opened.store
@@ -337,34 +337,34 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
 })
 
 test('a checkpoint written by another version is ignored', async () => {
-  const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+  const checkpointStorage = new TestCheckpoint()
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
-  copy.blocks = [Buffer.of(9)]
+  checkpointStorage.blocks = [Buffer.of(9)]
   const again = await restarted(test)
   assert.deepEqual(again.store.checkpointLoadResult, { unusable: 'another version of this program wrote it' })
   assert.equal((await again.store.range(rangeOf())).count, 1)
 })
 
 test('a checkpoint is written once there are many rows, and again after 50% growth or a compaction past it', async () => {
-  const copy = new TestCheckpoint()
-  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+  const checkpointStorage = new TestCheckpoint()
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
   const { state } = test.store
   let rows = 0
-  const keeper = new IndexCheckpointer(state, {
+  const checkpointer = new IndexCheckpointer(state, {
     rows: () => rows,
     finishedCompactRevision: () => test.store.finishedCompactRevision,
     onCheckpointFailed: (error) => assert.fail(error),
     onFailure: (error) => assert.fail(error),
   })
   const isMade = async (): Promise<boolean> => {
-    copy.blocks = []
-    keeper.checkpointIfDue()
-    await keeper.close(() => true)
-    return copy.blocks.length > 0
+    checkpointStorage.blocks = []
+    checkpointer.checkpointIfDue()
+    await checkpointer.close(() => true)
+    return checkpointStorage.blocks.length > 0
   }
   const grow = (by: number): void => {
     rows += by
@@ -386,12 +386,12 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
 test('checkpoint blocks are small under light load, and larger under heavy load and at shutdown', async () => {
   const keys = 20_000
   const countBlocks = async (readsPerBlock: number, atShutdown = false): Promise<number> => {
-    const copy = new TestCheckpoint()
-    const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage: copy }) })
+    const checkpointStorage = new TestCheckpoint()
+    const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
     for (let i = 0; i < keys; i++) test.store.applyPut(putOf(`key ${i}`, ''))
     await test.flush()
     const { state } = test.store
-    copy.onBlock = () => {
+    checkpointStorage.onBlock = () => {
       state.stats.ranges += readsPerBlock
     }
     const checkpointer = new IndexCheckpointer(state, {
@@ -402,10 +402,10 @@ test('checkpoint blocks are small under light load, and larger under heavy load 
     })
     if (atShutdown) await checkpointer.finish()
     else checkpointer.checkpointIfDue()
-    await eventually('the checkpoint', () => copy.blocks.length > 0 || undefined)
+    await eventually('the checkpoint', () => checkpointStorage.blocks.length > 0 || undefined)
     const { checkpointLoadResult } = (await restarted(test)).store
     assert.deepEqual(checkpointLoadResult, { revision: keys + 1, compactRevision: -1, rowsBehind: 0 })
-    return copy.blocks.length
+    return checkpointStorage.blocks.length
   }
   assert.ok((await countBlocks(0)) > keys / 200)
   assert.ok((await countBlocks(1000)) < keys / 1000)
@@ -413,36 +413,36 @@ test('checkpoint blocks are small under light load, and larger under heavy load 
 })
 
 test('a failed checkpoint write is tolerated, but an engine failure during it is a disk failure', async () => {
-  const copy = new TestCheckpoint()
-  const engine = Object.assign(new TestEngine(), { checkpointStorage: copy })
+  const checkpointStorage = new TestCheckpoint()
+  const engine = Object.assign(new TestEngine(), { checkpointStorage })
   const test = await TestStore.open({ engine })
   test.store.applyPut(putOf('a', '1'))
   await test.flush()
-  const heard: string[] = []
-  const keeper = new IndexCheckpointer(test.store.state, {
+  const reported: string[] = []
+  const checkpointer = new IndexCheckpointer(test.store.state, {
     rows: () => 60_000,
     finishedCompactRevision: () => test.store.finishedCompactRevision,
-    onCheckpointFailed: (error) => heard.push(`not kept: ${error.message}`),
-    onFailure: (error) => heard.push(`failed: ${error.message}`),
+    onCheckpointFailed: (error) => reported.push(`not written: ${error.message}`),
+    onFailure: (error) => reported.push(`failed: ${error.message}`),
   })
   const { log } = test.store.state
-  copy.write = () => Promise.reject(new Error('no space'))
+  checkpointStorage.write = () => Promise.reject(new Error('no space'))
   log.rowsAdded += 60_000
-  await keeper.finish()
+  await checkpointer.finish()
   engine.sync = async () => {
     engine.failure = new StorageError('WriteFailed', engine.directory, 'a failed sync')
     throw engine.failure
   }
   log.rowsAdded += 60_000
-  await assert.rejects(keeper.finish(), { message: 'a failed sync' })
-  assert.deepEqual(heard, ['not kept: no space', 'failed: a failed sync'])
+  await assert.rejects(checkpointer.finish(), { message: 'a failed sync' })
+  assert.deepEqual(reported, ['not written: no space', 'failed: a failed sync'])
 })
 
 test('a checkpoint that takes too long at shutdown is abandoned, and the previous one is used', async () => {
-  const copy = new TestCheckpoint()
-  const told: string[] = []
-  const engine = Object.assign(new TestEngine(), { checkpointStorage: copy })
-  const test = await TestStore.open({ engine, onCheckpointFailed: ({ message }) => told.push(message) })
+  const checkpointStorage = new TestCheckpoint()
+  const reported: string[] = []
+  const engine = Object.assign(new TestEngine(), { checkpointStorage })
+  const test = await TestStore.open({ engine, onCheckpointFailed: ({ message }) => reported.push(message) })
   const fill = async (): Promise<void> => {
     for (let i = 0; i < 5_000; i++) test.store.applyPut(putOf(`${i}`, 'x'))
     await test.flush()
@@ -450,14 +450,14 @@ test('a checkpoint that takes too long at shutdown is abandoned, and the previou
   await fill()
   await test.store.writeFinalCheckpoint()
   const { revision } = test.store
-  const { blocks } = copy
+  const { blocks } = checkpointStorage
   await fill()
   let asked = 0
   await test.store.close(() => ++asked < 3)
   await test.store.writeFinalCheckpoint()
   assert.equal(asked, 3)
-  assert.deepEqual(told, ['it was not finished in time'])
-  assert.equal(copy.blocks, blocks)
+  assert.deepEqual(reported, ['it was not finished in time'])
+  assert.equal(checkpointStorage.blocks, blocks)
   const { checkpointLoadResult: foundCopy } = (await restarted(test)).store
   assert.deepEqual(foundCopy, { revision, compactRevision: -1, rowsBehind: 5_000 })
 })

@@ -14,7 +14,7 @@ const partRows = 4000
 /** Parts read concurrently: enough to keep two cores busy. */
 const concurrentParts = 3
 /** Each part counts a thousand rows per event loop iteration, and the index is filled faster than that. */
-const countedParts = 4
+const concurrentCounts = 4
 /** Maximum chunks buffered per part. The rest is read on demand. */
 const chunksAhead = 32
 
@@ -37,7 +37,7 @@ export async function withReadAhead(
 
 /** Counts the revision rows in several parts concurrently. The engine must not be written to in the meantime. */
 export async function countRevisionRows(engine: Engine): Promise<number> {
-  const parts = await splitRange(engine, spaceRange('revisions'), countedParts)
+  const parts = await splitRange(engine, spaceRange('revisions'), concurrentCounts)
   const counts = await Promise.all(parts.map((part) => engine.count(part)))
   return counts.reduce((sum, count) => sum + count, 0)
 }

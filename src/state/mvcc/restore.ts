@@ -17,7 +17,7 @@ import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
 
 /** Keys to compact without yielding: a few milliseconds of work. */
-const compactedKeys = 16_384
+const compactionKeysPerYield = 16_384
 
 /** Provides rows in key order. Each key space is scanned once. */
 export interface RevisionSource {
@@ -184,7 +184,7 @@ async function replayCompaction(
   let count = 0
   for (let next: CompactionCursor | undefined = compactStart; next !== undefined; ) {
     const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
-    next = index.compact(next, { keysMax: compactedKeys, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
+    next = index.compact(next, { keysMax: compactionKeysPerYield, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
     count += dropped.mains.length
     await yieldToLoop()
   }

@@ -99,12 +99,12 @@ export class UnsyncedWatchers {
     const unpin = this.#state.pins.pin(revision - 1)
     try {
       const slice = await this.#slices.at(revision)
-      const lacks = ({ next }: Watcher): boolean => revision <= next && next <= slice.upTo
-      const lacking = [...this.#queue].filter(lacks)
+      const needsSlice = ({ next }: Watcher): boolean => revision <= next && next <= slice.upTo
+      const recipients = [...this.#queue].filter(needsSlice)
       const deliveries =
         slice.changes.length > changesPerYield
-          ? await this.#planDeliveriesIncrementally(slice.changes, lacking)
-          : this.#planDeliveries(slice.changes, lacks)
+          ? await this.#planDeliveriesIncrementally(slice.changes, recipients)
+          : this.#planDeliveries(slice.changes, needsSlice)
       const upTo = await this.#slices.addPrevious(slice, findChangesNeedingPrevious(slice, revision, deliveries))
       this.#resetBudget()
       const notified = new Set<Watcher>()
@@ -116,7 +116,7 @@ export class UnsyncedWatchers {
           if (this.#shouldYield) await this.#yieldAndResetBudget()
         }
       }
-      for (const watcher of lacking) {
+      for (const watcher of recipients) {
         if (!notified.has(watcher) && this.#needsRevision(watcher, upTo)) this.#advance(watcher, upTo)
         if (this.#shouldYield) await this.#yieldAndResetBudget()
       }
@@ -125,19 +125,19 @@ export class UnsyncedWatchers {
     }
   }
 
-  #planDeliveries(changes: readonly Change[], lacks: (watcher: Watcher) => boolean): readonly GroupDelivery[] {
+  #planDeliveries(changes: readonly Change[], needsSlice: (watcher: Watcher) => boolean): readonly GroupDelivery[] {
     return this.#groups
       .routeChanges(changes)
-      .map((group) => ({ watchers: group.watchers.filter(lacks), changes: group.takeChanges() }))
+      .map((group) => ({ watchers: group.watchers.filter(needsSlice), changes: group.takeChanges() }))
   }
 
   /** Watchers may be added or removed while this method yields, so it builds private groups that cannot change. */
   async #planDeliveriesIncrementally(
     changes: readonly Change[],
-    lacking: readonly Watcher[],
+    recipients: readonly Watcher[],
   ): Promise<readonly GroupDelivery[]> {
     const groups = new WatcherGroups()
-    for (const watcher of lacking) groups.add(watcher)
+    for (const watcher of recipients) groups.add(watcher)
     const touched = await groups.routeChangesIncrementally(changes, () => this.#yieldAndResetBudget())
     return touched.map((group) => ({ watchers: group.watchers, changes: group.takeChanges() }))
   }
@@ -158,8 +158,8 @@ export class UnsyncedWatchers {
   }
 
   /** True if the watcher is still behind and has not received revision `upTo`. */
-  #needsRevision({ status: place, next }: Watcher, upTo: number): boolean {
-    return place === 'behind' && next <= upTo && !this.#closed
+  #needsRevision({ status, next }: Watcher, upTo: number): boolean {
+    return status === 'behind' && next <= upTo && !this.#closed
   }
 
   /** Records that a watcher has received everything up to `upTo`. */

@@ -13,10 +13,10 @@ const options = { owner: Buffer.from('this engine'), onSyncFailed: assert.fail }
 const blocks = [Buffer.from('a block'), Buffer.alloc(5 << 20, 'large'), Buffer.from('the last')]
 
 async function read(
-  copy: CheckpointFile,
+  checkpoint: CheckpointFile,
 ): Promise<{ readonly blocks: readonly Buffer[]; readonly end: CheckpointReadResult }> {
   const found: Buffer[] = []
-  const end = await copy.read((block) => {
+  const end = await checkpoint.read((block) => {
     found.push(Buffer.from(block))
     return undefined
   })
@@ -25,29 +25,29 @@ async function read(
 
 test('a checkpoint round-trips, and a new one replaces the old one', async (t) => {
   const directory = testDirectory(t)
-  const copy = new CheckpointFile(realFiles, directory, options)
-  assert.deepEqual(await read(copy), { blocks: [], end: 'missing' })
-  await copy.write([Buffer.from('an older one')])
-  await copy.write(blocks)
-  assert.deepEqual(await read(copy), { blocks, end: 'whole' })
+  const checkpoint = new CheckpointFile(realFiles, directory, options)
+  assert.deepEqual(await read(checkpoint), { blocks: [], end: 'missing' })
+  await checkpoint.write([Buffer.from('an older one')])
+  await checkpoint.write(blocks)
+  assert.deepEqual(await read(checkpoint), { blocks, end: 'whole' })
   assert.deepEqual(await readdir(directory), [checkpointFileName])
-  await copy.remove()
+  await checkpoint.remove()
   assert.deepEqual(await readdir(directory), [])
 })
 
 test('an unfinished write leaves the previous checkpoint intact', async (t) => {
   const directory = testDirectory(t)
-  const copy = new CheckpointFile(realFiles, directory, options)
-  await copy.write(blocks)
+  const checkpoint = new CheckpointFile(realFiles, directory, options)
+  await checkpoint.write(blocks)
   const broken = function* (): Generator<Buffer> {
     yield Buffer.from('new')
     throw new Error('no more')
   }
-  await assert.rejects(copy.write(broken()), /no more/)
+  await assert.rejects(checkpoint.write(broken()), /no more/)
   assert.deepEqual(await readdir(directory), [checkpointFileName])
-  assert.deepEqual(await read(copy), { blocks, end: 'whole' })
-  await copy.write(blocks.slice(1))
-  assert.deepEqual(await read(copy), { blocks: blocks.slice(1), end: 'whole' })
+  assert.deepEqual(await read(checkpoint), { blocks, end: 'whole' })
+  await checkpoint.write(blocks.slice(1))
+  assert.deepEqual(await read(checkpoint), { blocks: blocks.slice(1), end: 'whole' })
 })
 
 test('the blocks of a large checkpoint are produced no faster than the disk can sync them', async (t) => {
@@ -83,16 +83,16 @@ test('the blocks of a large checkpoint are produced no faster than the disk can 
 test('any corrupt byte or truncation is detected', async (t) => {
   const directory = testDirectory(t)
   const path = join(directory, checkpointFileName)
-  const copy = new CheckpointFile(realFiles, directory, options)
-  await copy.write([Buffer.from('one'), Buffer.from('two')])
+  const checkpoint = new CheckpointFile(realFiles, directory, options)
+  await checkpoint.write([Buffer.from('one'), Buffer.from('two')])
   const whole = await readFile(path)
   for (let at = 0; at < whole.length; at++) {
     const damaged = Buffer.from(whole)
     damaged[at] = (damaged[at] as number) ^ 0x40
     await writeFile(path, damaged)
-    assert.ok(typeof (await read(copy)).end === 'object', `byte ${at} changed`)
+    assert.ok(typeof (await read(checkpoint)).end === 'object', `byte ${at} changed`)
     await truncate(path, at)
-    assert.ok(typeof (await read(copy)).end === 'object', `cut at ${at}`)
+    assert.ok(typeof (await read(checkpoint)).end === 'object', `cut at ${at}`)
   }
 })
 
@@ -112,10 +112,10 @@ test('a failed sync is reported to the engine, but running out of space only los
     const disk = new SimulatedDisk(1)
     const files = disk.start()
     await files.makeDirectory('/state')
-    const heard: Error[] = []
-    const copy = new CheckpointFile(files, '/state', { ...options, onSyncFailed: (error) => heard.push(error) })
+    const reported: Error[] = []
+    const checkpoint = new CheckpointFile(files, '/state', { ...options, onSyncFailed: (error) => reported.push(error) })
     disk.fail(operation, code)
-    await assert.rejects(copy.write([Buffer.from('a block')]), { code })
-    assert.equal(heard.length, hears ? 1 : 0, operation)
+    await assert.rejects(checkpoint.write([Buffer.from('a block')]), { code })
+    assert.equal(reported.length, hears ? 1 : 0, operation)
   }
 })

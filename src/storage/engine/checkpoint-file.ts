@@ -19,14 +19,14 @@ const fileHeader = Buffer.from('keelson kept copy 1\n')
 const lengthBytes = 4
 const crcBytes = 4
 /** The size of one read. The event loop runs between reads, which lets concurrent work advance. */
-const pieceBytes = 256 << 10
+const readBytes = 256 << 10
 /**
  * The file is synced after this many bytes. Blocks are then produced at disk speed, and no sync has to wait for the
  * whole file.
  */
-const syncedBytes = 8 << 20
+const bytesPerSync = 8 << 20
 /** Small blocks are written while requests are served. They are synced sooner, because a sync delays the WAL's. */
-const syncedBlocks = 64
+const blocksPerSync = 64
 
 export const checkpointFileName = 'kept.copy'
 const unfinishedName = 'kept.copy.unfinished'
@@ -142,7 +142,7 @@ async function writeAll(
     trailer.writeUInt32LE(crc)
     await file.write([length, block, trailer], position)
     position += lengthBytes + block.length + crcBytes
-    if (++unsyncedBlocks < syncedBlocks && position - synced < syncedBytes) return
+    if (++unsyncedBlocks < blocksPerSync && position - synced < bytesPerSync) return
     await sync()
     unsyncedBlocks = 0
     synced = position
@@ -219,10 +219,10 @@ class ReadAheadFile {
   }
 
   #read(): Promise<Buffer> {
-    const chunk = Buffer.allocUnsafeSlow(pieceBytes)
+    const chunk = Buffer.allocUnsafeSlow(readBytes)
     const next = this.#file.read(chunk, this.#position).then((bytes) => chunk.subarray(0, bytes))
     next.catch(() => undefined) // rethrown when `take` reaches this chunk
-    this.#position += pieceBytes
+    this.#position += readBytes
     return next
   }
 }

@@ -37,7 +37,7 @@ export async function writeDump(files: Files, directory: string, snapshot: RowsS
     let position = 0
     for (const slice of encodeDumpSlices(snapshot)) {
       await file.write(slice, position)
-      for (const piece of slice) position += piece.length
+      for (const buffer of slice) position += buffer.length
     }
     await file.sync()
   } finally {
@@ -56,10 +56,10 @@ function* encodeDumpSlices(snapshot: RowsSnapshot): Generator<readonly Buffer[],
     const lengths = Buffer.allocUnsafe(lengthsBytes)
     lengths.writeUInt32LE(first, 0)
     lengths.writeUInt32LE(second, 4)
-    for (const piece of [lengths, ...body]) {
-      crc = crc32c(piece, crc)
-      slice.push(piece)
-      bytes += piece.length
+    for (const buffer of [lengths, ...body]) {
+      crc = crc32c(buffer, crc)
+      slice.push(buffer)
+      bytes += buffer.length
     }
     const trailer = Buffer.allocUnsafe(crcBytes)
     trailer.writeUInt32LE(crc)

@@ -148,8 +148,8 @@ async function sent(machine: StateMachine, directory: string): Promise<Engine> {
     pinnedBytes: () => 0,
     pinLog: () => () => undefined,
   }
-  await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), (message, pieces) =>
-    receiveStateSnapshot({ files: realFiles, directory, open, message, pieces }),
+  await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), (message, chunks) =>
+    receiveStateSnapshot({ files: realFiles, directory, open, message, chunks }),
   )
   return open(stateDirectories(directory).next)
 }

@@ -122,10 +122,10 @@ export async function recoverStateSwap(options: {
   // The swap was committed if the WAL's marker has a higher index than the old state. Only step 3 writes such a marker:
   // log truncation marks an index that the state already has. `state.next` must also reach the marker's index, because
   // a snapshot that was received but not needed can be older and must not be swapped in.
-  const decided =
+  const wasCommitted =
     !(await exists(current)) ||
     (logMark !== undefined && (await indexIn(current)) < logMark && (await indexIn(next)) >= logMark)
-  if (decided) {
+  if (wasCommitted) {
     await swapInNextState(files, directory)
     return 'finished'
   }

@@ -32,10 +32,10 @@ async function sendingTime(
   appliedIndex: () => number,
   pieceMs = workMs,
   pinnedBytes = 0,
-): Promise<{ tookMs: number; pieces: number }> {
+): Promise<{ tookMs: number; chunks: number }> {
   const clock = new SimulatedClock()
   await using engine = await engineAtNine()
-  let pieces = 0
+  let chunks = 0
   let sent = false
   const source = {
     engine,
@@ -47,7 +47,7 @@ async function sendingTime(
   }
   const sending = sendStateSnapshot(source, draftMessage('MsgSnap', 2n), async (_message, all) => {
     for await (const _ of all) {
-      pieces++
+      chunks++
       clock.advance(pieceMs)
     }
   }).finally(() => {
@@ -60,38 +60,38 @@ async function sendingTime(
     clock.advance(1)
   }
   await sending
-  return { tookMs: clock.monotonicMs() - began, pieces }
+  return { tookMs: clock.monotonicMs() - began, chunks }
 }
 
 test('a snapshot is sent at full speed without writes, and at a quarter of that speed during writes', async () => {
   let index = 9
   const quiet = await sendingTime(() => index)
   const busy = await sendingTime(() => index++)
-  assert.equal(busy.pieces, quiet.pieces)
-  assert.ok(busy.pieces > 3)
+  assert.equal(busy.chunks, quiet.chunks)
+  assert.ok(busy.chunks > 3)
   // Each chunk plus its pause. Event loop iterations add a millisecond each.
-  assert.ok(busy.tookMs >= busy.pieces * workMs * 4, `${busy.tookMs} ms for ${busy.pieces} pieces`)
-  assert.ok(quiet.tookMs < quiet.pieces * workMs * 4, `${quiet.tookMs} ms for ${quiet.pieces} pieces`)
+  assert.ok(busy.tookMs >= busy.chunks * workMs * 4, `${busy.tookMs} ms for ${busy.chunks} chunks`)
+  assert.ok(quiet.tookMs < quiet.chunks * workMs * 4, `${quiet.tookMs} ms for ${quiet.chunks} chunks`)
 })
 
 test("a single write, such as the receiver's at startup, causes one pause", async () => {
   let asked = 0
   const pieceMs = 100
-  const { tookMs, pieces } = await sendingTime(() => (++asked > 3 ? 10 : 9), pieceMs)
-  assert.equal(Math.floor(tookMs / pieceMs), pieces + 3)
+  const { tookMs, chunks } = await sendingTime(() => (++asked > 3 ? 10 : 9), pieceMs)
+  assert.equal(Math.floor(tookMs / pieceMs), chunks + 3)
 })
 
 test('the pause after a stalled receiver is capped, so that the receiver does not time out', async () => {
   let index = 9
   const stillMs = 20_000
-  const { tookMs, pieces } = await sendingTime(() => index++, stillMs)
-  assert.ok(tookMs < pieces * (stillMs + 1_500), `${tookMs} ms for ${pieces} pieces`)
+  const { tookMs, chunks } = await sendingTime(() => index++, stillMs)
+  assert.ok(tookMs < chunks * (stillMs + 1_500), `${tookMs} ms for ${chunks} chunks`)
 })
 
 test('a transfer is not throttled once the pinned log is large', async () => {
   let applied = 9
-  const { tookMs, pieces } = await sendingTime(() => applied++, workMs, 100 << 20)
-  assert.ok(tookMs < pieces * workMs * 4, `${tookMs} ms for ${pieces} chunks`)
+  const { tookMs, chunks } = await sendingTime(() => applied++, workMs, 100 << 20)
+  assert.ok(tookMs < chunks * workMs * 4, `${tookMs} ms for ${chunks} chunks`)
 })
 
 test('the log is pinned at the index that the core requested, even though a newer snapshot is sent', async () => {

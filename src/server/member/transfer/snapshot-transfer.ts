@@ -33,7 +33,7 @@ export interface SnapshotSource {
 }
 
 /** Streams a snapshot to another member in chunks, and resolves once it is installed there. */
-export type SendSnapshot = (message: TracedMessage, pieces: AsyncIterable<Buffer>) => Promise<void>
+export type SendSnapshot = (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>
 
 /** Sends the current state to the recipient of `message`. */
 export async function sendStateSnapshot(
@@ -50,7 +50,7 @@ export async function sendStateSnapshot(
     const { index, term, confState } = state.applied
     assert(index <= source.appliedIndex(), 'a snapshot contains only applied entries', index)
     const snapshot = { index, term, confState: decodeConfState(confState), data: Buffer.alloc(0) }
-    await send({ ...message, snapshot }, throttleDuringWrites(source, state.pieces))
+    await send({ ...message, snapshot }, throttleDuringWrites(source, state.chunks))
     succeeded = true
   } finally {
     onTransferDone(succeeded)
@@ -72,12 +72,12 @@ const throttledLogBytesMax = 64 << 20
  * Throttles the chunks while clients write. At full speed, reading, sending and receiving a snapshot would take CPU
  * time and disk bandwidth from client requests.
  */
-async function* throttleDuringWrites(source: SnapshotSource, pieces: AsyncIterable<Buffer>) {
+async function* throttleDuringWrites(source: SnapshotSource, chunks: AsyncIterable<Buffer>) {
   const { clock, appliedIndex, pinnedBytes } = source
   const throttle = new WorkThrottle(clock, pausePerWork)
   let lastApplied = appliedIndex()
   let lastWriteMs = Number.NEGATIVE_INFINITY
-  for await (const chunk of pieces) {
+  for await (const chunk of chunks) {
     yield chunk
     const now = clock.monotonicMs()
     if (appliedIndex() !== lastApplied) lastWriteMs = now
@@ -93,7 +93,7 @@ export interface ReceiveOptions {
   readonly directory: string
   readonly open: (path: string) => Promise<Engine>
   readonly message: TracedMessage
-  readonly pieces: AsyncIterable<Buffer>
+  readonly chunks: AsyncIterable<Buffer>
   readonly nowMs?: () => number
   /** Reports the duration of the sync. */
   readonly onSynced?: (seconds: number) => void
@@ -118,8 +118,8 @@ export async function receiveStateSnapshot(options: ReceiveOptions): Promise<voi
   })
 }
 
-async function fill(engine: Engine, { message, pieces }: ReceiveOptions): Promise<void> {
-  const { applied, rows } = await readStateStream(pieces)
+async function fill(engine: Engine, { message, chunks }: ReceiveOptions): Promise<void> {
+  const { applied, rows } = await readStateStream(chunks)
   const { index = 0, term = 0 } = message.snapshot ?? {}
   if (applied.index !== index || applied.term !== term) {
     throw new SnapshotStreamError(`the snapshot is at index ${applied.index}, but its message has index ${index}`)

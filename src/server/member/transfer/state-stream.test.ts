@@ -23,19 +23,19 @@ async function engineWith(rows: readonly Row[]): Promise<Engine> {
 }
 
 async function piecesOf(engine: Engine): Promise<Buffer[]> {
-  const pieces: Buffer[] = []
-  for await (const piece of (await openStateStream(engine)).pieces) pieces.push(piece)
-  return pieces
+  const chunks: Buffer[] = []
+  for await (const piece of (await openStateStream(engine)).chunks) chunks.push(piece)
+  return chunks
 }
 
-async function* given(pieces: readonly Buffer[]): AsyncGenerator<Buffer> {
-  yield* pieces
+async function* given(chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
+  yield* chunks
 }
 
-/** Writes the snapshot in `pieces` to an engine and returns all its rows. */
-async function installed(pieces: AsyncIterable<Buffer>): Promise<Row[]> {
+/** Writes the snapshot in `chunks` to an engine and returns all its rows. */
+async function installed(chunks: AsyncIterable<Buffer>): Promise<Row[]> {
   await using engine = await openEmpty()
-  for await (const chunk of (await readStateStream(pieces)).rows) await engine.write(chunk)
+  for await (const chunk of (await readStateStream(chunks)).rows) await engine.write(chunk)
   const rows: Row[] = []
   for await (const chunk of engine.scan({ from: Buffer.of(0), to: Buffer.of(255) })) rows.push(...chunk)
   return rows
@@ -49,9 +49,9 @@ const rows: readonly Row[] = [
 
 test('the receiving engine ends up with the rows that were sent', async () => {
   await using engine = await engineWith(rows)
-  const pieces = await piecesOf(engine)
-  assert.deepEqual((await readStateStream(given(pieces))).applied, await readApplied(engine))
-  assert.deepEqual(await installed(given(pieces)), rows)
+  const chunks = await piecesOf(engine)
+  assert.deepEqual((await readStateStream(given(chunks))).applied, await readApplied(engine))
+  assert.deepEqual(await installed(given(chunks)), rows)
 })
 
 test('rows of any size arrive in chunks of bounded size', async () => {
@@ -67,13 +67,13 @@ test('rows of any size arrive in chunks of bounded size', async () => {
   ]
   const large = sizes.map((size, i) => ({ key: revisionKey(i + 2, 0), value: Buffer.alloc(size, `${i}`) }))
   await using engine = await engineWith(large)
-  const pieces = await piecesOf(engine)
-  assert.ok(pieces.every((piece) => piece.length <= pieceBytesMax))
-  const arrived = await installed(given(pieces))
+  const chunks = await piecesOf(engine)
+  assert.ok(chunks.every((piece) => piece.length <= pieceBytesMax))
+  const arrived = await installed(given(chunks))
   assert.ok(arrived.every(({ key, value }, i) => large[i]?.key.equals(key) && large[i]?.value.equals(value)))
   assert.equal(arrived.length, large.length)
-  const cutAt = 1 + pieces.findLastIndex((piece) => piece.length === pieceBytesMax)
-  await assert.rejects(installed(given(pieces.slice(0, cutAt))), /ends in the middle of a row/)
+  const cutAt = 1 + chunks.findLastIndex((piece) => piece.length === pieceBytesMax)
+  await assert.rejects(installed(given(chunks.slice(0, cutAt))), /ends in the middle of a row/)
 })
 
 test('a row that fits in a chunk is never split, because release 0.1 cannot reassemble rows', async () => {
@@ -81,8 +81,8 @@ test('a row that fits in a chunk is never split, because release 0.1 cannot reas
   await using engine = await engineWith(
     sizes.map((size, i) => ({ key: revisionKey(i + 2, 0), value: Buffer.alloc(size) })),
   )
-  const [, ...pieces] = await piecesOf(engine)
-  for (const piece of pieces) {
+  const [, ...chunks] = await piecesOf(engine)
+  for (const piece of chunks) {
     let at = 0
     while (at < piece.length) at += 4 + piece.readUInt32LE(at)
     assert.equal(at, piece.length, 'a piece ends with a row')
@@ -91,24 +91,24 @@ test('a row that fits in a chunk is never split, because release 0.1 cannot reas
 
 test('a stream contains the state as of when it was opened', async () => {
   await using engine = await engineWith(rows)
-  const { pieces } = await openStateStream(engine)
+  const { chunks } = await openStateStream(engine)
   await engine.write([{ key: revisionKey(10, 0), value: Buffer.from('later') }])
-  assert.deepEqual(await installed(pieces), rows)
+  assert.deepEqual(await installed(chunks), rows)
 })
 
 test('a stream that is truncated, too long or malformed is rejected', async () => {
   await using engine = await engineWith(rows)
-  const pieces = await piecesOf(engine)
+  const chunks = await piecesOf(engine)
   await assert.rejects(installed(given([])), SnapshotStreamError)
-  await assert.rejects(installed(given(pieces.slice(0, -1))), /row counts do not match its applied record: revisions/)
-  await assert.rejects(installed(given([...pieces, pieces.at(-1) ?? Buffer.of()])), SnapshotStreamError)
-  const last = pieces.at(-1) ?? Buffer.of()
+  await assert.rejects(installed(given(chunks.slice(0, -1))), /row counts do not match its applied record: revisions/)
+  await assert.rejects(installed(given([...chunks, chunks.at(-1) ?? Buffer.of()])), SnapshotStreamError)
+  const last = chunks.at(-1) ?? Buffer.of()
   for (const end of [1, 4, 9, last.length - 1]) {
     await assert.rejects(
-      installed(given([...pieces.slice(0, -1), last.subarray(0, end)])),
+      installed(given([...chunks.slice(0, -1), last.subarray(0, end)])),
       SnapshotStreamError,
       `cut at ${end}`,
     )
   }
-  await assert.rejects(installed(given([Buffer.from('SQLite format 3'), ...pieces])), /was written by/)
+  await assert.rejects(installed(given([Buffer.from('SQLite format 3'), ...chunks])), /was written by/)
 })

@@ -36,17 +36,17 @@ export interface StateStream {
   /** The view's index, term, Raft configuration and row counts. */
   readonly applied: Applied
   /** The caller must iterate to the end or call `close`. Each chunk is about the size of an engine scan batch. */
-  readonly pieces: AsyncIterable<Buffer>
+  readonly chunks: AsyncIterable<Buffer>
   close(): Promise<void>
 }
 
 /** Opens a stream of the engine's current state. */
 export async function openStateStream(engine: Engine): Promise<StateStream> {
   const { view, applied } = await openStateView(engine)
-  return { applied, pieces: pieces(view, applied), close: () => view.close() }
+  return { applied, chunks: encodeState(view, applied), close: () => view.close() }
 }
 
-async function* pieces(view: EngineView, applied: Applied): AsyncGenerator<Buffer> {
+async function* encodeState(view: EngineView, applied: Applied): AsyncGenerator<Buffer> {
   try {
     yield encodeApplied({ ...applied, confState: embedProposals(applied.confState, applied.proposals) })
     for (const space of replicatedSpaces) {
@@ -114,17 +114,17 @@ export interface StateReader {
 }
 
 /** @throws SnapshotStreamError if the stream is empty; StorageError if it has another format version */
-export async function readStateStream(pieces: AsyncIterable<Buffer>): Promise<StateReader> {
-  const rest = pieces[Symbol.asyncIterator]()
+export async function readStateStream(chunks: AsyncIterable<Buffer>): Promise<StateReader> {
+  const rest = chunks[Symbol.asyncIterator]()
   const first = await rest.next()
   if (first.done === true) throw new SnapshotStreamError('the snapshot stream is empty')
   const applied = decodeApplied(first.value, 'the received snapshot')
   return { applied, rows: decodeRows({ [Symbol.asyncIterator]: () => rest }, applied) }
 }
 
-async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): AsyncGenerator<readonly PackedRow[]> {
+async function* decodeRows(chunks: AsyncIterable<Buffer>, applied: Applied): AsyncGenerator<readonly PackedRow[]> {
   const counts = new RowCounter()
-  for await (const chunk of reassembleRows(pieces)) {
+  for await (const chunk of reassembleRows(chunks)) {
     const rows: PackedRow[] = []
     for (let at = 0; at < chunk.length; ) {
       const from = at + lengthBytes
@@ -148,10 +148,10 @@ async function* decodeRows(pieces: AsyncIterable<Buffer>, applied: Applied): Asy
 }
 
 /** Reassembles rows that were split across chunks. */
-async function* reassembleRows(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+async function* reassembleRows(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let parts: Buffer[] = []
   let missing = 0
-  for await (const chunk of pieces) {
+  for await (const chunk of chunks) {
     if (parts.length === 0 && chunk.length >= lengthBytes) missing = lengthBytes + chunk.readUInt32LE()
     if (missing > rowBytesMax) throw new SnapshotStreamError(`the snapshot has an oversized row of ${missing} bytes`)
     missing -= chunk.length
