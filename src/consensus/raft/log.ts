@@ -95,7 +95,7 @@ export class Log {
   }
 
   /**
-   * True if this log contains the entry. It is then identical, up to that index, to every other log that contains it.
+   * True if this log contains the entry. Two logs that contain the same entry are identical up to its index.
    */
   matches({ term, index }: EntryId): boolean {
     return this.term(index) === term

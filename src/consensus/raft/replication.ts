@@ -19,7 +19,10 @@ export function broadcastCommit(core: Core): void {
   }
 }
 
-/** Like `sendAppend`, but sends no empty append to a follower that derives the commit index from an offer. */
+/**
+ * Like `sendAppend`, but skips the empty append if the follower can work out the commit index itself, from an early-
+ * commit offer.
+ */
 export function sendCommit(core: Core, to: MemberId, progress: Progress): void {
   trySendAppend(core, to, progress, !core.fast.offerSender?.derivesCommit(to))
 }

@@ -40,7 +40,7 @@ export interface Storage {
   /** The state to start from. The configuration is the one at the applied index. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }
 
-  /** The persisted `Ready.slots`. Read once, at startup. */
+  /** The fast path slots that were persisted from `Ready.slots`. Read once, at startup. */
   slots?(): readonly Slot[]
 
   /**

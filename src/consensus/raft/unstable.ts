@@ -83,8 +83,8 @@ export class Unstable {
 
   /**
    * Marks the log as stable up to and including `id`. The caller guarantees that no pending write can replace those
-   * entries. No effect if the entry is absent or has been replaced, because the relevant write is then still to be
-   * acknowledged.
+   * entries. Does nothing if the entry is absent or has been replaced: the write of its replacement is acknowledged
+   * separately.
    */
   stableTo(id: EntryId): void {
     if (id.index < this.#offset || this.term(id.index) !== id.term) return
@@ -129,7 +129,7 @@ export class Unstable {
       this.#inProgress = Math.min(this.#inProgress, first)
       this.#lastSlice = undefined
     }
-    // Spreading them as arguments would overflow the stack at tens of thousands of entries.
+    // Spreading the entries as arguments would overflow the stack at tens of thousands of entries.
     for (const entry of entries) this.#entries.push(entry)
   }
 

@@ -55,7 +55,7 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     this.#otherFields = { ...response, kvs: [] }
     this.bytes =
       deferred === undefined ? RangeResponse.size(response) : RangeResponse.size(this.#otherFields) + deferred.encodedBytes
-    // Deferred values count in full, because a compaction makes the store read all of them.
+    // Reserve memory for deferred values too: if a compaction starts, the store reads all of them into memory.
     this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
     this.#ports = ports
     this.#kvs = deferred === undefined ? kvs : []

@@ -1,7 +1,7 @@
 /**
  * The Watch service. Each RPC gets one stream of the watch hub, which decides what each watcher receives and when. This
- * module converts the hub's messages to responses and applies backpressure, so a client that does not read slows only
- * itself.
+ * module converts the hub's messages to responses and applies backpressure, so a slow client does not delay other
+ * clients.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { codeNames, RequestError } from '../../base/errors.ts'

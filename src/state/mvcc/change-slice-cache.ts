@@ -7,7 +7,7 @@ import { addPrevious, type ChangeSlice, readChanges } from './change-reader.ts'
 import type { StoreState } from './state.ts'
 
 const maxCachedSlices = 64
-/** Counts rows and previous values. Their encoded form takes about as much again. */
+/** Counts rows and previous values. Their encoded events roughly double the memory used. */
 const maxCachedBytes = 8 * 1024 * 1024
 
 export class ChangeSliceCache {

@@ -24,7 +24,7 @@ export function splitRevisions<E extends { readonly kv: { readonly modRevision: 
 }
 
 /**
- * Applies complete revisions. Their leases must exist. It stops at the first revision that does not follow from the
+ * Applies complete revisions. Their leases must exist. Stops at the first revision that does not follow from the
  * store's state, leaves that revision out entirely, and returns a description of the mismatch.
  *
  * Only a single revision is applied in steps. Pausing after a committed revision would let its rows reach the engine

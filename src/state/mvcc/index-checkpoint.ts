@@ -40,7 +40,7 @@ export const blockRevisionsMax = 4096
 const leaseBytes = 8
 const headBytes = 4
 
-/** A revision that no store reaches. A checkpoint that requires it is unusable. */
+/** A revision that no store reaches. Recording it as the required revision marks a checkpoint as unusable. */
 export const unreachableRevision = Number.MAX_SAFE_INTEGER
 
 export interface IndexCheckpointSource {

@@ -3,7 +3,7 @@
  * instead of all rows.
  *
  * A checkpoint costs about 0.5 microseconds per key and is written in slices between other work. A new one is written:
- * - when the store has grown by half, which keeps the total cost low
+ * - when a third of the rows are newer than the last checkpoint, which keeps the total cost low
  * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
  */
@@ -17,7 +17,10 @@ const rowsMin = 50_000
  * 1/16 of the rows are new.
  */
 const rowsPerRead = 16
-/** A request waits for several blocks, so blocks take only about 0.1 ms while the load is light. */
+/**
+ * A request is delayed by one block in each event loop iteration that it needs, so under light load a block is limited
+ * to about 0.1 ms of work.
+ */
 const blockRevisionsMin = 128
 /** Blocks grow with the load, because a busy event loop would take too long to finish many small ones. */
 const blockRevisionsPerOperation = 16

@@ -3,7 +3,7 @@
  *
  * It is a treap ordered by range start. Each node stores the largest end in its subtree, so subtrees that end before
  * the key are skipped. Priorities come from a scrambled counter. Randomness is not needed, because clients cannot
- * choose the order in which priorities are drawn.
+ * choose the priorities.
  */
 
 /** An undefined `to` means no upper bound. */

@@ -24,7 +24,7 @@ class SlotPage {
   readonly versions = new Float64Array(pageSlots)
   /** The size of the newest revision's row in the storage engine. */
   readonly rowBytes = new Uint32Array(pageSlots)
-  /** Allocated on the first non-zero value, as is `leases`. */
+  /** Allocated on the first non-zero value, like `leases`. */
   subs: Uint32Array | undefined = undefined
   leases: BigInt64Array | undefined = undefined
 }

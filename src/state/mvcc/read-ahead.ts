@@ -2,7 +2,7 @@
  * Scans revision rows by reading several parts concurrently and returning them in order.
  *
  * A single scan has one read in flight, and each read costs two trips between the event loop and the thread pool.
- * Without read-ahead, the event loop was idle a third of the time while indexing a million rows.
+ * Without read-ahead, the event loop is idle a third of the time while indexing a million rows.
  */
 import { RowCounter, readApplied } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
@@ -13,7 +13,10 @@ import type { RevisionSource } from './restore.ts'
 const partRows = 4000
 /** Parts read concurrently: enough to keep two cores busy. */
 const concurrentParts = 3
-/** Each part counts a thousand rows per event loop iteration, and the index is filled faster than that. */
+/**
+ * One count advances by only a thousand rows per event loop iteration, which is slower than loading the index
+ * checkpoint. Several counts therefore run concurrently.
+ */
 const concurrentCounts = 4
 /** Maximum chunks buffered per part. The rest is read on demand. */
 const chunksAhead = 32

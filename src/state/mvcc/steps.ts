@@ -1,8 +1,8 @@
 /**
  * A potentially long store operation, split into steps. The event loop runs between steps, so heartbeats stay on time.
  *
- * Each step yields the rows that the next step needs from the storage engine. The list is usually empty, which only
- * yields to the event loop. A step takes one or two milliseconds.
+ * Each step yields the rows that the next step needs from the storage engine. The list is usually empty, in which case
+ * the caller only yields to the event loop. A step takes one or two milliseconds.
  */
 import { GoSort } from '../../base/go-sort.ts'
 import type { RowRef } from './requests.ts'

@@ -305,7 +305,7 @@ export class Store {
     const outcome = run.trySync()
     if (outcome !== undefined) return unwrapOutcome(outcome)
     const steps = run.steps()
-    // Its ranges may read any uncompacted revision, so pin the oldest.
+    // The transaction's ranges may read any uncompacted revision, so pin the oldest.
     return this.#runRead(steps, steps.next(), { at: Math.max(1, this.compactRevision), loaded }).then(unwrapOutcome)
   }
 

@@ -1,7 +1,7 @@
 /**
  * A size-bounded cache of current values, stored outside V8's heap.
  *
- * Values are appended to segments, and each slot records where its value is. A view that `get` returned stays valid,
+ * Values are appended to segments, and each slot records where its value is. A Buffer that `get` returned stays valid,
  * because a dropped segment is reused only if none of its values was ever returned. Otherwise the garbage collector frees
  * it once its last view is gone.
  *
@@ -10,8 +10,9 @@
  * When the cache is full, the oldest segment is dropped, except for values that were read since they were stored
  * (CLOCK eviction). An unflushed value may be evicted too, because it can still be read from its buffered row.
  *
- * Replacing a value leaves a hole. So that a small store with many updates does not fill the cache with holes, the
- * remaining values of mostly empty segments are moved once the holes exceed a quarter of the cache's size.
+ * Replacing a value leaves a hole. Once the holes exceed 4 MiB plus a quarter of the allocated bytes, mostly empty
+ * segments are freed and their remaining values are moved. Otherwise a small store with many updates would fill the
+ * cache with holes.
  */
 import { emptyValue } from './key-value.ts'
 import { LazyPages, pageOffset, pageSlots } from './slot-page.ts'

@@ -39,7 +39,7 @@ export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'yieldToL
  * incrementally.
  */
 const flushMsMax = 25
-/** Reading the clock costs a twentieth of sending a short message. */
+/** The clock is not read for every message, because that would add 5% to the cost of sending a short one. */
 const messagesPerClockCheck = 16
 
 /** Heap usage of a watcher, its group and their map entries. */
@@ -80,7 +80,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   watcherBytes = 0
   /** The number of watchers whose stream is full. */
   #blocked = 0
-  /** The number of messages with live changes. */
+  /** Counts the messages for synced watchers, to decide when to read the clock. */
   #messages = 0
   #flushEndMs = 0
   /** True once the current flush has run long enough to delay writes. */

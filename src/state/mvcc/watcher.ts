@@ -40,7 +40,7 @@ export class Watcher {
   readonly rangeEnd: string
   readonly #flags: number
   status: WatcherStatus = 'synced'
-  /** The first requested revision. */
+  /** The requested start revision, or the store's revision at creation if the request had none. */
   readonly start: number
   /** The first revision not yet delivered. */
   next: number

@@ -25,7 +25,10 @@ const readBytes = 256 << 10
  * whole file.
  */
 const bytesPerSync = 8 << 20
-/** Small blocks are written while requests are served. They are synced sooner, because a sync delays the WAL's. */
+/**
+ * The file is also synced after this many blocks. Blocks are small while the member serves requests, and short syncs
+ * delay the WAL's syncs less.
+ */
 const blocksPerSync = 64
 
 export const checkpointFileName = 'kept.copy'

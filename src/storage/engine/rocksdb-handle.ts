@@ -43,7 +43,9 @@ export interface Cursor {
 /** A batch larger than this is not reused, because a batch retains the memory of its largest write. */
 const maxReusedBatchBytes = 8 << 20
 
-/** After a full disk, RocksDB's close can deadlock with its own error recovery. It is abandoned after this long. */
+/**
+ * After a full disk, RocksDB's close can deadlock with its own error recovery. The close is abandoned after this long.
+ */
 const failedCloseMs = 5_000
 
 export class RocksDbHandle {
@@ -269,7 +271,8 @@ class NativeCursor implements Cursor {
     assert(!this.#stepping, 'a cursor takes one step at a time')
     this.#stepping = true
     try {
-      // The promise is essential: the native module breaks if a step starts inside the previous step's callback.
+      // The promise defers the next step, which is required: the native module breaks if a step starts inside the
+      // previous step's callback.
       return await this.#owner.run<CursorStep>((resolve, reject) => {
         this.#binding.iterator_next(this.#iterator, (error, backwards = [], last = true) =>
           error ? reject(error) : resolve({ backwards, last }),

@@ -88,7 +88,8 @@ export function sealPackedRow(packed: Buffer): void {
 }
 
 /**
- * This is a class because V8 pretenures object literals: once a garbage collection finds a whole chunk of rows alive,
+ * A class instead of an object literal, because V8 pretenures literals: once a garbage collection finds a whole chunk
+ * of rows alive,
  * V8 allocates all later rows in the old generation. Their Buffers would then be freed only by a full collection, and
  * each long scan would cause several.
  */

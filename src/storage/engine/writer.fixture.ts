@@ -2,6 +2,7 @@
  * A test process that holds an engine open, so that tests can kill it, fail its disk or contend for its lock.
  *
  *   writer.fixture.ts <directory> hold        opens the engine, prints `open`, and waits
+ *   writer.fixture.ts <directory> start       verifies all rows as startup does, and prints `whole`
  *   writer.fixture.ts <directory> write       writes continuously; prints the index of each acknowledged batch
  *   writer.fixture.ts <directory> fail        writes until a write fails; prints the error
  *   writer.fixture.ts <directory> sync        writes and syncs; prints the index of each durable batch; after a failure, prints

@@ -77,7 +77,7 @@ export class Replay {
   /** The highest index seen since `takeHighestIndex`, including overwritten entries. */
   #highestIndex = 0
   readonly #slots = new Map<number, LogSlot>()
-  /** True if a slot or an entry with a fast-path marker has been seen. */
+  /** True if a slot or an entry marked by the fast path has been seen. */
   sawFastPath = false
 
   constructor({ hardState, snapshot, firstIndex }: SegmentHeader) {

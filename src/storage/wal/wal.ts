@@ -90,7 +90,7 @@ export interface OpenedWal {
   readonly tornTail: TornTail | undefined
 }
 
-/** The first four fields are counters, and the last three are gauges. */
+/** `pendingBytes`, `segments` and `lastIndex` are gauges. The other fields are counters. */
 export interface WalStats {
   fsyncCount: number
   flushCount: number

@@ -8,7 +8,8 @@
  *
  *   | 0x7a | 26 | origin u64 | epoch u48 | sequence u48 | low u48 |
  *
- * No entry has that term, so a release without proposal ids skips such a command.
+ * `low` is the low watermark: the member has no pending proposal with a lower sequence. No log entry has a term with
+ * all bits set, so a release without proposal ids skips such a command.
  */
 import { Command } from '../../../generated/keelson/raft.ts'
 
@@ -27,7 +28,7 @@ const longBytes = 46
 
 /**
  * Builds the prefix shared by all of a member's commands.
- * @param epoch the epoch of its proposal ids, or 0 for commands without them
+ * @param epoch the epoch of the member's proposal ids, or 0 for commands without a proposal id
  */
 export function buildCommandPrefix(memberId: bigint, epoch: number): Buffer {
   const prefix = Buffer.alloc(epoch === 0 ? shortBytes : longBytes)

@@ -37,8 +37,8 @@ import type { ReadOptions } from './reads.ts'
 import { StorageWork } from './storage-work.ts'
 
 /**
- * Messages buffered before `start`, enough for the vote requests at bootstrap. Any other early message is resent by its
- * sender.
+ * The most messages buffered before `start`, enough for the vote requests at bootstrap. Further messages are dropped,
+ * and their senders resend them.
  */
 const maxEarlyMessages = 16
 
@@ -198,7 +198,7 @@ export class Consensus {
     this.#node.setStalled(this.disk.isStalled)
   }
 
-  /** Schedules a step after the core received input from elsewhere. See `RegionsPort`. */
+  /** Schedules a step after a caller, such as the multi-region code, passed input directly to the Raft core. */
   wake(): void {
     this.#schedule()
   }

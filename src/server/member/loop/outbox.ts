@@ -6,8 +6,8 @@
  * - An acknowledgement that repeats the previous one, such as the response to a commit notice.
  *
  * To Raft these are delayed or lost messages, so safety is not affected. Liveness requires that a message that keeps
- * being resent eventually arrives, such as the response that notifies a deposed leader of a later term. Two consecutive
- * messages are therefore never both dropped.
+ * being resent eventually arrives, such as the response that notifies a deposed leader of a later term. The outbox
+ * therefore never drops two consecutive messages.
  */
 import type { Timer } from '../../../platform/io/clock.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
@@ -66,7 +66,8 @@ export class Outbox {
       case 'MsgAppResp':
         return this.#onAppendResponse(message)
       case 'MsgHeartbeatResp':
-        // A leader that is missing an acknowledgement resends its append when it receives this.
+        // A leader that is missing an acknowledgement resends its append when it receives a heartbeat response, so the
+        // next acknowledgement must not be suppressed.
         this.#acknowledged = undefined
         return true
       default:

@@ -21,7 +21,7 @@
  *   in flight;
  * - all commands while some member does not support proposal ids (`ProtocolLevel.ProposalIds`);
  * - decisions based on a leader's local knowledge, such as a lease expiry. These are bound to their term and are not
- *   proposed again, because the next leader may know better.
+ *   proposed again, because the next leader may have newer information, such as a lease renewal.
  */
 import type { RequestError } from '../../../base/errors.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
@@ -168,7 +168,7 @@ export class Proposals {
     return stamped
   }
 
-  /** A command without an id has no copy in flight when it is proposed, so it can still be given an id. */
+  /** A command without an id has no copy in flight when it is proposed, so it is safe to add an id now. */
   #stamp(proposal: Proposal): void {
     if (proposal.bound || this.#idPrefix === undefined) writeTerm(proposal.data, proposal.term)
     else {

@@ -118,7 +118,8 @@ export class Proposer {
     const batch =
       this.#loop.state.role === 'leader' ? this.#proposed : this.#proposed.slice(0, forwardBatchSize(this.#proposed))
     this.#proposed = batch.length === this.#proposed.length ? [] : this.#proposed.slice(batch.length)
-    // The remainder is sent in a separate message. After a drop it waits for the next tick, or the loop would spin.
+    // The remainder is sent in a separate message. If the core dropped the batch, wait for the next tick: an immediate
+    // retry would spin.
     if (this.#trySubmit(batch) && this.#proposed.length > 0) this.#loop.schedule()
   }
 
@@ -141,8 +142,9 @@ export class Proposer {
   }
 
   /**
-   * If the leader was lost and is back in the same term, the path to it was broken, and everything in flight was probably
-   * lost. In a multi-region cluster, a change of region leader has this effect. For earlier terms, see `onTermApplied`.
+   * If a lost leader returns in the same term, the connection to it was broken, and the proposals in flight were
+   * probably lost. In a multi-region cluster, a change of region leader has this effect. For earlier terms, see
+   * `onTermApplied`.
    */
   #resendAfterLeaderLoss(): void {
     const { proposals, nowMs } = this.#options

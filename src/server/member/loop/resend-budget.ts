@@ -1,11 +1,12 @@
 /**
  * Decides which overdue proposals a follower resends to the same leader.
  *
- * An overdue proposal was either lost or is queued on a congested link, where copies would make things worse. A round,
- * at most one per election timeout, therefore resends only `baseBytes`, or a single larger proposal. The outcome of the
+ * An overdue proposal was either lost or is queued on a congested link, where duplicates would add to the congestion.
+ * There is therefore at most one round of resends per election timeout, and a round resends only `baseBytes`, or a
+ * single larger proposal. The outcome of the
  * previous round then shows which case it is:
  *
- * - The resent proposals have completed, but the next one has not. The link delivers copies and not originals, so the
+ * - The resent proposals have completed, but the next overdue one has not. The link is evidently working, so the
  *   originals were lost. The budget grows, and many lost writes are resent well within their timeout.
  * - A large resent proposal has not completed. The link may still be carrying it, so the next round waits longer.
  */

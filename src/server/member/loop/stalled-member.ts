@@ -3,8 +3,8 @@
  * leader's disk, the leader transfers leadership to another member. Followers would never start an election themselves,
  * because the stalled leader still sends heartbeats.
  *
- * If all disks stall in turn, leadership must not circulate forever. The wait therefore doubles after each transfer,
- * and resets after ten minutes without one.
+ * If all disks stall in turn, leadership must not circulate forever. The delay before a transfer therefore doubles each
+ * time, and resets after ten minutes without a transfer.
  */
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'

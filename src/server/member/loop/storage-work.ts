@@ -13,6 +13,7 @@ export interface StorageLoop {
   readonly onDiskFailure: (error: unknown) => void
 }
 
+/** Runs the Raft core's append and apply messages, and delivers their responses once the work is done. */
 export class StorageWork {
   readonly #options: ConsensusOptions
   readonly #loop: StorageLoop

@@ -7,7 +7,8 @@
  *
  * 1. For each member, the table holds the latest epoch and the set of finished sequences. Commands from earlier epochs
  *    are skipped.
- * 2. Each command carries a low watermark, below which its member has no pending proposals. That closes the gaps left
+ * 2. Each command carries a low watermark, below which its member has no pending proposals. The watermark closes the
+ * gaps left
  *    by lost proposals.
  * 3. The table is replicated state, stored in the applied record, so all members skip the same duplicates.
  *
@@ -58,7 +59,10 @@ export class AppliedProposals {
     return this.#since !== 0
   }
 
-  /** The entry at `index` has set the protocol level. Ids from before the level was last lowered stay invalid. */
+  /**
+   * Called when the entry at `index` sets the protocol level. Ids issued before proposal ids were last disabled stay
+   * invalid.
+   */
   setIdsEnabled(idsEnabled: boolean, index: number): void {
     if (idsEnabled === this.idsEnabled) return
     this.#since = idsEnabled ? index : 0

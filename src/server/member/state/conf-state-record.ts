@@ -12,7 +12,10 @@ export function encodeConfState(state: ConfState): Buffer {
   return Buffer.from(JSON.stringify(record))
 }
 
-/** @throws Error if the bytes are not a configuration. They are checksummed, so that indicates a bug or tampering. */
+/**
+ * @throws Error if the bytes are not a configuration. The bytes are checksummed, so this error indicates a bug or
+ * tampering.
+ */
 export function decodeConfState(bytes: Buffer): ConfState {
   const fields = parseRecordFields(bytes)
   const ids = (name: string): bigint[] => {

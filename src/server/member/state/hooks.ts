@@ -32,11 +32,14 @@ export interface StateMachineHooks {
   onDowngrade(): void
   /** Called after a command about users, roles or tokens is applied. `index` is its entry's index. */
   onAuthApplied(request: CommandRequest, index: number): void
-  /** Called after the source's users and roles are copied, with the users whose tokens are no longer valid. */
+  /**
+   * Called after a replica has copied the source cluster's users and roles, with the users whose tokens are no longer
+   * valid.
+   */
   onUsersReplaced(outdatedUsers: readonly string[]): void
   /** Called after the replica state has changed. */
   onReplicaState(): void
-  /** Called after changes from the source are applied. */
+  /** Called after a replica has applied changes from its source cluster. */
   onCopied(): void
   /** Called once a compaction's rows are deleted from this member. */
   onCompacted(): void

@@ -1,4 +1,7 @@
-/** Applies the commands of a cluster that follows or feeds another, and rejects the commands that its phase forbids. */
+/**
+ * Applies the commands of cross-cluster replication, on a replica or on its source, and rejects the commands that the
+ * cluster's replication phase forbids.
+ */
 import type { Reason } from '../../../base/errors.ts'
 import {
   ReplicaPhase,

@@ -105,8 +105,8 @@ export class StateMachine {
   appliedIndex: number
   appliedTerm: number
   /**
-   * The term of the latest leader's empty entry. Entries before it come from earlier leaders, even if they were
-   * recovered under this term.
+   * The term of the last applied empty entry, which each new leader appends. Entries before the empty entry come from
+   * earlier leaders, even if fast path recovery gave them the new term.
    */
   openedTerm = 0
   /** Watchers and pending requests have been notified up to this index. */

@@ -21,7 +21,7 @@ export interface CatchUpOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Keeps the log from `index` on, until the returned function is called. */
   readonly pinLog: (index: number) => () => void
-  /** The number of entries that the log retains anyway. */
+  /** The number of entries that the log retains without a pin. */
   readonly keepEntries: number
   /** Returns undefined if this member has stopped supplying the receiver with entries. */
   readonly progressOf: (id: bigint) => ReceiverProgress | undefined

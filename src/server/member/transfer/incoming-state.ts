@@ -2,8 +2,8 @@
  * Installs a snapshot crash-safely. The new state is built next to the old one and swapped in by steps that the next
  * start can complete or undo:
  *
- * 1. It is written to `state.incoming`, synced and closed.
- * 2. It is renamed to `state.next`, which means that it is complete.
+ * 1. The new state is written to `state.incoming`, synced and closed.
+ * 2. `state.incoming` is renamed to `state.next`, which marks it as complete.
  * 3. The WAL is durably replaced by a snapshot marker at the state's index. This is the commit point.
  * 4. `state` is renamed to `state.old`, `state.next` is renamed to `state`, and `state.old` is removed.
  *
@@ -33,7 +33,10 @@ export function stateDirectories(directory: string): StateDirectories {
   }
 }
 
-/** A row in every state built here. If such a state has no WAL, the WAL was lost, as opposed to never created. */
+/**
+ * The key of a marker row that `buildNextState` always writes. If a state has this row but no WAL, the WAL existed and
+ * was lost.
+ */
 export const hasWalMarkerKey: Buffer = spaceKey('engine', 'log')
 
 /**

@@ -1,10 +1,11 @@
 /**
  * Sends a snapshot to a member that is behind the start of the log (Raft paper 7).
  *
- * The Raft core requests it with a `MsgSnap`. The engine's current state is sent instead of the state at the time of
+ * The Raft core requests a snapshot with a `MsgSnap`. The engine's current state is sent instead of the state at the
+ * time of
  * the request, because a newer state works just as well and nothing has to be retained. The log is pinned during the
- * transfer and for a while afterwards (`catch-up.ts`), so that the receiver can continue with entries. It is pinned at
- * the index that the core requested, because the core's next append starts there.
+ * transfer and for a while afterwards (`catch-up.ts`), so that the receiver can continue with entries. The pin starts
+ * at the index that the core requested, because the core's next append starts there.
  */
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../platform/io/clock.ts'

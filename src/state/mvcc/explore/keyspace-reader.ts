@@ -1,7 +1,8 @@
 /**
- * A long-running read, at one revision and in short slices, of the keys that one caller may see.
+ * Reads the keys that one caller may see, at a fixed revision. The read may take long, so it runs in short slices.
  *
- * The reader pins nothing, so browsing cannot delay a compaction. A compaction past the reader's revision fails it with
+ * The reader pins nothing, so browsing cannot delay a compaction. A compaction past the reader's revision fails the
+ * read with
  * `Compacted`. Until then, every key visible at that revision keeps its slot. A record is an offset that compaction can
  * move, so it must not be held across a pause. Values read from the storage engine bypass the value cache, which is
  * reserved for client requests.

@@ -23,7 +23,7 @@ export interface ScanQuery {
 const scannedRowsPerLookup = 4
 /** About 0.25 ms of work with small rows. Chunks this small delay writes so little that the scan needs no backoff. */
 const chunkBytes = 16 * 1024
-/** Matters only for the memory engine: each RocksDB chunk already arrives in its own event loop iteration. */
+/** Yielding matters only for the memory engine: each RocksDB chunk already arrives in its own event loop iteration. */
 const chunksPerYield = 4
 
 /** Batches are double-buffered: batch N stays valid until the caller requests batch N + 2. */
