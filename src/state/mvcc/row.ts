@@ -111,7 +111,6 @@ function writeRow(
   return writeVarint64(row, at + 1, lease)
 }
 
-/** Encodes a tombstone row. */
 export function encodeTombstone(key: string): Buffer {
   const row = Buffer.allocUnsafe(1 + varintSize(key.length) + key.length)
   row[0] = tagKey

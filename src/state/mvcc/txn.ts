@@ -38,7 +38,6 @@ type Operation = Exclude<RequestOp['request'], undefined | { readonly case: 'req
 
 const notNested: readonly Decision[] = []
 
-/** The execution of one transaction. */
 export class TxnExecution {
   readonly #request: TxnRequest
   readonly #context: OperationContext

@@ -45,7 +45,6 @@ export interface TornTail {
   readonly bytes: number
 }
 
-/** A segment found during recovery. */
 export interface RecoveredSegment {
   readonly path: string
   readonly sequence: number

@@ -125,7 +125,6 @@ interface OpenSegment {
   preallocatedEnd: number
 }
 
-/** The initial state of a `Wal`. */
 interface WalInitialState {
   readonly metadata: Buffer
   readonly state: LogState

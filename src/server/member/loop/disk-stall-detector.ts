@@ -29,7 +29,6 @@ export function stallThresholdTicks(timing: {
 
 /** This member's log and apply progress. */
 export interface DiskPosition {
-  /** The commit index. */
   readonly commit: number
   /** The last log index that is durable on this member. */
   readonly durable: number
