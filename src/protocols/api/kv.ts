@@ -44,8 +44,8 @@ export function kvHandlers(
   const controls = { reads: largeReads, largeResponses }
   return {
     range(request, call) {
-      const invalid = checkRange(request)
-      if (invalid !== undefined) return call.fail(invalid)
+      const rejection = checkRange(request)
+      if (rejection !== undefined) return call.fail(rejection)
       const read = (): void => serveRange(backend, request, call, controls)
       const readWhenMemoryAvailable = (): void => largeResponses.whenMemoryAvailable(call, request, estimateRangeSize, read)
       if (request.serializable) return readWhenMemoryAvailable()
@@ -53,8 +53,8 @@ export function kvHandlers(
     },
 
     rangeStream(request, stream) {
-      const invalid = checkRangeStream(request)
-      if (invalid !== undefined) return stream.end(invalid)
+      const rejection = checkRangeStream(request)
+      if (rejection !== undefined) return stream.end(rejection)
       const start = (): void =>
         largeResponses.startStream(stream, () => sendAll(stream, rangeChunks(backend, request, stream)))
       if (request.serializable) return start()
@@ -62,8 +62,8 @@ export function kvHandlers(
     },
 
     put(request, call) {
-      const invalid = backend.checkQuota(putCost(request)) ?? checkPut(request)
-      if (invalid !== undefined) return call.fail(invalid)
+      const rejection = backend.checkQuota(putCost(request)) ?? checkPut(request)
+      if (rejection !== undefined) return call.fail(rejection)
       largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
         backend.propose({ case: 'put', value: request }, call, (error, result) => {
           if (result === undefined) call.fail(error)
@@ -73,8 +73,8 @@ export function kvHandlers(
     },
 
     deleteRange(request, call) {
-      const invalid = checkDeleteRange(request)
-      if (invalid !== undefined) return call.fail(invalid)
+      const rejection = checkDeleteRange(request)
+      if (rejection !== undefined) return call.fail(rejection)
       largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
         backend.propose({ case: 'deleteRange', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)
@@ -85,8 +85,8 @@ export function kvHandlers(
     },
 
     txn(request, call) {
-      const invalid = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
-      if (invalid !== undefined) return call.fail(invalid)
+      const rejection = checkTxnQuota(backend, request) ?? checkTxn(request, backend.limits.maxTxnOps)
+      if (rejection !== undefined) return call.fail(rejection)
       const isRead = isReadOnly(request)
       const start = (): void =>
         largeResponses.whenMemoryAvailable(call, request, estimateTxnSize, () => {

@@ -123,7 +123,7 @@ class Group implements AsyncDisposable {
     const snapshot = { index, term: applied.term, confState, data: Buffer.alloc(0) }
     const [from, to] = [this.#id('leader'), this.#id('follower')]
     async function* interrupted(): AsyncGenerator<Buffer> {
-      for await (const piece of chunks) yield piece
+      for await (const chunk of chunks) yield chunk
       await whileItTravels()
     }
     try {

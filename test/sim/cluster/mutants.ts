@@ -221,7 +221,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/disk-recovery.ts', 'if (isCancelled()) return', 'if (BROKEN || isCancelled()) return'),
   ],
   'install-not-finished-by-start': [
-    patch('server/member/transfer/incoming-state.ts', 'if (decided) {', 'if (decided && !BROKEN) {'),
+    patch('server/member/transfer/incoming-state.ts', 'if (wasCommitted) {', 'if (wasCommitted && !BROKEN) {'),
   ],
 }
 

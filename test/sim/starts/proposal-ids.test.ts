@@ -77,7 +77,7 @@ test("a received snapshot's proposal table survives a release that drops the end
     await put(host, 'a', 'v')
     const { machine } = host.member
     await machine.drain()
-    const { applied, rows } = await readStateStream((await openStateStream(machine.engine)).pieces)
+    const { applied, rows } = await readStateStream((await openStateStream(machine.engine)).chunks)
     const engine = await openEngine({ kind: 'memory', directory: '/state', files: new SimulatedDisk(2).start() })
     for await (const chunk of rows) await engine.write(chunk)
     await engine.write([{ key: appliedKey, value: encodeApplied({ ...applied, proposals: undefined }) }])

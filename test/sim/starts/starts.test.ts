@@ -159,9 +159,9 @@ test('a received snapshot is installed together with its log, or not at all', as
   const sent = await withRunningMember(new SimulatedDisk(1).start(), {}, async (host) => {
     for (const key of ['x', 'y', 'z', 'x2', 'y2', 'z2']) await put(host, key, 'v')
     await host.member.machine.drain()
-    const { applied, pieces } = await openStateStream(host.member.machine.engine)
+    const { applied, chunks } = await openStateStream(host.member.machine.engine)
     const all: Buffer[] = []
-    for await (const piece of pieces) all.push(piece)
+    for await (const chunk of chunks) all.push(chunk)
     return { applied, all }
   })
   const { index, term, confState } = sent.applied
@@ -175,7 +175,7 @@ test('a received snapshot is installed together with its log, or not at all', as
         directory,
         open: (folder) => openEngine({ kind: 'memory', directory: folder, files }),
         message: newMessage({ type: 'MsgSnap', to: 1n, from: 2n, term, snapshot }),
-        pieces: Readable.from(sent.all),
+        chunks: Readable.from(sent.all),
       })
       const { wal } = await Wal.open({ files, clock: new SimulatedClock(), directory: walDir })
       const hardState = { term, vote: 0n, commit: index }

@@ -40,7 +40,7 @@ const smallSizes = {
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
   'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
-  'storage/engine/checkpoint-file.ts': { pieceBytes: 2_048 },
+  'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
   'storage/engine/memory.ts': { maxChunkEntries: 40 },
   'storage/wal/wal.ts': { firstBufferBytes: 1_024 },
 }
