@@ -100,11 +100,6 @@ export class Family<Cell, Labels extends readonly string[] = readonly string[]> 
     return cell
   }
 
-  /** Removes one series, such as that of a removed member. */
-  remove(...values: LabelValues<Labels>): void {
-    this.#cells.delete(values.join('\0'))
-  }
-
   clear(): void {
     this.#cells.clear()
   }

@@ -124,13 +124,10 @@ test('label values create removable series, and quotes in them are escaped', asy
   cell.value++
   metrics.clientRequests.with('unary', '3.7').value++
   metrics.clientRequests.with('stream', 'a"b').value++
-  metrics.clusterVersion.with('3.6').value = 1
-  metrics.clusterVersion.remove('3.6')
   const found = samples(await metrics.render())
   assert.equal(cell.value, 2)
   assert.equal(found.get('etcd_server_client_requests_total{client_api_version="3.7",type="unary"}'), '2')
   assert.equal(found.get(String.raw`etcd_server_client_requests_total{client_api_version="a\"b",type="stream"}`), '1')
-  assert.equal(found.get('etcd_cluster_version{cluster_version="3.6"}'), undefined)
 })
 
 test('connected metrics are read when scraped', async () => {
