@@ -54,7 +54,9 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     assert(first !== undefined, 'a large range response has keys')
     this.#otherFields = { ...response, kvs: [] }
     this.bytes =
-      deferred === undefined ? RangeResponse.size(response) : RangeResponse.size(this.#otherFields) + deferred.encodedBytes
+      deferred === undefined
+        ? RangeResponse.size(response)
+        : RangeResponse.size(this.#otherFields) + deferred.encodedBytes
     // Reserve memory for deferred values too: if a compaction starts, the store reads all of them into memory.
     this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
     this.#ports = ports

@@ -47,9 +47,12 @@ export function kvHandlers(
       const rejection = checkRange(request)
       if (rejection !== undefined) return call.fail(rejection)
       const read = (): void => serveRange(backend, request, call, controls)
-      const readWhenMemoryAvailable = (): void => largeResponses.whenMemoryAvailable(call, request, estimateRangeSize, read)
+      const readWhenMemoryAvailable = (): void =>
+        largeResponses.whenMemoryAvailable(call, request, estimateRangeSize, read)
       if (request.serializable) return readWhenMemoryAvailable()
-      backend.linearize(call, (error) => (error === undefined ? largeReads.run(call, readWhenMemoryAvailable) : call.fail(error)))
+      backend.linearize(call, (error) =>
+        error === undefined ? largeReads.run(call, readWhenMemoryAvailable) : call.fail(error),
+      )
     },
 
     rangeStream(request, stream) {

@@ -316,7 +316,11 @@ test('on RocksDB, a corrupt, truncated, outdated or foreign checkpoint only slow
   for (const { name, contents, unusable } of [
     { name: 'the newest', contents: newest },
     { name: 'an older checkpoint', contents: older },
-    { name: 'a checkpoint older than a compaction', contents: passed, unusable: 'it is older than the last compaction' },
+    {
+      name: 'a checkpoint older than a compaction',
+      contents: passed,
+      unusable: 'it is older than the last compaction',
+    },
     { name: 'a corrupt checkpoint', contents: changed, unusable: 'wrong checksum' },
     { name: 'a truncated checkpoint', contents: newest.subarray(0, -20), unusable: 'it is truncated' },
     { name: 'an empty checkpoint', contents: Buffer.alloc(0), unusable: 'its header is invalid' },

@@ -184,7 +184,11 @@ async function replayCompaction(
   let count = 0
   for (let next: CompactionCursor | undefined = compactStart; next !== undefined; ) {
     const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
-    next = index.compact(next, { keysMax: compactionKeysPerYield, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
+    next = index.compact(
+      next,
+      { keysMax: compactionKeysPerYield, rowsMax: Number.POSITIVE_INFINITY, revision },
+      dropped,
+    )
     count += dropped.mains.length
     await yieldToLoop()
   }

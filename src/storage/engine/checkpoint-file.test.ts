@@ -113,7 +113,10 @@ test('a failed sync is reported to the engine, but running out of space only los
     const files = disk.start()
     await files.makeDirectory('/state')
     const reported: Error[] = []
-    const checkpoint = new CheckpointFile(files, '/state', { ...options, onSyncFailed: (error) => reported.push(error) })
+    const checkpoint = new CheckpointFile(files, '/state', {
+      ...options,
+      onSyncFailed: (error) => reported.push(error),
+    })
     disk.fail(operation, code)
     await assert.rejects(checkpoint.write([Buffer.from('a block')]), { code })
     assert.equal(reported.length, hears ? 1 : 0, operation)
