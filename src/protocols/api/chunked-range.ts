@@ -79,7 +79,7 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   close(): void {
     this.evict()
     this.#unsentKeys = 0
-    void this.#source?.return?.() // closes the reader, which has nothing unsentKeys that could fail
+    void this.#source?.return?.() // closes the reader, which has nothing left that could fail
   }
 
   /** Drops the buffered keys. Those not yet sent are reread. */
