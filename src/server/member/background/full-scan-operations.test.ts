@@ -9,7 +9,7 @@ import {
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
-import { createLogger } from '../../../platform/telemetry/log.ts'
+import { createLogger, silentLogger } from '../../../platform/telemetry/log.ts'
 import { BoltReader } from '../../../storage/engine/bolt/reader.ts'
 import { openMemory } from '../../../storage/engine/memory.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
@@ -55,4 +55,21 @@ test('a snapshot is complete even if a compaction drops its revisions right afte
   t.mock.method(engine, 'view', () => view, { times: 1 })
   assert.equal(await revisionsIn(state), revisions)
   assert.equal(await revisionsIn(state), 1)
+})
+
+test('after a failed write, every operation fails with the error that writes get', async (t) => {
+  const engine = await openMemory('/state', new SimulatedDisk(1).start())
+  await newState(engine)
+  const machine = await openStateMachine(engine)
+  t.after(() => machine.close())
+  t.mock.method(machine, 'drain', () => Promise.reject(new Error('no space left on device')), { times: 4 })
+  const scans = new FullScanOperations({
+    machine,
+    clock: new SimulatedClock(),
+    logger: silentLogger,
+    observe: undefined,
+  })
+  for (const run of [() => scans.hash(), () => scans.hashKv(0), () => scans.defragment(), () => scans.snapshot('')]) {
+    await assert.rejects(run, { reason: 'DiskFailed' })
+  }
 })

@@ -3,6 +3,7 @@
  * they run.
  */
 import { crc32c } from '../../../base/crc32c.ts'
+import { RequestError } from '../../../base/errors.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { openEtcdSnapshot } from '../etcd-files/snapshot.ts'
@@ -24,13 +25,13 @@ export class FullScanOperations {
   /** A CRC of the whole engine, for tests. Members flush at different times, so only `hashKv` is comparable. */
   async hash(): Promise<number> {
     const { machine } = this.#options
-    await machine.drain()
+    await this.#drain()
     return this.#timed('hash', () => hashEngine(machine.engine))
   }
 
   async hashKv(revision: number): Promise<HashKv> {
     const { machine } = this.#options
-    await machine.drain()
+    await this.#drain()
     return this.#timed('hashAtRevision', () => machine.store.hashKv(revision))
   }
 
@@ -41,7 +42,7 @@ export class FullScanOperations {
     logger.info('starting defragment', { 'current-db-size-bytes': before })
     this.inProgress.defragment++
     try {
-      await machine.drain()
+      await this.#drain()
       await this.#timed('defragment', () => machine.engine.compact())
     } finally {
       this.inProgress.defragment--
@@ -60,12 +61,19 @@ export class FullScanOperations {
     const { machine } = this.#options
     const { store } = machine
     const compacted = store.finishedCompactRevision
-    await machine.drain()
+    await this.#drain()
     // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops
     // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
     const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version, knownBytes)
     return { bytes, version, pieces: this.#timedChunks(pieces) }
+  }
+
+  /** Waits until the engine holds everything applied. That fails only after a failed write. */
+  async #drain(): Promise<void> {
+    await this.#options.machine.drain().catch((cause: unknown) => {
+      throw new RequestError('DiskFailed', { cause })
+    })
   }
 
   /** Measures from the first chunk to the last, at the reader's pace. */
