@@ -23,7 +23,7 @@ export interface Address extends HostPort {
 /** What a missing host means for a listener. */
 export const everyInterface = '0.0.0.0'
 /** What a missing host means for a client. */
-export const thisMachine = 'localhost'
+export const localhost = 'localhost'
 
 export interface AddressOptions {
   /** Makes the port optional. */

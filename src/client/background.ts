@@ -5,12 +5,12 @@ import { isTransient } from './errors.ts'
 import { retryDelayMs } from './retry.ts'
 
 /** The child scopes of each parent signal. They share one abort listener, because Node.js warns about more than ten. */
-const childScopes = new WeakMap<AbortSignal, Set<Scope>>()
+const childScopes = new WeakMap<AbortSignal, Set<AbortScope>>()
 
-function getChildScopes(parent: AbortSignal): Set<Scope> {
+function getChildScopes(parent: AbortSignal): Set<AbortScope> {
   const known = childScopes.get(parent)
   if (known !== undefined) return known
-  const scopes = new Set<Scope>()
+  const scopes = new Set<AbortScope>()
   childScopes.set(parent, scopes)
   parent.addEventListener('abort', () => {
     for (const scope of scopes) scope.abort(parent.reason)
@@ -22,7 +22,7 @@ function getChildScopes(parent: AbortSignal): Set<Scope> {
  * An abort controller that also aborts when any of its parent signals does. Once aborted or disposed of, the scope
  * detaches from its parents. `AbortSignal.any` cannot detach, so on Node.js 20 it leaks memory in a long-lived parent.
  */
-export class Scope extends AbortController implements Disposable {
+export class AbortScope extends AbortController implements Disposable {
   constructor(...parents: readonly (AbortSignal | undefined)[]) {
     super()
     for (const parent of parents) {

@@ -1,7 +1,7 @@
 /** A local copy of all keys under a prefix, which a watch keeps up to date. */
 import { RequestError } from '../base/errors.ts'
 import { checkArgument, must, type OptionRules } from './arguments.ts'
-import { type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted, Scope } from './background.ts'
+import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted } from './background.ts'
 import { WatchCanceled } from './errors.ts'
 import type { Namespace } from './namespace.ts'
 import { decodeJson, quoteKey } from './values.ts'
@@ -33,14 +33,14 @@ export const cacheRules: OptionRules<CacheOptions> = {
 export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   readonly #client: Namespace
   readonly #prefix: string
-  readonly #scope: Scope
+  readonly #scope: AbortScope
   readonly #onChange: CacheOptions['onChange']
   readonly #report: (error: unknown) => void
   #values = new Map<string, string>()
   #revision = 0
   #done: Promise<void> | undefined
 
-  private constructor(client: Namespace, prefix: string, options: CacheOptions, scope: Scope) {
+  private constructor(client: Namespace, prefix: string, options: CacheOptions, scope: AbortScope) {
     this.#client = client
     this.#prefix = prefix
     this.#scope = scope
@@ -50,7 +50,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
 
   /** Resolves once the keys are loaded. */
   static async open(client: Namespace, prefix: string, options: CacheOptions, clientClosed: AbortSignal) {
-    const cache = new Cache(client, prefix, options, new Scope(clientClosed, options.signal))
+    const cache = new Cache(client, prefix, options, new AbortScope(clientClosed, options.signal))
     try {
       await cache.#load()
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Explains why a connection cannot be established. gRPC reports the error of its last connection attempt only to a
- * call, so this module makes a health check call, which is harmless if the connection has come up in the meantime.
+ * Explains why a connection cannot be established. gRPC reveals the last connection error only when a call fails, so
+ * this module makes a health check call. The call is harmless if the connection has come up in the meantime.
  */
 import * as grpc from '@grpc/grpc-js'
 

@@ -8,8 +8,8 @@ import {
   formatHostPort,
   type HostPort,
   isSecureScheme,
+  localhost,
   parseAddress,
-  thisMachine,
 } from '../base/address.ts'
 import { normalizePem, type PemKind, pemProblem } from '../base/pem.ts'
 import { connectTls, type DialTlsOptions, dialTlsOptions } from '../platform/tls/connect.ts'
@@ -69,14 +69,14 @@ export function parseEndpoint(endpoint: string, tls: TlsOptions | undefined): En
   const { scheme, host, port, path } = address
   const secure = scheme === undefined ? tls !== undefined : isSecureScheme(scheme)
   if (path !== '') return { target: `unix:${path}`, socketAddress: { path }, secure }
-  const socketAddress = { host: host || thisMachine, port }
+  const socketAddress = { host: host || localhost, port }
   return { target: formatHostPort(socketAddress), socketAddress, secure }
 }
 
 /** @throws TypeError naming the field of `tls` that is invalid */
 export function credentialsFor({ secure, socketAddress }: Endpoint, tls: TlsOptions = {}): grpc.ChannelCredentials {
   if (!secure) return grpc.credentials.createInsecure()
-  const host = 'host' in socketAddress ? socketAddress.host : thisMachine
+  const host = 'host' in socketAddress ? socketAddress.host : localhost
   const readPem = (name: 'ca' | 'key' | 'cert', kind: PemKind): Buffer | undefined => {
     const file = tls[name]
     if (file === undefined) return undefined

@@ -8,7 +8,7 @@ import { RequestError } from '../base/errors.ts'
 import type { CompareInit } from '../generated/etcdserverpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { must, type OptionRules } from './arguments.ts'
-import { Scope } from './background.ts'
+import { AbortScope } from './background.ts'
 import { isTransient, SessionExpired } from './errors.ts'
 import type { Bytes } from './keys.ts'
 import type { Namespace } from './namespace.ts'
@@ -90,15 +90,15 @@ async function runOnce<T>(
   work: ExclusiveWork<T>,
   { ttlSeconds = shortTtlSeconds, value = '', signal: callerSignal }: ElectOptions,
 ): Promise<Outcome<T>> {
-  using call = new Scope(callerSignal)
+  using call = new AbortScope(callerSignal)
   const { signal } = call
   await using session = await client.session({ ttlSeconds, signal })
   const entry = await QueueEntry.enqueue(session, name, value, signal)
   const { revision } = entry.first ? entry.header : await entry.waitForTurn(signal)
 
-  using held = new Scope()
+  using held = new AbortScope()
   const lose = (cause: unknown): void => held.abort(new SessionExpired({ cause }))
-  using monitor = new Scope(session.lost)
+  using monitor = new AbortScope(session.lost)
   // The watch reports a revoked lease or a deleted key immediately, whereas the session only notices at a renewal.
   waitUntilDeleted(client, entry.key, revision + 1, monitor.signal).then(
     () => lose(new Error(`the key ${quoteKey(entry.key)} was deleted`)),
@@ -107,7 +107,7 @@ async function runOnce<T>(
   session.lost.addEventListener('abort', () => lose(session.lost.reason), { once: true })
   if (session.lost.aborted) throw new SessionExpired({ cause: session.lost.reason })
 
-  using running = new Scope(signal, held.signal)
+  using running = new AbortScope(signal, held.signal)
   running.signal.throwIfAborted()
   const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.stillExists() }
   const [result] = await Promise.allSettled([(async () => work(ownership))()])

@@ -10,7 +10,7 @@ import { RequestError } from '../base/errors.ts'
 import { type LeaseKeepAliveResponse, LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
-import { Scope } from './background.ts'
+import { AbortScope } from './background.ts'
 import { callError, isTransient } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { retryDelayMs } from './retry.ts'
@@ -77,7 +77,7 @@ export class KeepAlive implements AsyncDisposable {
 
   async #run(): Promise<void> {
     const { closed } = this.#transport
-    using scope = new Scope(this.#closed.signal, this.#lost.signal, closed)
+    using scope = new AbortScope(this.#closed.signal, this.#lost.signal, closed)
     const { signal } = scope
     let tokenRefreshed = false
     for (let attempt = 1; !signal.aborted; attempt++) {

@@ -2,7 +2,7 @@
 
 import { RequestError } from '../base/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
-import { type BackgroundOptions, createReporter, repeatUntilAborted, Scope } from './background.ts'
+import { AbortScope, type BackgroundOptions, createReporter, repeatUntilAborted } from './background.ts'
 import type { Bytes } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import { type Session, shortTtlSeconds } from './session.ts'
@@ -29,11 +29,11 @@ export class Registration implements AsyncDisposable {
   readonly #key: Bytes
   readonly #value: Bytes
   readonly #ttlSeconds: number
-  readonly #scope: Scope
+  readonly #scope: AbortScope
   #session: Session<Namespace> | undefined
   #done: Promise<void> | undefined
 
-  private constructor(client: Namespace, key: Bytes, value: Bytes, ttlSeconds: number, scope: Scope) {
+  private constructor(client: Namespace, key: Bytes, value: Bytes, ttlSeconds: number, scope: AbortScope) {
     this.#client = client
     this.#key = key
     this.#value = value
@@ -49,7 +49,7 @@ export class Registration implements AsyncDisposable {
     options: RegisterOptions,
     clientClosed: AbortSignal,
   ): Promise<Registration> {
-    const scope = new Scope(clientClosed, options.signal)
+    const scope = new AbortScope(clientClosed, options.signal)
     const registration = new Registration(client, key, value, options.ttlSeconds ?? shortTtlSeconds, scope)
     try {
       const first = await registration.#write()
@@ -77,7 +77,7 @@ export class Registration implements AsyncDisposable {
     await repeatUntilAborted(this.#scope.signal, report, async (recovered) => {
       const { revision, lost } = pending ?? (await this.#write())
       pending = undefined
-      using registered = new Scope(this.#scope.signal, lost)
+      using registered = new AbortScope(this.#scope.signal, lost)
       try {
         await waitUntilDeleted(this.#client, this.#key, revision + 1, registered.signal)
       } catch (error) {

@@ -6,7 +6,7 @@
  * session instead of all. The key layout matches etcd's Go client, so sessions of both clients can share a queue.
  */
 import { realClock, sleep } from '../platform/io/clock.ts'
-import { Scope } from './background.ts'
+import { AbortScope } from './background.ts'
 import { codeOf, isTransient, SessionExpired, WatchCanceled } from './errors.ts'
 import type { Header } from './header.ts'
 import type { Bytes } from './keys.ts'
@@ -80,7 +80,7 @@ export class QueueEntry {
    */
   async waitForTurn(signal: AbortSignal | undefined): Promise<Header> {
     const { client, lost } = this.#session
-    using scope = new Scope(signal, lost)
+    using scope = new AbortScope(signal, lost)
     const stopped = scope.signal
     try {
       for (;;) {

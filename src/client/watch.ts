@@ -4,7 +4,7 @@ import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } f
 import { type Event, EventType } from '../generated/mvccpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules, oneOf } from './arguments.ts'
-import { Scope } from './background.ts'
+import { AbortScope } from './background.ts'
 import { callError, codeOf, WatchCanceled } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
@@ -123,7 +123,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     if (this.#iterated) throw new TypeError('a watch can be iterated only once')
     this.#iterated = true
     const { signal } = this.#options
-    using scope = new Scope(signal, this.#closed.signal)
+    using scope = new AbortScope(signal, this.#closed.signal)
     const stopped = scope.signal
     let tokenRefreshed = false
     for (let attempt = 1; !stopped.aborted; attempt++) {
@@ -179,7 +179,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     const stream = this.#stream
     if (stream === undefined) return
     const cancel = () => stream.cancel()
-    using scope = new Scope(stopped, this.#transport.closed)
+    using scope = new AbortScope(stopped, this.#transport.closed)
     if (scope.signal.aborted) cancel()
     else scope.signal.addEventListener('abort', cancel, { once: true })
     try {

@@ -12,7 +12,7 @@ import { DiagLogLevel, diag } from '@opentelemetry/api'
 import { convertLegacyHttpOptions } from '@opentelemetry/otlp-exporter-base/node-http'
 import { convertLegacyOtlpGrpcOptions } from '@opentelemetry/otlp-grpc-exporter-base'
 import { resources } from '@opentelemetry/sdk-node'
-import { completeUrl, thisMachine } from '../../base/address.ts'
+import { completeUrl, localhost } from '../../base/address.ts'
 import { createGrpcCollectorClient } from './collector-grpc.ts'
 import { createHttpCollectorClient } from './collector-http.ts'
 import type { CollectorClient } from './export-result.ts'
@@ -66,7 +66,7 @@ function readOtlpVariable(name: string): string | undefined {
 
 function openClient(address: string): CollectorClient {
   const hasEndpointVariable = readOtlpVariable('ENDPOINT') !== undefined
-  const origin = completeUrl(address, thisMachine, wantsTls() ? 'https' : 'http')
+  const origin = completeUrl(address, localhost, wantsTls() ? 'https' : 'http')
   if (readOtlpVariable('PROTOCOL')?.startsWith('http')) {
     // The flag defaults to the gRPC port, so switch to OpenTelemetry's default HTTP port.
     const url = address === defaultAddress ? origin.replace(/4317$/, '4318') : origin

@@ -100,7 +100,7 @@ function isTooLong(name: string): boolean {
 type AuthChange = Extract<keyof CommandResults, `auth${string}`>
 
 function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, read: () => void): void {
-  backend.linearizeAsWrite(call, (error) => (error === undefined ? runOrFail(call, read) : call.fail(error)))
+  backend.linearizeWithWriteErrors(call, (error) => (error === undefined ? runOrFail(call, read) : call.fail(error)))
 }
 
 /** Replaces the password with its hash before the request reaches the Raft log or another member. */

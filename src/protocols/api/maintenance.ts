@@ -23,7 +23,9 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
         const reply = (): void => {
           call.reply({ header: header(backend), alarms: filterAlarms(backend, request).map(alarmMember) })
         }
-        backend.linearizeAsWrite(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)))
+        backend.linearizeWithWriteErrors(call, (error) =>
+          error === undefined ? runOrFail(call, reply) : call.fail(error),
+        )
       } else if (request.action === AlarmAction.ACTIVATE || request.action === AlarmAction.DEACTIVATE) {
         backend.propose({ case: 'alarm', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)

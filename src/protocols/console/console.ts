@@ -6,7 +6,7 @@ import { failure, toFailure } from '../api/service.ts'
 import { httpStatus } from '../http/gateway-call.ts'
 import { sendJson, sendText } from '../http/reply.ts'
 import { type ApiOptions, ConsoleApi } from './console-api.ts'
-import { checkConsoleAccess, type Exposure, getRequestInfo, isCrossOrigin, type Mount } from './exposure.ts'
+import { type ConsolePort, checkConsoleAccess, type Exposure, getRequestInfo, isCrossOrigin } from './exposure.ts'
 import { MemberCalls } from './member-calls.ts'
 import { PageFiles } from './page-files.ts'
 
@@ -45,7 +45,7 @@ export class WebConsole {
     setMaxListeners(0, options.stopping)
   }
 
-  async serve(mount: Mount, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async serve(mount: ConsolePort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value)
     try {
       await this.#route(mount, path, request, response)
@@ -60,7 +60,7 @@ export class WebConsole {
     }
   }
 
-  async #route(mount: Mount, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #route(mount: ConsolePort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { exposure, host, stopping } = this.#options
     if (stopping.aborted) throw new RequestError('Stopped')
     const denial = checkConsoleAccess(exposure, getRequestInfo(request, mount, host.auth.enabled))

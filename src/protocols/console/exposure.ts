@@ -5,7 +5,7 @@ import { getUnderlyingConnection, isEncrypted } from '../../platform/io/underlyi
 import { isHostAllowed, parseHostName } from '../http/access.ts'
 import { isLoopback, isTrustedHost } from '../http/cross-origin.ts'
 
-export type Mount = 'client' | 'metrics'
+export type ConsolePort = 'client' | 'metrics'
 
 export interface Exposure {
   /** What a connection to the client URLs must have: nothing, TLS, or TLS with a client certificate. */
@@ -15,7 +15,7 @@ export interface Exposure {
 }
 
 export interface ConsoleRequestInfo {
-  readonly mount: Mount
+  readonly mount: ConsolePort
   readonly host: string
   readonly encrypted: boolean
   /** True if the request arrived on a loopback address, as with `kubectl port-forward`. */
@@ -25,7 +25,7 @@ export interface ConsoleRequestInfo {
 
 export function getRequestInfo(
   { socket, headers }: IncomingMessage,
-  mount: Mount,
+  mount: ConsolePort,
   authEnabled: boolean,
 ): ConsoleRequestInfo {
   const local = isLoopback((getUnderlyingConnection(socket) as Socket).localAddress ?? '')

@@ -24,5 +24,5 @@ export interface GrpcHostOptions {
   /** Unary calls that take longer are logged. Undefined disables this. */
   readonly warnUnaryMs?: number
   /** Receives all header fields that clients send. Only the native host supports it. */
-  readonly onFields?: FieldsListener | undefined
+  readonly onHeaderFields?: FieldsListener | undefined
 }

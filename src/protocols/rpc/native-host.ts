@@ -42,7 +42,7 @@ export class NativeHost {
   readonly #limits: ConnectionLimits
   readonly #routes: Routes
   readonly #ports: CallPorts
-  readonly #onFields: FieldsListener | undefined
+  readonly #onHeaderFields: FieldsListener | undefined
   readonly #tickMs: number
   readonly #connections = new Map<Connection, SocketTransport>()
   readonly #deadlines: Deadlines
@@ -67,7 +67,7 @@ export class NativeHost {
     }
     this.#routes = new Routes(options.services)
     this.#deadlines = new Deadlines(timers)
-    this.#onFields = options.onFields
+    this.#onHeaderFields = options.onHeaderFields
     this.#ports = {
       timers,
       observer: options.observer,
@@ -105,7 +105,7 @@ export class NativeHost {
         this.#scheduleBurstEnd()
       },
       openStream: (owner, id, head) => this.#openStream(owner, id, head, session, socket),
-      onFields: this.#onFields,
+      onHeaderFields: this.#onHeaderFields,
     })
     this.#connections.set(connection, transport)
     this.#ticker ??= this.#scheduleTick()

@@ -10,7 +10,7 @@ import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import type { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import type { ConsoleOptions, WebConsole } from '../../protocols/console/console.ts'
 import { EventLog } from '../../protocols/console/event-log.ts'
-import type { Exposure, Mount } from '../../protocols/console/exposure.ts'
+import type { ConsolePort, Exposure } from '../../protocols/console/exposure.ts'
 import { sampleMs } from '../../protocols/console/messages.ts'
 import { observeFollowers, observeMember } from '../../protocols/console/observation.ts'
 import { SampleRing, sumHistograms } from '../../protocols/console/sample-ring.ts'
@@ -57,15 +57,15 @@ export class ConsoleMount {
     this.#stopping.abort()
   }
 
-  route(mount: Mount): ConsoleRoute {
+  route(port: ConsolePort): ConsoleRoute {
     const { config } = this.#options
     const off = `The console is off on this port (--console=${config.console}). --console=on or --console=read-only serves it.\n`
     return async (path, request, response) => {
-      if (!isConsoleEnabled(config, mount)) sendText(response, 404, off)
+      if (!isConsoleEnabled(config, port)) sendText(response, 404, off)
       // The metrics port listens before the log is replayed, when the member may not yet know that authentication is
       // enabled.
       else if (this.#sampling === undefined) sendText(response, 503, 'This member does not serve clients yet.\n')
-      else await (await this.#load()).serve(mount, path, request, response)
+      else await (await this.#load()).serve(port, path, request, response)
     }
   }
 
@@ -126,9 +126,9 @@ function clientUrls(config: Config): Url[] {
  * With `--console=auto`, the console is enabled only if the listeners are on loopback. A Unix socket does not count as
  * loopback: its file mode can keep local users out, and a console on a TCP port would let those users in.
  */
-export function isConsoleEnabled(config: Config, mount: Mount): boolean {
+export function isConsoleEnabled(config: Config, port: ConsolePort): boolean {
   if (config.console !== 'auto') return config.console !== 'off'
-  return [...clientUrls(config), ...(mount === 'metrics' ? config.listenMetricsUrls : [])].every(({ host }) =>
+  return [...clientUrls(config), ...(port === 'metrics' ? config.listenMetricsUrls : [])].every(({ host }) =>
     isLoopback(host),
   )
 }

@@ -21,7 +21,7 @@ import { Profiles } from '../../protocols/http/profiles.ts'
 import { receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { ServicePorts } from '../../protocols/stores/http/request-context.ts'
-import { fieldsPrinter } from '../../tools/command-line/http2-debug.ts'
+import { createHeaderPrinter } from '../../tools/command-line/http2-debug.ts'
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
@@ -104,7 +104,7 @@ async function openGrpc({ config, logger }: ProcessContext, hosted: TransportPor
     keepaliveTimeoutMs: config.grpcKeepalive.timeoutMs,
     keepaliveMinTimeMs: config.grpcKeepalive.minTimeMs,
     warnUnaryMs: config.warningUnaryRequestMs,
-    onFields: fieldsPrinter(process.env['GODEBUG']),
+    onHeaderFields: createHeaderPrinter(process.env['GODEBUG']),
   })
 }
 

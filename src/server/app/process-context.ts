@@ -14,9 +14,9 @@ import { serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
 import { openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { memoryLimits } from './heap-limit.ts'
+import { loadAccessConfig } from './load-access-config.ts'
 import { applyObserver } from './metrics/connect-metrics.ts'
 import { memberObserver } from './metrics/member-metrics.ts'
-import { openAccess } from './open-access.ts'
 import type { CRaftRuntime } from './regions.ts'
 import { replicaOptions } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
@@ -54,7 +54,7 @@ export async function openProcessContext(
   const tls = await openTls(config, realClock, logger, (file, notAfterMs) => {
     metrics.certificateNotAfter.with(file).value = notAfterMs / 1000
   })
-  const access = await openAccess(config, realEntropy, logger.child('access/access.ts'))
+  const access = await loadAccessConfig(config, realEntropy, logger.child('access/access.ts'))
   started.push({ name: 'the password hashing threads', stop: () => access.passwords.close() })
   const regions = config.cRaft && new (await import('./regions.ts')).CRaftRuntime(config.cRaft, metrics)
   return { config, logger, metrics, regions, tracer: tracing?.tracer, tls, access }

@@ -33,7 +33,7 @@ export class CRaftRuntime {
     const rounds = { write: craftLocalCommit.with(region), read: craftReadConfirm.with(region) }
     this.#member = new RegionMember(parts, this.#config, await openRegionPlacement(parts, this.#config), {
       onBatch: (entries) => batches.observe(entries),
-      onLocalRound: (kind, tookMs) => rounds[kind].observe(tookMs / 1000),
+      observeLocalLatency: (kind, tookMs) => rounds[kind].observe(tookMs / 1000),
     })
     return this.#member
   }

@@ -3,7 +3,7 @@
  * when two conflict.
  */
 
-import { completeUrl, isSecureScheme, thisMachine } from '../../base/address.ts'
+import { completeUrl, isSecureScheme, localhost } from '../../base/address.ts'
 import { hardMaxRequestBytes } from '../../base/request-size.ts'
 import { parsePodName } from '../../base/stateful-set-pod.ts'
 import { type DeferredLogLine, invalidConfigError, startupConfigError } from './config-error.ts'
@@ -239,7 +239,7 @@ function checkManaged(values: Values, warn: Warn): void {
     )
   }
   for (const url of values['controller-url']) {
-    if (!/^https?:\/\/[^/]+$/.test(completeUrl(url, thisMachine)))
+    if (!/^https?:\/\/[^/]+$/.test(completeUrl(url, localhost)))
       throw invalidConfigError(`--controller-url=${url} must have the form http://host:port`)
   }
   if (values['controller-url'].length === 0) {

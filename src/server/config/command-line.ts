@@ -6,7 +6,7 @@
  */
 
 import convict from 'convict'
-import { formatHostPort, isWildcardHost, thisMachine } from '../../base/address.ts'
+import { formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { buildConfig, type Config } from './config.ts'
 import { ConfigError, type DeferredLogLine, invalidConfigError } from './config-error.ts'
@@ -192,7 +192,7 @@ function setAlias(settings: Settings, { name, text, sourceName }: GivenSetting, 
   const host = ownUrls.find((url) => url.path === '')?.host
   const usesOwnUrls = also === 'initial-advertise-peer-urls' && ownUrls.length > 0 && listening.some(isWildcard)
   const texts = listening.map((url) =>
-    isWildcard(url) ? `${url.scheme}://${formatHostPort({ host: host ?? thisMachine, port: url.port })}` : url.text,
+    isWildcard(url) ? `${url.scheme}://${formatHostPort({ host: host ?? localhost, port: url.port })}` : url.text,
   )
   const urls = usesOwnUrls ? ownUrls : parseUrls(texts.join(','))
   settings.set(also, urls, sourceName)

@@ -1,5 +1,5 @@
 /** A member's configuration as the rest of the program uses it: parsed, with all defaults filled in. */
-import { completeUrl, thisMachine } from '../../base/address.ts'
+import { completeUrl, localhost } from '../../base/address.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
@@ -216,7 +216,7 @@ function memberSettings(values: Values) {
     httpApiPrefix: values['http-api-prefix'],
     listenHttpUrls: values['listen-http-urls'],
     managed: values.membership === 'managed',
-    controllerUrls: values['controller-url'].map((url) => completeUrl(url, thisMachine)),
+    controllerUrls: values['controller-url'].map((url) => completeUrl(url, localhost)),
     lifecycleSecretFile: values['lifecycle-secret-file'],
     restoreFrom: values['restore-from'],
     restoreToTime: values['restore-to-time'],

@@ -1,7 +1,7 @@
 /** The flag table and command line parser of `keelson-controller`. */
 
 import { isIPv6 } from 'node:net'
-import { type Address, completeUrl, type HostPort, parseTcpAddress, thisMachine } from '../../base/address.ts'
+import { type Address, completeUrl, type HostPort, localhost, parseTcpAddress } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../base/go-flag-scanner.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
@@ -156,7 +156,7 @@ function buildConfig(values: Values, { env, podNamespace, hostName, pid }: Contr
   const namespace = values.namespace || env['POD_NAMESPACE'] || podNamespace
   if (namespace === '') throw new Error('--namespace must be given outside a pod')
   const listen = listenAddress(values.listen)
-  const peerUrl = completeUrl(values['peer-url'], thisMachine)
+  const peerUrl = completeUrl(values['peer-url'], localhost)
   if (!/^https?:\/\/\{pod\}[^/]*:\d+$/.test(peerUrl)) {
     throw new Error(`--peer-url=${values['peer-url']} must have the form http://{pod}.{service}.{namespace}.svc:2380`)
   }

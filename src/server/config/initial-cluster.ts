@@ -4,7 +4,7 @@
  * The flag only matters before a log exists. A restarted member ignores it, even if it is invalid. Parsing therefore
  * never fails, and a member calls `checkInitialCluster` before it bootstraps a cluster.
  */
-import { completeUrl, thisMachine } from '../../base/address.ts'
+import { completeUrl, localhost } from '../../base/address.ts'
 import { canonicalUrl } from '../../base/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { parseUrl, type Url, urlStrings } from './urls.ts'
@@ -23,7 +23,7 @@ export function parseInitialCluster(text: string): readonly InitialMember[] {
     const equals = entry.indexOf('=')
     const name = equals < 0 ? entry : entry.slice(0, equals)
     const urls = members.get(name) ?? new Set()
-    urls.add(equals < 0 ? '' : completeUrl(entry.slice(equals + 1), thisMachine))
+    urls.add(equals < 0 ? '' : completeUrl(entry.slice(equals + 1), localhost))
     members.set(name, urls)
   }
   return [...members].map(([name, urls]) => ({ name, peerUrls: [...urls].toSorted() }))

@@ -1,5 +1,5 @@
 /** URL lists in flags: where a member listens, what it advertises, and which members it contacts. */
-import { completeUrl, everyInterface, parseAddress, type Scheme, thisMachine } from '../../base/address.ts'
+import { completeUrl, everyInterface, localhost, parseAddress, type Scheme } from '../../base/address.ts'
 
 export interface Url {
   readonly scheme: Scheme
@@ -22,7 +22,7 @@ export function parseUrl(given: string, use: UrlUse = 'dial'): Url {
   // `http://$IP:2379` becomes `http://:2379` when the variable is unset. Advertising localhost instead would hide that
   // mistake, so the host stays empty and `checkValues` rejects it, as etcd does.
   const keepsEmptyHost = use === 'advertise' && scheme !== undefined
-  const defaultHost = path !== '' || keepsEmptyHost ? '' : use === 'listen' ? everyInterface : thisMachine
+  const defaultHost = path !== '' || keepsEmptyHost ? '' : use === 'listen' ? everyInterface : localhost
   return { scheme: scheme ?? 'http', host: host || defaultHost, port, path, text: completeUrl(given, defaultHost) }
 }
 

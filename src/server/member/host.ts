@@ -432,9 +432,9 @@ export class Host implements MemberPort {
     else this.#member.linearize(call, done, scope)
   }
 
-  linearizeAsWrite(call: Call, done: Done<void>): void {
+  linearizeWithWriteErrors(call: Call, done: Done<void>): void {
     if (this.#member === undefined) setImmediate(() => done(new RequestError('Stopped'), undefined))
-    else this.#member.linearizeAsWrite(call, done)
+    else this.#member.linearizeWithWriteErrors(call, done)
   }
 
   get keys(): MemberPort['keys'] {

@@ -276,7 +276,7 @@ export interface MemberPort {
    * Like `linearize`, for reads that etcd implements as Raft proposals. Without a quorum, they fail with the same
    * errors as writes.
    */
-  linearizeAsWrite(call: Call, done: Done<void>): void
+  linearizeWithWriteErrors(call: Call, done: Done<void>): void
 
   /** `X.Y.0`, or undefined before it is decided. */
   clusterVersion(): string | undefined

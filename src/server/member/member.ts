@@ -376,9 +376,9 @@ export class Member implements MemberPort {
     work.then((result) => finish(undefined, result), fail).catch(this.#parts.onFatal)
   }
 
-  linearizeAsWrite(call: Call, done: Done<void>): void {
+  linearizeWithWriteErrors(call: Call, done: Done<void>): void {
     const [finish, options] = this.#prepareRead(call, done)
-    this.consensus.linearizeAsWrite(finish, options)
+    this.consensus.linearizeWithWriteErrors(finish, options)
   }
 
   #prepareRead({ span: parent, deadlineMs }: Call, done: Done<void>): [Finish, ReadOptions] {

@@ -26,7 +26,7 @@ import {
 import { transferToFirst } from './tiers/reconcile.ts'
 import { Tiers } from './tiers/tiers.ts'
 
-export type RegionObserver = Pick<TierPorts, 'onBatch' | 'onLocalRound'>
+export type RegionObserver = Pick<TierPorts, 'onBatch' | 'observeLocalLatency'>
 
 /** The polling interval of `waitFor`. */
 const pollMs = 10

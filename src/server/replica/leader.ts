@@ -8,7 +8,7 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import { getPhaseName } from '../../base/replica-status.ts'
-import { abortable, Scope } from '../../client/background.ts'
+import { AbortScope, abortable } from '../../client/background.ts'
 import {
   type ReplicaLeaderRequest,
   ReplicaPhase,
@@ -54,7 +54,7 @@ export interface LeaderOptions {
 interface Task {
   readonly kind: TaskKind
   readonly context: LeaderContext
-  readonly scope: Scope
+  readonly scope: AbortScope
   readonly follower: Follower
   readonly feeder: Feeder
 }
@@ -66,7 +66,7 @@ const clientCountIntervalMs = 15_000
 
 export class ReplicaLeader implements Disposable {
   readonly #options: LeaderOptions
-  readonly #term = new Scope()
+  readonly #term = new AbortScope()
   readonly #pauses: Pauses
   #task: Task | undefined
   /** The name of the command in progress. */
@@ -205,7 +205,7 @@ export class ReplicaLeader implements Disposable {
 
   #startTask(kind: TaskKind): Task {
     const { local, remote, logger, entropy, onFatal } = this.#options
-    const scope = new Scope(this.#term.signal)
+    const scope = new AbortScope(this.#term.signal)
     const progress = new Progress(local.clock)
     const onHealthy = (): void => {
       if (progress.error !== '') logger.info('the remote cluster is available')

@@ -1,6 +1,6 @@
 /** Lets the replica's tasks read this cluster's state, propose changes to it, and wait for changes. */
 import { RequestError } from '../../base/errors.ts'
-import { Scope } from '../../client/background.ts'
+import { AbortScope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import { type ReplicaState, SourceChanges, type SourceChangesInit } from '../../generated/keelson/replica.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
@@ -90,7 +90,7 @@ export class LocalCluster {
 
   /** Resolves with the result of `work`, or with undefined as soon as the state no longer satisfies `isRelevant`. */
   async whileState<T>(isRelevant: (state: ReplicaState) => boolean, work: Promise<T>): Promise<T | undefined> {
-    using scope = new Scope()
+    using scope = new AbortScope()
     const changed = this.waitUntil(() => !isRelevant(this.state), scope).then(() => undefined)
     return await Promise.race([work, changed])
   }
@@ -127,7 +127,7 @@ export class LocalCluster {
   }
 
   /** Commits changes from the source. Only the leader may call it. */
-  async copy(changes: SourceChangesInit): Promise<CopyResult> {
+  async commitChanges(changes: SourceChangesInit): Promise<CopyResult> {
     return (await this.#proposeAsLeader({ case: 'sourceChanges', value: SourceChanges.create(changes) })) as CopyResult
   }
 

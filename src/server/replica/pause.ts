@@ -6,7 +6,7 @@
  * command owns. That happens when the command fails, or when an earlier leader started the pause.
  */
 import { errorMessage } from '../../base/error-message.ts'
-import { abortable, Scope } from '../../client/background.ts'
+import { AbortScope, abortable } from '../../client/background.ts'
 import { ReplicaPhase, type ReplicaState } from '../../generated/keelson/replica.ts'
 import { isPaused } from '../../state/cluster/replica-state.ts'
 import { ReplicaError } from './errors.ts'
@@ -43,7 +43,7 @@ export class Pauses {
     const version = from.version + 1
     const limitMs = timeoutMs || defaultTimeoutMs
     const startMs = local.clock.monotonicMs()
-    using scope = new Scope(signal)
+    using scope = new AbortScope(signal)
     const timeout = new ReplicaError(`it did not finish within ${limitMs} ms: try again, or raise --timeout`)
     const timer = local.clock.setTimer(limitMs, () => scope.abort(timeout))
     const steps = async (): Promise<void> => {

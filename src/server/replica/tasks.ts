@@ -1,12 +1,12 @@
 /** Ways to combine the asynchronous work of a replica. */
-import { Scope } from '../../client/background.ts'
+import { AbortScope } from '../../client/background.ts'
 
 /** Runs tasks that end only by failing. The first failure aborts the others, and is thrown. */
 export async function runUntilFailure(
   signal: AbortSignal,
   tasks: readonly ((signal: AbortSignal) => Promise<never>)[],
 ): Promise<never> {
-  using scope = new Scope(signal)
+  using scope = new AbortScope(signal)
   return await Promise.race(tasks.map((task) => task(scope.signal)))
 }
 

@@ -5,7 +5,7 @@
  * store are retried without limit once the first requests have succeeded.
  */
 import { backOffMs } from '../../base/back-off.ts'
-import { Scope } from '../../client/background.ts'
+import { AbortScope } from '../../client/background.ts'
 import type { Client } from '../../client/index.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -142,7 +142,7 @@ export class Archiver {
     const { client, logger, signal } = this.#options
     const { writer } = generation
     const follower = new Follower(client, writer.position, writer)
-    const stop = new Scope(signal)
+    const stop = new AbortScope(signal)
     const tasks = [
       this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
       this.#storeSegments(writer, stop.signal),

@@ -14,7 +14,7 @@
  *     they arrive long after they were written.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { Scope } from '../../client/background.ts'
+import { AbortScope } from '../../client/background.ts'
 import { type Client, WatchCanceled } from '../../client/index.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
@@ -70,7 +70,7 @@ export class Follower {
       this.#report({ state: { outageUntilRevision: this.#catchUpRevision } }, {}, this.#position.timeMs)
     }
     this.#isVerified = this.#position.lastRowDigest === ''
-    const stop = new Scope(signal)
+    const stop = new AbortScope(signal)
     const tasks = [this.#watch(stop.signal), this.#surveyPeriodically(stop.signal)] as const
     try {
       return await Promise.race(tasks)

@@ -14,7 +14,7 @@ export interface HistoryRow extends RevisionKey {
 }
 
 /** Yields all rows up to the replay's target time or revision, in revision order. */
-export async function* readHistory(replay: Replay, label: string): AsyncGenerator<readonly HistoryRow[]> {
+export async function* readHistory(replay: Replay, progressLabel: string): AsyncGenerator<readonly HistoryRow[]> {
   const reader = new RowReader()
   for await (const rows of replay.base.bolt.scan('key')) {
     replay.throwIfAborted()
@@ -26,7 +26,7 @@ export async function* readHistory(replay: Replay, label: string): AsyncGenerato
   }
   let main = 0
   let sub = 0
-  for await (const records of replay.changes(label)) {
+  for await (const records of replay.changes(progressLabel)) {
     for (const record of records) {
       if (!('events' in record)) continue
       yield record.events.map((event) => {

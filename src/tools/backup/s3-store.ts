@@ -16,7 +16,7 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
-import { completeUrl, thisMachine } from '../../base/address.ts'
+import { completeUrl, localhost } from '../../base/address.ts'
 import { badArguments } from '../command-line/failure.ts'
 import type { SnapshotStore, StoredSnapshot, StoreFlags } from './snapshot-store.ts'
 
@@ -46,7 +46,7 @@ export class S3Store implements SnapshotStore {
     const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''
     // Only `[host]:port` defaults to http. A host without a port is usually a public service, to which a snapshot must
     // not be sent unencrypted by accident.
-    const endpoint = /:\d+$/.test(given) ? completeUrl(given, thisMachine) : given
+    const endpoint = /:\d+$/.test(given) ? completeUrl(given, localhost) : given
     if (endpoint !== '') checkEndpoint(endpoint)
     const region = flags['s3-region'] || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION']
     const style = flags['s3-addressing-style']

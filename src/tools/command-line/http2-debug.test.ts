@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { headerField } from '../../protocols/rpc/http2/header-field.ts'
-import { fieldsPrinter } from './http2-debug.ts'
+import { createHeaderPrinter } from './http2-debug.ts'
 
 test('GODEBUG=http2debug=2 prints each header field as Go does, including quotes and raw bytes', () => {
   const lines: string[] = []
-  const print = fieldsPrinter('gctrace=0,http2debug=2', (line) => lines.push(line))
+  const print = createHeaderPrinter('gctrace=0,http2debug=2', (line) => lines.push(line))
   print?.([headerField(':authority', 'localhost:2379'), headerField('x-odd', 'a "b" \xff')])
   const [first = '', second = ''] = lines
   assert.match(first, /^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d http2: decoded hpack field header field ":authority" = /)
@@ -15,6 +15,6 @@ test('GODEBUG=http2debug=2 prints each header field as Go does, including quotes
 
 for (const godebug of [undefined, '', 'http2debug=1', 'http2debug=20', 'http2client=0']) {
   test(`GODEBUG=${godebug} installs no listener`, () => {
-    assert.equal(fieldsPrinter(godebug), undefined)
+    assert.equal(createHeaderPrinter(godebug), undefined)
   })
 }

@@ -14,7 +14,7 @@ import { quote } from './go-text.ts'
  * @param godebug the value of GODEBUG: comma-separated settings
  * @param write receives each line; defaults to stderr
  */
-export function fieldsPrinter(godebug = '', write?: (line: string) => void): FieldsListener | undefined {
+export function createHeaderPrinter(godebug = '', write?: (line: string) => void): FieldsListener | undefined {
   if (!godebug.split(',').includes('http2debug=2')) return undefined
   const print = write ?? printToStderr()
   return (fields) => {

@@ -3,7 +3,7 @@
 import { lookup } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
-import { everyInterface, formatHostPort, isWildcardHost, thisMachine } from '../../base/address.ts'
+import { everyInterface, formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { normalizePem } from '../../base/pem.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { duration, text } from '../command-line/flags.ts'
@@ -41,7 +41,7 @@ async function resolveTargets(flags: MemberFlags, ca: Buffer | undefined, logger
   if (flags.endpoints.length === 0) throw startupFailure('no endpoints found')
   return flags.endpoints.map((endpoint) => {
     // The gateway forwards bytes, so the scheme does not matter.
-    const { host, port } = parseHostPort(endpoint, thisMachine, `error parsing endpoint ${JSON.stringify(endpoint)}`)
+    const { host, port } = parseHostPort(endpoint, localhost, `error parsing endpoint ${JSON.stringify(endpoint)}`)
     return { host, port, priority: 0, weight: 0 }
   })
 }

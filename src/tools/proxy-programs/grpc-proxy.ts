@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { everyInterface, formatHostPort, thisMachine } from '../../base/address.ts'
+import { everyInterface, formatHostPort, localhost } from '../../base/address.ts'
 import { bytesKey } from '../../base/bytes.ts'
 import { Client } from '../../client/client.ts'
 import type { TlsOptions } from '../../client/endpoint.ts'
@@ -17,7 +17,7 @@ import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { SharedTlsSettings } from '../../server/config/tls.ts'
 import { type ClientTls, openPortTls } from '../../server/tls-policy/client-tls.ts'
 import { endpointOf } from '../command-line/discovery.ts'
-import { fieldsPrinter } from '../command-line/http2-debug.ts'
+import { createHeaderPrinter } from '../command-line/http2-debug.ts'
 import { readTls } from '../keelsonctl/shared/global-flags.ts'
 import { checkWatchHealth, clusterProblem, hasRootRole, memberMetrics } from '../proxy/checks.ts'
 import { createProxyHttpHandler } from '../proxy/http.ts'
@@ -65,7 +65,7 @@ export const grpcProxy = proxyCommand({
     const log = logger.child('tools/proxy/services.ts')
     const metrics = createProxyMetrics(flags['experimental-enable-grpc-logging'] ? log : undefined)
     const { observer } = metrics
-    const { hosted, ranges } = createProxyServices({
+    const { hosted, watchedRanges } = createProxyServices({
       transport,
       timers,
       observer,
@@ -83,14 +83,14 @@ export const grpcProxy = proxyCommand({
       keepaliveTimeMs: flags['grpc-keepalive-interval'],
       keepaliveTimeoutMs: flags['grpc-keepalive-timeout'],
       keepaliveMinTimeMs: flags['grpc-keepalive-min-time'],
-      onFields: fieldsPrinter(process.env['GODEBUG']),
+      onHeaderFields: createHeaderPrinter(process.env['GODEBUG']),
     })
     const http = createProxyHttpHandler({
       clusterProblem: () => clusterProblem(client, flags.namespace),
       proxyProblem: async () =>
         (await clusterProblem(client, flags.namespace)) ?? (await checkWatchHealth(client, flags.namespace)),
       memberMetrics: () => memberMetrics(transport.endpoints, memberTls),
-      proxyMetrics: () => metrics.render(ranges),
+      proxyMetrics: () => metrics.render(watchedRanges),
       log: logger.child('tools/proxy/http.ts'),
       profiles: flags['enable-pprof'] ? new Profiles(timers, (token) => hasRootRole(client, token)) : undefined,
     })
@@ -105,17 +105,17 @@ export const grpcProxy = proxyCommand({
       sync?.cancel()
       await registry?.close()
       const drained = Promise.all([port.drain(drainMs), metricsPort.drain(0)])
-      ranges.close()
+      watchedRanges.close()
       await drained
       transport.close()
     }
   },
 })
 
-/** Returns the address to advertise: unchanged, as in etcd, except that `:23790` gets this machine as its host. */
+/** Returns `--advertise-client-url` as given, like etcd, but adds `localhost` if the host is missing (`:23790`). */
 function advertisedAddress(flags: GrpcProxyFlags): string {
   const text = flags['advertise-client-url']
-  return text.startsWith(':') ? thisMachine + text : text
+  return text.startsWith(':') ? localhost + text : text
 }
 
 function register(flags: GrpcProxyFlags, client: Client, logger: Logger): ProxyRegistry | undefined {

@@ -44,7 +44,7 @@ export interface ProxyServicesOptions {
 
 export interface ProxyServices {
   readonly hosted: readonly HostedService[]
-  readonly ranges: WatchedRanges
+  readonly watchedRanges: WatchedRanges
 }
 
 export function createProxyServices(options: ProxyServicesOptions): ProxyServices {
@@ -69,7 +69,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     hostService(ServerReflectionService, reflection, interceptor),
     hostService(legacyReflectionService, reflection, interceptor),
   ]
-  return { hosted, ranges }
+  return { hosted, watchedRanges: ranges }
 }
 
 /** `MemberList` returns the proxies, so that clients that sync their endpoints keep using them. */

@@ -173,7 +173,7 @@ export class SimMember {
         world.counts.reads++
       },
       onBatch: () => undefined,
-      onLocalRound: () => undefined,
+      observeLocalLatency: () => undefined,
       nowMs: () => world.nowMs,
       wakeIn: (ms) => this.#after(ms, () => undefined),
       random: (n) => world.random.below(n),

@@ -21,7 +21,7 @@ const config: CRaftConfig = {
 }
 
 async function openRegions(parts: RegionsParts): Promise<RegionMember> {
-  const observer = { onBatch: () => undefined, onLocalRound: () => undefined }
+  const observer = { onBatch: () => undefined, observeLocalLatency: () => undefined }
   return new RegionMember(parts, config, await openRegionPlacement(parts, config), observer)
 }
 

@@ -73,7 +73,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       fake.proposed.push(command)
       queueMicrotask(() => done(undefined, answers[command.case] as never))
     },
-    linearizeAsWrite: (call, done) => fake.linearize(call, done),
+    linearizeWithWriteErrors: (call, done) => fake.linearize(call, done),
     linearize: (_call, done) => {
       fake.linearized++
       queueMicrotask(() => done(undefined, undefined))

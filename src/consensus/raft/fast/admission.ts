@@ -41,11 +41,11 @@ export class FastPathAdmission {
 
   /** True if proposals that arrive now may become fast entries. */
   get allowsSlots(): boolean {
-    return this.isOpen && !this.#core.fast.usesOffers()
+    return this.isOpen && !this.#core.fast.usesEarlyCommit()
   }
 
   allowsOffersTo(follower: MemberId): boolean {
-    return this.isOpen && this.#core.fast.usesOffers() && this.#responses.get(follower)?.on === true
+    return this.isOpen && this.#core.fast.usesEarlyCommit() && this.#responses.get(follower)?.on === true
   }
 
   /** The members that report the fast path as disabled. */
@@ -94,7 +94,7 @@ export class FastPathAdmission {
     if (this.#leading.pendingConfIndex > log.applied) return 'confChange'
     for (const member of tracker.progress.keys()) {
       // An offer involves only its recipient, so a member that is down does not keep the others from using offers.
-      const isEnabled = this.#responses.get(member)?.on ?? this.#core.fast.usesOffers()
+      const isEnabled = this.#responses.get(member)?.on ?? this.#core.fast.usesEarlyCommit()
       if (member !== id && !isEnabled) return 'members'
     }
     return undefined
@@ -107,7 +107,7 @@ export class FastPathAdmission {
     const isResponsive = (voter: MemberId): boolean =>
       voter === id || ticks - (this.#responses.get(voter)?.tick ?? 0) <= settings.electionTicks
     // An offer is sent instead of the message that would carry the commit index, so offers cost nothing under load.
-    if (this.#core.fast.usesOffers()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
+    if (this.#core.fast.usesEarlyCommit()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
     if (transferee !== noMember) return 'transfer'
     if (!isFastQuorum(tracker.config.voters, isResponsive)) return 'quorum'
     if (this.#hasNearMajority(isResponsive)) return 'near'

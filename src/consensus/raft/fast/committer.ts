@@ -8,7 +8,7 @@ import type { Message } from '../message.ts'
 import { proposeEntries } from '../proposals.ts'
 import type { DropReason } from '../ready.ts'
 import { FastPathAdmission } from './admission.ts'
-import { type FastCounters, type FastPathOptions, fastId } from './options.ts'
+import { entryIdIfEligible, type FastCounters, type FastPathOptions } from './options.ts'
 import { isFastQuorum } from './quorum.ts'
 
 interface Ballot {
@@ -102,7 +102,7 @@ export class FastCommitter {
   }
 
   #idOf({ type, data }: Entry): string | undefined {
-    return type === 'normal' ? fastId(this.#options, data) : undefined
+    return type === 'normal' ? entryIdIfEligible(this.#options, data) : undefined
   }
 
   #inWindow(index: Index): boolean {

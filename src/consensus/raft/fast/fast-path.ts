@@ -80,7 +80,7 @@ export class FastPath {
    * True if the group uses offers instead of slots, as far as this member knows. Members may disagree during a change,
    * which costs only latency: the leader alone marks fast entries and makes offers.
    */
-  usesOffers(): boolean {
+  usesEarlyCommit(): boolean {
     return this.hasPairMajority() && (this.#options?.supportsOffers?.() ?? false)
   }
 

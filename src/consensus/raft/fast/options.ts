@@ -31,7 +31,7 @@ export interface FastPathOptions {
 }
 
 /** Returns the id of `data`, or undefined if it is not eligible for the fast path. */
-export function fastId({ maxEntryBytes, idOf }: FastPathOptions, data: Buffer): string | undefined {
+export function entryIdIfEligible({ maxEntryBytes, idOf }: FastPathOptions, data: Buffer): string | undefined {
   return data.length > 0 && data.length <= maxEntryBytes ? idOf(data) : undefined
 }
 

@@ -6,7 +6,7 @@
 import type { Core } from '../core.ts'
 import { type Entry, type Index, noMember } from '../entry.ts'
 import { draftMessage } from '../message.ts'
-import { type ClosedReason, type FastCounters, type FastPathOptions, fastId } from './options.ts'
+import { type ClosedReason, entryIdIfEligible, type FastCounters, type FastPathOptions } from './options.ts'
 import type { FastVoter } from './voter.ts'
 
 const maxCooldownTicks = 64
@@ -38,7 +38,7 @@ export class Proposer {
     if (leader === noMember) return 'noLeader'
     if (!this.leaderIsOpen) return 'leader'
     if (tracker.get(id)?.isLearner !== false) return 'learner'
-    return this.#cooldownTicksLeft > 0 && !this.#core.fast.usesOffers() ? 'cooling' : undefined
+    return this.#cooldownTicksLeft > 0 && !this.#core.fast.usesEarlyCommit() ? 'cooling' : undefined
   }
 
   reset(): void {
@@ -55,7 +55,7 @@ export class Proposer {
   /** Proposes all of `entries` into slots. Returns false if they must be forwarded to the leader instead. */
   tryPropose(entries: readonly Entry[]): boolean {
     const core = this.#core
-    if (core.fast.usesOffers()) {
+    if (core.fast.usesEarlyCommit()) {
       this.#counters.proposals[this.closedReason === undefined ? 'fast' : 'classic'] += entries.length
       return false
     }
@@ -64,7 +64,8 @@ export class Proposer {
       this.#counters.proposals.classic += entries.length
       return false
     }
-    // Send to the leader first, because its append is also on the critical path. It may no longer be a voter.
+    // Send to the leader first, because its append is also on the critical path. The leader is listed
+    // separately because it may no longer be a voter.
     for (const to of new Set([core.leader, ...core.tracker.voters()])) {
       if (to === core.id) continue
       const message = draftMessage('MsgFastProp', to)
@@ -102,7 +103,7 @@ export class Proposer {
       !this.#core.settings.disableProposalForwarding &&
       this.#pending.size + entries.length <= this.#options.maxInflight &&
       this.#voter.mayVote(first + entries.length - 1) &&
-      entries.every(({ data }) => fastId(this.#options, data) !== undefined)
+      entries.every(({ data }) => entryIdIfEligible(this.#options, data) !== undefined)
     )
   }
 

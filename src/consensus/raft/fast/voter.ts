@@ -5,7 +5,7 @@
 import type { Core } from '../core.ts'
 import { type Entry, type Index, noMember, type Slot } from '../entry.ts'
 import { draftMessage, type FastVote } from '../message.ts'
-import { type FastCounters, type FastPathOptions, fastId } from './options.ts'
+import { entryIdIfEligible, type FastCounters, type FastPathOptions } from './options.ts'
 import type { Slots } from './slots.ts'
 
 export class FastVoter {
@@ -27,7 +27,7 @@ export class FastVoter {
     const votes: FastVote[] = []
     for (const [i, { type, data }] of entries.entries()) {
       const index = first + i
-      const id = type === 'normal' && this.mayVote(index) ? fastId(this.#options, data) : undefined
+      const id = type === 'normal' && this.mayVote(index) ? entryIdIfEligible(this.#options, data) : undefined
       const result = id === undefined ? 'notReady' : this.#fill(index, data)
       this.#counters.votes[result]++
       if (id !== undefined && result !== 'occupied') votes.push({ index, id })

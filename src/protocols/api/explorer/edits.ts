@@ -50,7 +50,7 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
   const { revision } = revert
   const span = readableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
-  reader.includeRevision(revision)
+  reader.declareReadAt(revision)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
   for await (const slots of reader.slices(span)) {
     const written: string[] = []
@@ -87,7 +87,7 @@ async function planMove(
       .filter((slot) => index.visibleRecordAt(slot, reader.revision) !== none)
       .map((slot) => index.slots.keyOf(slot))
     for await (const [key, source, target] of readInGroups(reader, keys, read)) {
-      if (kind === 'copy') plan.set(targetOf(key), target, source)
+      if (kind === 'copy') plan.writeIfChanged(targetOf(key), target, source)
       else {
         // Write the target even if it already has this value, so that the transaction compares its revision. Otherwise
         // a concurrent change to the target could lose the value when the source is deleted.
@@ -110,7 +110,7 @@ async function planImport(
     readableSpan(reader, key)
     if (seen.has(key)) throw invalid(`the import contains the key ${showKey(key)} twice: keep one`)
     seen.add(key)
-    plan.set(key, now, { value, lease: now?.lease ?? 0n })
+    plan.writeIfChanged(key, now, { value, lease: now?.lease ?? 0n })
   }
 }
 

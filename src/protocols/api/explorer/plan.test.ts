@@ -14,8 +14,8 @@ for (const [written, succeeded] of [
     store.applyPut(putOf('old', 'v'))
     const [old] = (await store.range(rangeOf())).kvs
     const plan = new EditPlan(1000)
-    plan.set('new', undefined, old)
-    plan.set('old', old, undefined)
+    plan.writeIfChanged('new', undefined, old)
+    plan.writeIfChanged('old', old, undefined)
     store.applyPut(putOf(written, 'faster'))
     assert.equal((await made.apply(store.applyTxn(plan.txn))).ok?.succeeded, succeeded)
   })

@@ -42,20 +42,20 @@ export class EditPlan {
    * Plans a write unless the key already has the wanted content. Call once per key. `now` is undefined if the key does
    * not exist, and `wanted` is undefined if the edit should delete the key.
    */
-  set(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
+  writeIfChanged(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     if (isSame(now, wanted)) this.unchanged++
     else this.write(key, now, wanted)
   }
 
-  /** Like `set`, for an old value whose lease may have expired or been revoked. */
+  /** Like `writeIfChanged`, for an old value whose lease may have expired or been revoked. */
   restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
-    if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.set(key, now, old)
-    else if (rules.dropEndedLeases) this.set(key, now, { value: old.value, lease: 0n })
+    if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.writeIfChanged(key, now, old)
+    else if (rules.dropEndedLeases) this.writeIfChanged(key, now, { value: old.value, lease: 0n })
     // A lock restored without its lease would be held forever.
     else this.skip(key, now, old)
   }
 
-  /** Like `set`, but writes even if nothing changes. */
+  /** Like `writeIfChanged`, but writes even if nothing changes. */
   write(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     const compare = Compare.create({
       key,

@@ -82,7 +82,7 @@ export class Connection {
       soon: ports.soon,
     })
     this.#frames = new FrameReader(this)
-    this.#headers = new HeaderReader(limits.headerListBytesMax, ports.onFields)
+    this.#headers = new HeaderReader(limits.headerListBytesMax, ports.onHeaderFields)
     this.#pings = new PingPolicy(limits.pingMinTimeMs, 0)
     this.#receiveWindow = limits.connectionWindowBytes
     this.#lastReadMs = ports.nowMs()

@@ -23,7 +23,7 @@ export class HeaderReader {
   readonly #decoder = new HpackDecoder()
   readonly #cache = new BlockCache()
   readonly #listBytesMax: number
-  readonly #onFields: FieldsListener | undefined
+  readonly #onHeaderFields: FieldsListener | undefined
   #start: BlockStart | undefined
   #fragments: Buffer[] = []
   #bytes = 0
@@ -31,9 +31,9 @@ export class HeaderReader {
   sinceMs = 0
 
   /** @param listBytesMax limits both the decoded fields, as HPACK counts them, and the encoded block */
-  constructor(listBytesMax: number, onFields?: FieldsListener) {
+  constructor(listBytesMax: number, onHeaderFields?: FieldsListener) {
     this.#listBytesMax = listBytesMax
-    this.#onFields = onFields
+    this.#onHeaderFields = onHeaderFields
   }
 
   /** The start of the incomplete block, if any. Only CONTINUATION frames for that stream may follow. */
@@ -76,7 +76,7 @@ export class HeaderReader {
     const { version } = this.#decoder
     const cached = this.#cache.find(buffer, from, to, version)
     if (cached !== undefined) {
-      this.#onFields?.(cached.fields)
+      this.#onHeaderFields?.(cached.fields)
       return cached
     }
     const fields = this.readFields(buffer, from, to)
@@ -94,7 +94,7 @@ export class HeaderReader {
   readFields(buffer: Buffer, from: number, to: number): readonly HeaderField[] | undefined {
     const fields: HeaderField[] = []
     const isWithinLimit = this.#decoder.decode(buffer, from, to, fields, this.#listBytesMax)
-    this.#onFields?.(fields)
+    this.#onHeaderFields?.(fields)
     return isWithinLimit ? fields : undefined
   }
 }

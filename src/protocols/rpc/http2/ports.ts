@@ -55,5 +55,5 @@ export interface ConnectionPorts {
   /** Creates the stream that receives the rest of a new request. */
   openStream(connection: Connection, id: number, head: RequestHead): Stream
   /** Receives every header block, for debugging. */
-  readonly onFields?: FieldsListener | undefined
+  readonly onHeaderFields?: FieldsListener | undefined
 }

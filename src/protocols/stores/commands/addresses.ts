@@ -8,8 +8,8 @@ import {
   formatHostPort,
   type HostPort,
   isWildcardHost,
+  localhost,
   parseTcpAddress,
-  thisMachine,
 } from '../../../base/address.ts'
 import { StoreUsageError } from './store-command.ts'
 
@@ -36,7 +36,7 @@ export function toHttpUrl(address: HostPort): string {
 
 /** Returns the URL to advertise for a listen address. */
 export function toAdvertiseUrl({ host, port }: HostPort): string {
-  return toHttpUrl({ host: isWildcardHost(host) ? thisMachine : host, port })
+  return toHttpUrl({ host: isWildcardHost(host) ? localhost : host, port })
 }
 
 /** Returns the URL to listen on. These stores accept host names, but a socket must be bound to an IP address. */

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { completeUrl, thisMachine } from '../../../base/address.ts'
+import { completeUrl, localhost } from '../../../base/address.ts'
 import { parseAddressFlag, toAdvertiseUrl, toListenUrl } from './addresses.ts'
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
@@ -59,5 +59,5 @@ export const meta: StoreCommand<typeof flags> = {
 
 function parsePeer(text: string) {
   const { host, port } = parseAddressFlag(text, 'cluster')
-  return { url: completeUrl(text, thisMachine), host: host || thisMachine, port }
+  return { url: completeUrl(text, localhost), host: host || localhost, port }
 }

@@ -3,7 +3,7 @@
  * the member `4`). A member that has never started has no name, so it can only be found by its member id or its
  * address.
  */
-import { completeUrl, parseTcpAddress, thisMachine } from '../../../base/address.ts'
+import { completeUrl, localhost, parseTcpAddress } from '../../../base/address.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { errorTable } from '../../../base/errors.ts'
 import { ClusterService, type MemberInit } from '../../../generated/etcdserverpb/cluster.ts'
@@ -84,7 +84,7 @@ async function retryUntilHealthy(context: RequestContext, change: () => Promise<
 /** Accepts `http://host:port` or `host:port`. */
 export function parsePeerUrl(text: string, what: string): string {
   try {
-    const url = completeUrl(text, thisMachine).replace(/\/$/, '')
+    const url = completeUrl(text, localhost).replace(/\/$/, '')
     parseTcpAddress(url)
     return url
   } catch {

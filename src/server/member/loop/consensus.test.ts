@@ -162,7 +162,7 @@ test('an uncommitted write times out if a leader accepted it, and exceeds its de
   await settled()
   assert.equal(consensus.leader, 0n)
   revoke()
-  consensus.linearizeAsWrite((error) => ended.push(error?.reason))
+  consensus.linearizeWithWriteErrors((error) => ended.push(error?.reason))
   await settled()
   clock.nowMs = 7_001
   consensus.tick()

@@ -160,7 +160,7 @@ export class Consensus {
    * Like `linearize`, for reads that etcd implements as Raft proposals. Without a quorum, they fail with the same
    * errors as writes.
    */
-  linearizeAsWrite(finish: Finish, { deadlineMs = Number.POSITIVE_INFINITY, span }: ReadOptions = {}): void {
+  linearizeWithWriteErrors(finish: Finish, { deadlineMs = Number.POSITIVE_INFINITY, span }: ReadOptions = {}): void {
     const { nowMs, requestTimeoutMs } = this.#options
     const sinceMs = nowMs()
     const hadLeader = this.leader !== 0n

@@ -8,8 +8,7 @@
  * 1. For each member, the table holds the latest epoch and the set of finished sequences. Commands from earlier epochs
  *    are skipped.
  * 2. Each command carries a low watermark, below which its member has no pending proposals. The watermark closes the
- * gaps left
- *    by lost proposals.
+ *    gaps left by lost proposals.
  * 3. The table is replicated state, stored in the applied record, so all members skip the same duplicates.
  *
  * A command without an id carries a term instead, and takes effect only in an entry of that term. `Proposals` describes
@@ -60,8 +59,8 @@ export class AppliedProposals {
   }
 
   /**
-   * Called when the entry at `index` sets the protocol level. Ids issued before proposal ids were last disabled stay
-   * invalid.
+   * Called when the entry at `index` sets the protocol level. If ids are disabled and later enabled again, the old ids
+   * stay invalid.
    */
   setIdsEnabled(idsEnabled: boolean, index: number): void {
     if (idsEnabled === this.idsEnabled) return

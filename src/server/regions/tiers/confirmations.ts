@@ -37,7 +37,7 @@ export class Confirmations {
     const round = this.#inFlightRound
     if (round?.context !== context) return
     this.#inFlightRound = undefined
-    this.#ports.onLocalRound('read', this.#ports.nowMs() - round.sinceMs)
+    this.#ports.observeLocalLatency('read', this.#ports.nowMs() - round.sinceMs)
     for (const step of round.steps) step()
   }
 }

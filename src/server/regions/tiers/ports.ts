@@ -81,7 +81,7 @@ export interface TierPorts {
   onReadState(state: ReadState): void
   onBatch(entries: number): void
   /** Called when a global write is committed locally, or the region leader is confirmed for reads. */
-  onLocalRound(kind: 'write' | 'read', tookMs: number): void
+  observeLocalLatency(kind: 'write' | 'read', tookMs: number): void
   nowMs(): number
   /** Schedules a call of `Tiers.work` after this delay. */
   wakeIn(ms: number): void

@@ -45,7 +45,7 @@ export class WriteQueue {
     if (this.#unproposed.length > 0) this.#propose()
     const { appliedIndex } = this.#local
     for (const { write } of takeWhile(this.#proposed, ({ localIndex }) => localIndex <= appliedIndex)) {
-      if (write.data !== undefined) this.#ports.onLocalRound('write', this.#ports.nowMs() - write.sinceMs)
+      if (write.data !== undefined) this.#ports.observeLocalLatency('write', this.#ports.nowMs() - write.sinceMs)
       this.silentTicks = 0
       write.done()
     }

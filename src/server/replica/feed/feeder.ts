@@ -1,5 +1,5 @@
 /** The leader's work while the cluster feeds a target: accepting the target, sending, and the demotion. */
-import { Scope } from '../../../client/background.ts'
+import { AbortScope } from '../../../client/background.ts'
 import {
   type HashComparison,
   type ReplicaDemoteRequest,
@@ -143,7 +143,7 @@ export class Feeder {
   async #accept(sender: Sender, signal: AbortSignal): Promise<void> {
     const { local } = this.#context
     await sender.leases.load()
-    using scope = new Scope(signal)
+    using scope = new AbortScope(signal)
     const hashes = await Promise.race([this.#compareHashes(sender, signal), sender.leases.renewForever(scope.signal)])
     if (hashes.hash !== hashes.remoteHash) throw new HistoryMismatch(describeHashMismatch(hashes))
     signal.throwIfAborted()

@@ -132,7 +132,7 @@ export class Copier {
     const { local, progress } = this.#context
     for (;;) {
       await local.waitUntil(() => this.#queue.length > 0, { signal })
-      const { mismatch } = await local.copy({ events: this.#takeEntry() })
+      const { mismatch } = await local.commitChanges({ events: this.#takeEntry() })
       if (mismatch !== undefined) throw new HistoryMismatch(mismatch)
       progress.onContact(Math.max(progress.remoteRevision, local.revision))
     }

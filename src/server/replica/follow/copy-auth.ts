@@ -24,7 +24,7 @@ export async function copyAuthForever(
       await using snapshot = await source.connection.readSnapshot({ signal })
       const auth = await readAuth(snapshot)
       signal.throwIfAborted()
-      await local.copy({ auth })
+      await local.commitChanges({ auth })
       downloadedFor = status
     }
     await local.sleep(remotePollIntervalMs, signal)

@@ -2,7 +2,7 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
-import { Scope } from '../../../client/background.ts'
+import { AbortScope } from '../../../client/background.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import {
   type HashComparison,
@@ -123,7 +123,7 @@ export class Follower {
     signal.throwIfAborted()
     await source.setFence(fenceId, true)
     const revision = await source.readRevision()
-    using scope = new Scope(signal, stopped)
+    using scope = new AbortScope(signal, stopped)
     await local.waitUntil(() => local.revision >= revision, scope)
     await Promise.all([poller.copyLeases(scope.signal), poller.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.

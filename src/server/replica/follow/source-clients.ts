@@ -87,12 +87,12 @@ export class SourceClientCounter {
     const found = members.flatMap(({ endpoint }) => endpoint ?? [])
     // A member that is down at the moment keeps its URL.
     const memberUrls = [...new Set(found.length === members.length ? found : [...stored, ...found])].sort()
-    if (memberUrls.join() !== stored.join()) await local.copy({ memberUrls })
+    if (memberUrls.join() !== stored.join()) await local.commitChanges({ memberUrls })
   }
 
   /** Sums the members' counts, without this replica's own streams. */
   async #sample(members: readonly MemberAddress[]) {
-    const { network, ownStreams } = this.#context.remote
+    const { network, ownStreamCounts } = this.#context.remote
     const errors: string[] = []
     const pages = await Promise.all(
       members.map(async ({ name, endpoint }) => {
@@ -106,9 +106,9 @@ export class SourceClientCounter {
       }),
     )
     const own: CallCounts = {
-      openWatches: ownStreams.watches,
-      openKeepAlives: ownStreams.keepAlives,
-      startedKeepAlives: ownStreams.keepAlivesStarted,
+      openWatches: ownStreamCounts.watches,
+      openKeepAlives: ownStreamCounts.keepAlives,
+      startedKeepAlives: ownStreamCounts.keepAlivesStarted,
       startedRanges: 0,
     }
     const total = (name: keyof CallCounts): number => pages.flat().reduce((sum, page) => sum + page[name], -own[name])

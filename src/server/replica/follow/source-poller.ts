@@ -37,7 +37,9 @@ export class SourcePoller {
       if (local.clock.monotonicMs() >= this.#nextLeaseListMs) await this.copyLeases(signal, rereadsPerPoll)
       await this.copyCompaction(signal)
       const contactTimeMs = local.clock.wallMs()
-      if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) await local.copy({ contactTimeMs })
+      if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) {
+        await local.commitChanges({ contactTimeMs })
+      }
       onHealthy()
       await local.sleep(remotePollIntervalMs, signal)
     }
@@ -77,7 +79,7 @@ export class SourcePoller {
   async compactTo(compactRevision: number, signal: AbortSignal): Promise<void> {
     const { local } = this.#context
     await local.waitUntil(() => local.revision >= compactRevision, { signal })
-    if (compactRevision > local.compactRevision) await local.copy({ compactRevision })
+    if (compactRevision > local.compactRevision) await local.commitChanges({ compactRevision })
   }
 
   #selectForReading(listed: readonly bigint[], reread: number): bigint[] {
@@ -103,7 +105,7 @@ export class SourcePoller {
   async #copyInChunks<T>(items: readonly T[], toChanges: (chunk: T[]) => SourceChangesInit, signal: AbortSignal) {
     for (let start = 0; start < items.length; start += leasesPerEntry) {
       signal.throwIfAborted()
-      await this.#context.local.copy(toChanges(items.slice(start, start + leasesPerEntry)))
+      await this.#context.local.commitChanges(toChanges(items.slice(start, start + leasesPerEntry)))
     }
   }
 }

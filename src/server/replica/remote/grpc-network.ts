@@ -89,6 +89,7 @@ class GrpcConnection implements Connection {
   ): Promise<ResponseOf<M>> {
     this.#requireReady()
     try {
+      // `atOnce` bypasses the transport's limit on calls in flight.
       return await this.#transport.call(method, request, { timeoutMs, triesMax: 1, atOnce: true, requireLeader: true })
     } catch (error) {
       const isUnsent = wasNeverProcessed(error) || error === this.#transport.closed.reason
@@ -99,7 +100,7 @@ class GrpcConnection implements Connection {
   async openStream<M extends MethodDefinition>(method: M): Promise<Stream<M>> {
     this.#requireReady()
     const { stream: duplex } = await this.#transport.duplexStream(method, { requireLeader: true })
-    // The reader receives the error. This listener keeps an error that nobody reads from being thrown.
+    // Save the error for `read` to throw. Without a listener, Node would raise it as an uncaught exception.
     let failure: unknown
     duplex.on('error', (error) => {
       failure = error

@@ -5,7 +5,7 @@ import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.
 import type { Clock } from '../../../platform/io/clock.ts'
 import { NotSent } from '../errors.ts'
 import type { Network } from './connection.ts'
-import { explainRemoteError, isAccessDenied, type OwnStreams, RemoteMember } from './remote-member.ts'
+import { explainRemoteError, isAccessDenied, type OwnStreamCounts, RemoteMember } from './remote-member.ts'
 
 export interface RemoteClusterOptions {
   readonly endpoints: readonly string[]
@@ -36,7 +36,7 @@ const deniedCacheMs = 3_000
 export class RemoteCluster implements Disposable {
   readonly endpoints: readonly string[]
   readonly network: Network
-  readonly ownStreams: OwnStreams = { watches: 0, keepAlives: 0, keepAlivesStarted: 0 }
+  readonly ownStreamCounts: OwnStreamCounts = { watches: 0, keepAlives: 0, keepAlivesStarted: 0 }
   readonly #options: RemoteClusterOptions
   #current: RemoteMember | undefined
   #choosing: Promise<RemoteMember> | undefined
@@ -94,8 +94,9 @@ export class RemoteCluster implements Disposable {
   }
 
   /**
-   * Finds a working URL for each started member. Advertised URLs are preferred, because a given endpoint may be a load
-   * balancer. Given endpoints are needed where the advertised URLs are private to the remote cluster's network.
+   * Finds a working URL for each started member. Advertised URLs are preferred, because a configured endpoint may be a
+   * load balancer. The configured endpoints are tried too, because the advertised URLs may be reachable only inside the
+   * remote cluster's network.
    */
   async locateMembers(): Promise<MemberAddress[]> {
     const shared = await this.member()
@@ -117,7 +118,7 @@ export class RemoteCluster implements Disposable {
   }
 
   async #open(endpoint: string): Promise<RemoteMember> {
-    return new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreams, this.#options.clock)
+    return new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreamCounts, this.#options.clock)
   }
 
   async #identify(endpoint: string) {

@@ -26,7 +26,7 @@ import { KeepAlives } from './keep-alive-stream.ts'
 export type WatchStream = Stream<typeof WatchService.methods.watch>
 
 /** The streams that this member has opened at the remote cluster, which do not count as the source's clients. */
-export interface OwnStreams {
+export interface OwnStreamCounts {
   watches: number
   keepAlives: number
   keepAlivesStarted: number
@@ -40,17 +40,17 @@ const probeKey = '\0'
 export class RemoteMember implements Disposable {
   readonly endpoint: string
   readonly connection: Connection
-  readonly #ownStreams: OwnStreams
+  readonly #ownStreamCounts: OwnStreamCounts
   readonly #keepAlives: KeepAlives
   /** Known after `readRevision`. */
   clusterId = 0n
 
-  constructor(endpoint: string, connection: Connection, ownStreams: OwnStreams, clock: Clock) {
+  constructor(endpoint: string, connection: Connection, ownStreamCounts: OwnStreamCounts, clock: Clock) {
     this.endpoint = endpoint
     this.connection = connection
-    this.#ownStreams = ownStreams
+    this.#ownStreamCounts = ownStreamCounts
     this.#keepAlives = new KeepAlives(clock, () => {
-      ownStreams.keepAlivesStarted++
+      ownStreamCounts.keepAlivesStarted++
       return this.#openCounted(LeaseService.methods.leaseKeepAlive, 'keepAlives')
     })
   }
@@ -144,10 +144,10 @@ export class RemoteMember implements Disposable {
 
   async #openCounted<M extends MethodDefinition>(method: M, kind: 'watches' | 'keepAlives'): Promise<Stream<M>> {
     const stream = await this.connection.openStream(method)
-    this.#ownStreams[kind]++
+    this.#ownStreamCounts[kind]++
     let isOpen = true
     const close = (): void => {
-      if (isOpen) this.#ownStreams[kind]--
+      if (isOpen) this.#ownStreamCounts[kind]--
       isOpen = false
       stream[Symbol.dispose]()
     }

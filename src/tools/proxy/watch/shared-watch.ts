@@ -174,6 +174,7 @@ export class SharedWatch {
       fragment: true,
     })
     this.#watch = watch
+    // `wire` yields the raw batches, including the response that confirms the creation of the watch.
     for await (const { header, created, events } of watch.wire()) {
       if (this.#ended) return
       if (created) this.#onCreated(header.revision)

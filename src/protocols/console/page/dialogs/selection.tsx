@@ -43,8 +43,8 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
   )
 }
 
-/** Previews the restore of a prefix without a form. The preview is reloaded if applying it fails. */
-export function RestorePoint({ prefix, revision }: { prefix: Bytes; revision: number }) {
+/** Like `Restore` for a prefix, but skips the form and opens the preview, which reloads if the restore fails. */
+export function RestorePreview({ prefix, revision }: { prefix: Bytes; revision: number }) {
   const title = `Restore revision ${revision}`
   const revert = { key: btoa(prefix), prefix: true, revision: String(revision) }
   const load = useLoad(() => preview({ title, name: prefix, edits: [{ revert }] }), revert)

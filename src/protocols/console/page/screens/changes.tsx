@@ -2,7 +2,7 @@
 import { RefreshCw, RotateCcw } from 'lucide-preact'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
-import { RestorePoint } from '../dialogs/selection.tsx'
+import { RestorePreview } from '../dialogs/selection.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
 import { describeTime } from '../formats/moments.ts'
 import { formatQuantity } from '../formats/units.ts'
@@ -46,7 +46,7 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
     ),
     Keys: (change: ChangedRevision) => <ChangedKeys {...change} />,
     Actions: ({ revision }: ChangedRevision) => (
-      <DialogButton icon={RotateCcw} opens={<RestorePoint prefix={path} revision={int64ToNumber(revision) - 1} />}>
+      <DialogButton icon={RotateCcw} opens={<RestorePreview prefix={path} revision={int64ToNumber(revision) - 1} />}>
         Restore to before
       </DialogButton>
     ),

@@ -15,7 +15,7 @@ import type { AccessConfig } from '../member/access/access.ts'
 import { limits } from '../member/limits.ts'
 
 /** @throws Error that names the unusable key */
-export async function openAccess(config: Config, entropy: Entropy, logger: Logger): Promise<AccessConfig> {
+export async function loadAccessConfig(config: Config, entropy: Entropy, logger: Logger): Promise<AccessConfig> {
   return {
     tokens: await openTokens(config.authToken, entropy, logger),
     passwords: new PasswordThreads({ cost: config.bcryptCost, waitingMax: limits.passwords.bound }),
