@@ -34,7 +34,7 @@ function controllerSection(): string {
   return section('keelson-controller', controllerFlags, (entries) => {
     const rows = entries.map(([name, { kind, default: fallback, doc }]) => {
       const value = (kind as FlagKind<unknown>).show(fallback)
-      return `| \`--${name}\` *${kind.word.replaceAll('|', ' or ')}* | ${value === '' ? '' : `\`${value}\``} | ${doc} |\n`
+      return `| \`--${name}\` *${kind.typeName.replaceAll('|', ' or ')}* | ${value === '' ? '' : `\`${value}\``} | ${doc} |\n`
     })
     return `| Flag | Default | Description |\n|---|---|---|\n${rows.join('')}`
   })

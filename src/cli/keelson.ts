@@ -52,10 +52,10 @@ if (commandLine.kind === 'exit') {
   }
   process.exitCode = commandLine.code
 } else {
-  const { growHeap } = await import('../server/app/heap-limit.ts')
-  const { isStartRepeatable } = await import('../server/app/repeatable-start.ts')
-  const mayRestart = await isStartRepeatable(commandLine.config, filesRead)
-  const advice = growHeap(commandLine.config.quotaBackendBytes, mayRestart)
+  const { reexecWithLargerHeap } = await import('../server/app/heap-limit.ts')
+  const { canReexec } = await import('../server/app/can-reexec.ts')
+  const mayRestart = await canReexec(commandLine.config, filesRead)
+  const advice = reexecWithLargerHeap(commandLine.config.quotaBackendBytes, mayRestart)
   const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
   if (advice !== undefined) logger.info('a larger heap would hold more leases and watchers', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)

@@ -197,5 +197,5 @@ export class TestServer implements AsyncDisposable {
 
 function hasExpiredLease({ isLeader, leases: { lessor } }: Member): boolean {
   const [soonest] = isLeader ? lessor.listByExpiry() : []
-  return soonest !== undefined && lessor.hasRunOut(soonest)
+  return soonest !== undefined && lessor.isExpired(soonest)
 }

@@ -12,7 +12,7 @@ import { type Lifecycle, LifecycleClient } from '../../src/consensus/peer/lifecy
 import { PeerClient } from '../../src/consensus/peer/peer-client.ts'
 import type { MemberRow } from '../../src/generated/keelson/raft.ts'
 import { Controller } from '../../src/kubernetes/controller/controller.ts'
-import type { Kube, KubeMembership, KubeSet } from '../../src/kubernetes/controller/kube.ts'
+import type { Kube, KubeSet, MembershipConfigMap } from '../../src/kubernetes/controller/kube.ts'
 import type { LeaseRecord } from '../../src/kubernetes/controller/lease.ts'
 import { realClock } from '../../src/platform/io/clock.ts'
 import { realEntropy } from '../../src/platform/io/entropy.ts'
@@ -40,13 +40,13 @@ class KubeInMemory {
     claimTemplate: 'data',
     annotations: {},
   }
-  #map: KubeMembership | undefined
+  #map: MembershipConfigMap | undefined
   #lease: LeaseRecord | undefined
 
   port(): Kube {
     const nothing = async (): Promise<void> => undefined
     return {
-      seen: () => ({ set: this.set, pods: this.#pods(), claims: [], synced: true }),
+      cached: () => ({ set: this.set, pods: this.#pods(), claims: [], synced: true }),
       readSet: async () => this.set,
       readMembership: async () => this.#map,
       writeMembership: async (data) => {

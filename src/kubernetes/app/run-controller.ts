@@ -120,7 +120,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
   const http = new HttpService({
     intent: (podName) => controller.intent(podName),
     isTerminating: (podName) =>
-      kube.seen().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
+      kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
     metricsText: render,
     logger: logger.child('kubernetes/controller/http-service.ts'),
   })
@@ -150,7 +150,7 @@ function formatPeerUrl({ peerUrl, statefulSet, namespace }: ControllerConfig, or
  */
 function findPodAddress(host: string, kube: KubeClient): string | undefined {
   const [name] = host.split('.', 1)
-  return kube.seen().pods.find((pod) => pod.name === name)?.ip || undefined
+  return kube.cached().pods.find((pod) => pod.name === name)?.ip || undefined
 }
 
 /**

@@ -21,7 +21,7 @@ import { controllerTable } from '../../platform/telemetry/controller-table.ts'
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
-import type { Kube, KubeEvent, KubeMembership, KubeSet } from './kube.ts'
+import type { Kube, KubeEvent, KubeSet, MembershipConfigMap } from './kube.ts'
 import type { LeaseRecord } from './lease.ts'
 
 const clusterId = 0xc1n
@@ -44,7 +44,7 @@ class World {
     claimTemplate: 'data',
     annotations: {},
   }
-  map: KubeMembership | undefined
+  map: MembershipConfigMap | undefined
   lease: LeaseRecord | undefined
   /** Gives both controllers the lease, as if their clocks or the API server were wrong. */
   everybodyLeads = false
@@ -72,7 +72,7 @@ class World {
       return String(this.#version)
     }
     return {
-      seen: () => ({ set: this.set, pods: this.#pods(), claims: this.#claims(), synced: true }),
+      cached: () => ({ set: this.set, pods: this.#pods(), claims: this.#claims(), synced: true }),
       readSet: () => api(() => this.liveSet ?? this.set),
       readMembership: () => api(() => this.map),
       writeMembership: (data, over) =>
@@ -405,7 +405,7 @@ test('a deleted ConfigMap is recreated with its bootstrap record, and no permit 
   const world = new World()
   world.controller().start()
   await world.live(20)
-  const kept = (key: string): string => (world as { readonly map?: KubeMembership }).map?.data[key] ?? ''
+  const kept = (key: string): string => (world as { readonly map?: MembershipConfigMap }).map?.data[key] ?? ''
   const recordedId = (): string | undefined => /"clusterId":"(\w+)"/.exec(kept('latch.json'))?.[1]
   assert.equal(recordedId(), 'c1')
   world.map = undefined

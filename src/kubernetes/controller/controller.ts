@@ -203,7 +203,7 @@ export class Controller {
         : planned
     this.#updateBlockedMetric(reported.held)
     // The observation still contains the forgotten record, which the reporter would write back.
-    if (step?.kind !== 'forget') await this.#reporter.onPass(observation, reported)
+    if (step?.kind !== 'forget') await this.#reporter.reportReconcile(observation, reported)
     // After a bootstrap permit, the initial member needs a moment to start.
     if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? immediateMs : busyMs
     const isIdle =

@@ -109,7 +109,7 @@ for (const accepted of [true, false]) {
     await answer('GET pods', { items: [pod('k-1')] })
     await next('WATCH pods')
     assert.deepEqual(
-      kube.seen().pods.map(({ name }) => name),
+      kube.cached().pods.map(({ name }) => name),
       ['k-1'],
     )
   })
@@ -143,10 +143,10 @@ test('a list is read in pages, and the cache changes only after the last page', 
   kube.start()
   await answer('GET pods', { items: [pod('k-0')], metadata: { continue: 'page-2', resourceVersion: '7' } })
   const { query, response } = await next('GET pods')
-  assert.deepEqual([query.get('limit'), query.get('continue'), kube.seen().pods], ['500', 'page-2', []])
+  assert.deepEqual([query.get('limit'), query.get('continue'), kube.cached().pods], ['500', 'page-2', []])
   response.end(JSON.stringify({ items: [pod('k-1')], metadata: { resourceVersion: '7' } }))
   assert.equal((await next('WATCH pods')).query.get('resourceVersion'), '7')
-  assert.equal(kube.seen().pods.length, 2)
+  assert.equal(kube.cached().pods.length, 2)
 })
 
 test('a list whose continue token has expired starts again from the first page', async (t) => {

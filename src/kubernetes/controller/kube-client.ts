@@ -19,12 +19,12 @@ import type {
   Kube,
   KubeClaim,
   KubeEvent,
-  KubeMembership,
   KubePod,
   KubeSecret,
   KubeSecrets,
   KubeSet,
-  Recreation,
+  MembershipConfigMap,
+  RecreationStatus,
   VolumeSpec,
 } from './kube.ts'
 import { kubeLease } from './kube-lease.ts'
@@ -59,7 +59,7 @@ export class KubeClient implements Kube, KubeSecrets {
   readonly #pods: Informer<V1Pod, KubePod>
   readonly #claims: Informer<V1PersistentVolumeClaim, KubeClaim>
   /** Maps each result of `readMembership` to the full ConfigMap, so that a write preserves other writers' fields. */
-  readonly #stored = new WeakMap<KubeMembership, V1ConfigMap>()
+  readonly #stored = new WeakMap<MembershipConfigMap, V1ConfigMap>()
 
   /** @throws Error if the kubeconfig or the pod's service account cannot be read */
   constructor(options: KubeClientOptions) {
@@ -110,7 +110,7 @@ export class KubeClient implements Kube, KubeSecrets {
     this.#api.close()
   }
 
-  seen: Kube['seen'] = () => ({
+  cached: Kube['cached'] = () => ({
     set: this.#sets.all[0],
     pods: this.#pods.all,
     claims: this.#claims.all,
@@ -122,7 +122,7 @@ export class KubeClient implements Kube, KubeSecrets {
     return set && toKubeSet(set)
   }
 
-  async readMembership(): Promise<KubeMembership | undefined> {
+  async readMembership(): Promise<MembershipConfigMap | undefined> {
     const name = `${this.#name}${membershipSuffix}`
     const found = await ignoreStatus([404], this.#api.call<V1ConfigMap>('readMembership', { name }))
     if (found === undefined) return undefined
@@ -135,7 +135,7 @@ export class KubeClient implements Kube, KubeSecrets {
 
   async writeMembership(
     data: Readonly<Record<string, string>>,
-    previous: KubeMembership | undefined,
+    previous: MembershipConfigMap | undefined,
   ): Promise<boolean> {
     const name = `${this.#name}${membershipSuffix}`
     if (previous === undefined) return this.#create('createMembership', { name }, { data })
@@ -176,7 +176,7 @@ export class KubeClient implements Kube, KubeSecrets {
     return copySet(this.#api, this.#name, volume)
   }
 
-  recreateSet(saved: string): Promise<Recreation> {
+  recreateSet(saved: string): Promise<RecreationStatus> {
     return recreateSet(this.#api, this.#name, saved)
   }
 

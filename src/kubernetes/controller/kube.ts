@@ -19,7 +19,7 @@ export interface PodProblem {
 }
 
 /** The progress of `recreateSet`. `outdated`: the StatefulSet changed after it was copied, so it was not replaced. */
-export type Recreation = 'underWay' | 'done' | 'outdated'
+export type RecreationStatus = 'underWay' | 'done' | 'outdated'
 
 export interface KubeSet {
   readonly uid: string
@@ -79,7 +79,7 @@ export interface StalledExpansion {
 }
 
 /** The StatefulSet's membership ConfigMap. */
-export interface KubeMembership {
+export interface MembershipConfigMap {
   readonly data: Readonly<Record<string, string>>
   readonly version: string
 }
@@ -99,7 +99,7 @@ export interface KubeEvent {
 
 export interface Kube {
   /** Returns the informers' cached state, which may be stale. */
-  readonly seen: () => {
+  readonly cached: () => {
     set: KubeSet | undefined
     pods: readonly KubePod[]
     claims: readonly KubeClaim[]
@@ -107,9 +107,9 @@ export interface Kube {
   }
   /** Reads the StatefulSet live. Returns undefined if it does not exist. */
   readSet(): Promise<KubeSet | undefined>
-  readMembership(): Promise<KubeMembership | undefined>
+  readMembership(): Promise<MembershipConfigMap | undefined>
   /** `previous` is the ConfigMap as it was read, or undefined to create it. Returns false on a write conflict. */
-  writeMembership(data: Readonly<Record<string, string>>, previous: KubeMembership | undefined): Promise<boolean>
+  writeMembership(data: Readonly<Record<string, string>>, previous: MembershipConfigMap | undefined): Promise<boolean>
   /** Returns false if the replica count is no longer `from`. */
   scaleSet(count: { readonly from: number; readonly to: number }): Promise<boolean>
   /** Deletes the pod if it still has this uid. */
@@ -123,7 +123,7 @@ export interface Kube {
    * until the recreation is done.
    */
   copySet(volume: VolumeSpec): Promise<string>
-  recreateSet(saved: string): Promise<Recreation>
+  recreateSet(saved: string): Promise<RecreationStatus>
   annotateSet(annotations: Readonly<Record<string, string>>): Promise<void>
   labelPod(name: string, labels: Readonly<Record<string, string>>): Promise<void>
   /** Returns immediately. The event may be dropped. */

@@ -13,7 +13,7 @@ function setUp({ stored = undefined as string | undefined, phase = 'Pending' } =
   const keeper = (seed: number) =>
     new LifecycleSecretKeeper({
       kube: {
-        seen: () => ({ set: undefined, pods: [toPod({ status: { phase } })], claims: [], synced: true }),
+        cached: () => ({ set: undefined, pods: [toPod({ status: { phase } })], claims: [], synced: true }),
         readSecret: async () =>
           cluster.stored === undefined
             ? undefined

@@ -16,7 +16,7 @@ import type { Notice } from './actions.ts'
 import type { Kube, KubeSecrets } from './kube.ts'
 
 export interface LifecycleSecretKeeperOptions {
-  readonly kube: KubeSecrets & Pick<Kube, 'postEvent' | 'seen'>
+  readonly kube: KubeSecrets & Pick<Kube, 'postEvent' | 'cached'>
   readonly clock: Clock
   readonly entropy: Entropy
   readonly logger: Logger
@@ -47,7 +47,7 @@ export class LifecycleSecretKeeper {
   async reconcile(): Promise<void> {
     const { clock, kube } = this.#options
     // Wait for the pod list, because `#create` warns if it generates a new secret while members are running.
-    if (!kube.seen().synced || clock.monotonicMs() - this.#checkedMs < checkIntervalMs) return
+    if (!kube.cached().synced || clock.monotonicMs() - this.#checkedMs < checkIntervalMs) return
     try {
       if ((await this.#read()) || (await this.#create())) this.#checkedMs = clock.monotonicMs()
       this.#lastFailure = ''
@@ -75,7 +75,7 @@ export class LifecycleSecretKeeper {
     this.#secret = secret
     if (isRestored) {
       this.#report('Normal', 'LifecycleSecretCreated', `${this.#name} was deleted, and is restored with the same value`)
-    } else if (kube.seen().pods.some(({ running }) => running)) {
+    } else if (kube.cached().pods.some(({ running }) => running)) {
       const remedy = 'If the running members used an earlier secret, delete all of their pods at once'
       this.#report('Warning', 'LifecycleSecretCreated', `${this.#name} holds a new secret. ${remedy}`)
     } else {

@@ -1,7 +1,7 @@
 /** The contents of the StatefulSet's membership ConfigMap: the bootstrap record, and a status for operators. */
 import { parse, stringify } from 'yaml'
 import type { Condition, Plan } from './actions.ts'
-import type { KubeMembership, KubeSet } from './kube.ts'
+import type { KubeSet, MembershipConfigMap } from './kube.ts'
 import type { BootstrapRecord, ObservedMember } from './observed.ts'
 
 /** Annotations and labels that the controller reads and writes. */
@@ -34,7 +34,7 @@ const statusKey = 'status.yaml'
  * @throws Error if the record exists but is invalid, in which case no cluster may be bootstrapped
  */
 export function readBootstrapRecord(
-  map: KubeMembership | undefined,
+  map: MembershipConfigMap | undefined,
   set: Pick<KubeSet, 'annotations' | 'start'>,
 ): BootstrapRecord | undefined {
   const text = map?.data[bootstrapRecordKey]
@@ -50,7 +50,7 @@ export function readBootstrapRecord(
 
 /** Returns the ConfigMap's data with the bootstrap record replaced, or cleared if `record` is undefined. */
 export function withBootstrapRecord(
-  map: KubeMembership | undefined,
+  map: MembershipConfigMap | undefined,
   record: BootstrapRecord | undefined,
 ): Record<string, string> {
   const text = record === undefined ? '' : JSON.stringify({ ...record, clusterId: record.clusterId.toString(16) })
@@ -58,11 +58,11 @@ export function withBootstrapRecord(
 }
 
 /** Returns the saved copy of the StatefulSet while it is being recreated (`recreate-set.ts`). */
-export function getSavedSet(data: KubeMembership['data'] | undefined): string | undefined {
+export function getSavedSet(data: MembershipConfigMap['data'] | undefined): string | undefined {
   return data?.[savedSetKey]
 }
 
-export function withSavedSet(map: KubeMembership | undefined, saved: string | undefined): Record<string, string> {
+export function withSavedSet(map: MembershipConfigMap | undefined, saved: string | undefined): Record<string, string> {
   const { [savedSetKey]: _, ...rest } = map?.data ?? {}
   return saved === undefined ? rest : { ...rest, [savedSetKey]: saved }
 }
@@ -129,6 +129,6 @@ export function withStatus(data: Readonly<Record<string, string>>, status: strin
 }
 
 /** Returns the status text currently in the ConfigMap. */
-export function getStatusText(map: KubeMembership | undefined): string | undefined {
+export function getStatusText(map: MembershipConfigMap | undefined): string | undefined {
   return map?.data[statusKey]
 }

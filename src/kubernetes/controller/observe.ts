@@ -11,7 +11,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { rejectionKey, type Step } from './actions.ts'
-import type { Kube, KubeClaim, KubeMembership, KubePod, KubeSet, VolumeSpec } from './kube.ts'
+import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './kube.ts'
 import { getSavedSet, metadataKeys, readBootstrapRecord } from './membership-map.ts'
 import {
   desiredOrdinals,
@@ -41,7 +41,7 @@ export interface ObserverOptions {
 
 export interface Observation {
   readonly observed: ObservedState
-  readonly membership: KubeMembership | undefined
+  readonly membership: MembershipConfigMap | undefined
   /** The peer URL of each running pod, by ordinal. */
   readonly urls: ReadonlyMap<number, string>
   /** Undefined if there is no leader. */
@@ -74,7 +74,7 @@ export class Observer {
 
   async observe(): Promise<Observation> {
     const { kube, entropy, clock } = this.#options
-    const { set, pods, claims, synced } = kube.seen()
+    const { set, pods, claims, synced } = kube.cached()
     // Until the initial lists complete, an existing StatefulSet would appear to be missing.
     if (!synced) throw new Error('the API server has not listed everything yet')
     const membership = await kube.readMembership()

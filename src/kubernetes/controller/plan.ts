@@ -38,10 +38,10 @@ import { bootstrap, observedClusterIds } from './bootstrap.ts'
 import { computeConditions } from './conditions.ts'
 import type { ObservedState } from './observed.ts'
 import { podNotices } from './pod-notices.ts'
-import { classifyPods, goneAfterMs, lostAfterMs, type PodState, type PodView } from './pod-state.ts'
+import { classifyPods, type PodState, type PodView, podGoneAfterMs, volumeLostAfterMs } from './pod-state.ts'
 import { recover } from './recover.ts'
-import { planRollingUpdate, replaceBroken } from './rolling-update.ts'
-import { checkVoterStillNeeded, growVolume, replaceVolume, volumeNotices } from './volumes.ts'
+import { planBrokenPodRestart, planRollingUpdate } from './rolling-update.ts'
+import { checkVoterStillNeeded, planVolumeExpansion, replaceVolume, volumeNotices } from './volumes.ts'
 
 /** A terminating surplus pod's removal may be postponed only while its remaining grace period is longer than this. */
 const minGraceLeftMs = 120_000
@@ -92,9 +92,9 @@ function decide(observed: ObservedState, pods: readonly PodView[], splitBrain: b
   // In these states the controller only reports and changes nothing.
   if (set === undefined || set.deleting || set.paused || splitBrain) return {}
   if (set.replicas === 0) return { notices: [hibernatedNotice(observed)] }
-  const growth = growVolume(observed, pods)
+  const growth = planVolumeExpansion(observed, pods)
   if (growth !== undefined) return { step: growth }
-  const broken = observed.policy.managedUpdates ? replaceBroken(set, pods) : undefined
+  const broken = observed.policy.managedUpdates ? planBrokenPodRestart(set, pods) : undefined
   if (broken !== undefined) return { step: broken }
   const bootstrapping = bootstrap(observed, set)
   if (cluster === undefined) return bootstrapping ?? recover(observed, set) ?? {}
@@ -133,7 +133,7 @@ function removeOrphan(context: PlanContext): Decision | undefined {
 
 /** Removes a member whose data is lost or corrupt, so that its pod can rejoin as a new member. */
 function removeLost(context: PlanContext): Decision | undefined {
-  const lost = context.pods.find(({ state, seen }) => state === 'dataLost' && seen.lostForMs >= lostAfterMs)
+  const lost = context.pods.find(({ state, seen }) => state === 'dataLost' && seen.lostForMs >= volumeLostAfterMs)
   if (lost !== undefined) return remove(context, lost, 'dataLost')
   const corrupt = context.pods.find(({ state }) => state === 'corrupt')
   if (corrupt !== undefined) return remove(context, corrupt, 'corrupt')
@@ -233,7 +233,7 @@ function reclaimVolume(context: PlanContext): Decision | undefined {
   const { observed, cluster, pods } = context
   const isReclaimable = (view: PodView): boolean =>
     view.state === 'absent'
-      ? observed.policy.pvcReclaim === 'Delete' && view.seen.podGoneForMs >= goneAfterMs
+      ? observed.policy.pvcReclaim === 'Delete' && view.seen.podGoneForMs >= podGoneAfterMs
       : view.state === 'pending' && isReplaceableUnreachable(context, view)
   for (const view of pods.toReversed()) {
     const { claim } = view.seen

@@ -1,7 +1,7 @@
 /** Reports why a desired pod is not running, as events on the StatefulSet, where operators look first. */
 import { type Notice, warning } from './actions.ts'
 import type { ObservedSet } from './observed.ts'
-import { goneAfterMs, type PodView } from './pod-state.ts'
+import { type PodView, podGoneAfterMs } from './pod-state.ts'
 
 /** A new pod normally waits a while for its volume, its node and its image. */
 const pendingAfterMs = 30_000
@@ -10,7 +10,7 @@ export function podNotices(set: ObservedSet, pods: readonly PodView[]): Notice[]
   return pods.flatMap(({ wanted, ordinal, seen: { pod, podMissingForMs, status, silentForMs } }) => {
     if (!wanted) return []
     const name = `${set.name}-${ordinal}`
-    if (podMissingForMs >= goneAfterMs) {
+    if (podMissingForMs >= podGoneAfterMs) {
       const message = `Kubernetes has not created pod ${name}; a ResourceQuota, a LimitRange or an admission policy may be rejecting it. See kubectl get events --field-selector reason=FailedCreate,involvedObject.name=${set.name}`
       return [warning('PodMissing', name, message)]
     }

@@ -46,9 +46,9 @@ export const podStates = [
 export type PodState = (typeof podStates)[number]
 
 /** A volume counts as lost once the same pod has reported the loss for this long. */
-export const lostAfterMs = 10_000
+export const volumeLostAfterMs = 10_000
 /** A missing pod counts as permanently gone after this long. */
-export const goneAfterMs = 30_000
+export const podGoneAfterMs = 30_000
 
 /**
  * One pod ordinal with its observations, its member and the resulting state. The pod itself may not exist. `wanted` is
@@ -77,7 +77,7 @@ export function classifyPods({ set, cluster, byOrdinal }: ObservedState): PodVie
 function classifySurplus({ pod, podGoneForMs }: ObservedReplica, member: ObservedMember | undefined): PodState {
   if (member === undefined) return pod === undefined ? 'absent' : 'released'
   if (pod !== undefined) return 'surplusLive'
-  return podGoneForMs >= goneAfterMs ? 'surplusDead' : 'surplusGoing'
+  return podGoneForMs >= podGoneAfterMs ? 'surplusDead' : 'surplusGoing'
 }
 
 function classifyDesired(

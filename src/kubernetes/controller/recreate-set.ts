@@ -10,7 +10,7 @@
 import type { V1StatefulSet } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
 import { type ApiConnection, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
-import type { Recreation, VolumeSpec } from './kube.ts'
+import type { RecreationStatus, VolumeSpec } from './kube.ts'
 
 type Api = Pick<ApiConnection, 'call'>
 
@@ -42,7 +42,7 @@ export async function copySet(api: Api, name: string, volume: VolumeSpec): Promi
 }
 
 /** Performs the next step of the recreation from a saved copy. */
-export async function recreateSet(api: Api, name: string, saved: string): Promise<Recreation> {
+export async function recreateSet(api: Api, name: string, saved: string): Promise<RecreationStatus> {
   const copy = JSON.parse(saved) as V1StatefulSet
   const live = await ignoreStatus([404], api.call<V1StatefulSet>('readSet', { name }))
   if (live === undefined) {

@@ -77,8 +77,8 @@ export function planRenewal(
 }
 
 function certificatesIn(pem: string): readonly X509Certificate[] {
-  const pieces = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
-  return pieces.map((piece) => new X509Certificate(piece))
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  return blocks.map((block) => new X509Certificate(block))
 }
 
 function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {

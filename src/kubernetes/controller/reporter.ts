@@ -40,10 +40,10 @@ export class Reporter {
    * Reports the result of a pass.
    * @throws errors from the API server
    */
-  async onPass(observation: Observation, plan: Plan): Promise<void> {
+  async reportReconcile(observation: Observation, plan: Plan): Promise<void> {
     this.#reportNotices(plan.notices)
     const { kube, statefulSet } = this.#options
-    const { set } = kube.seen()
+    const { set } = kube.cached()
     if (set === undefined || set.deleting) return
     const annotations: Record<string, string> = {}
     const line = summaryLine(statefulSet, plan)

@@ -22,7 +22,7 @@ function isOutdated({ updateRevision }: ObservedSet, { wanted, seen: { pod } }: 
 }
 
 /** Restarts an outdated pod that is broken. The quorum is not checked, because a broken pod does not vote. */
-export function replaceBroken(set: ObservedSet, pods: readonly PodView[]): Step | undefined {
+export function planBrokenPodRestart(set: ObservedSet, pods: readonly PodView[]): Step | undefined {
   const broken = pods.find((view) => {
     const { pod, status, silentForMs } = view.seen
     if (!isOutdated(set, view) || pod?.ready !== false) return false

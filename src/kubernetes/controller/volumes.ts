@@ -116,7 +116,7 @@ function isRetryDue({ rejections }: ObservedState, step: Step): boolean {
 }
 
 /** Plans an expansion even without a quorum, because full volumes may be the reason that the quorum was lost. */
-export function growVolume(observed: ObservedState, pods: readonly PodView[]): Step | undefined {
+export function planVolumeExpansion(observed: ObservedState, pods: readonly PodView[]): Step | undefined {
   return findMismatches(observed, pods).find(({ growth }) => growth !== undefined && isRetryDue(observed, growth))
     ?.growth
 }

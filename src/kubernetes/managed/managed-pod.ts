@@ -29,7 +29,7 @@ import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
 import { type Admission, waitInQuarantine } from './quarantine.ts'
 import { RestartPermits } from './restart-permits.ts'
 import { waitUntilSafeToStop } from './safe-stop.ts'
-import { newVolume, readVolume, type VolumeRecord, writeVolume } from './volume-record.ts'
+import { newVolumeRecord, readVolumeRecord, type VolumeRecord, writeVolumeRecord } from './volume-record.ts'
 
 export interface ManagedOptions {
   /** The pod name. */
@@ -53,7 +53,7 @@ export interface ManagedOptions {
   /**
    * Called if the pod is terminating but this process missed the signal, which arrived before a handler was installed.
    */
-  readonly onLostSignal: () => void
+  readonly onMissedShutdownSignal: () => void
 }
 
 /** The reason that this process may not run as a member now. */
@@ -123,7 +123,7 @@ export class ManagedPod {
     const directory = await lockDataDirectory(files, config.dataDir, '')
     try {
       for (let quarantine = initialQuarantine; ; ) {
-        const volume = await this.#readVolume(directory)
+        const volume = await this.#readVolumeRecord(directory)
         this.#volume = volume
         quarantine ??= await this.#checkQuarantine(directory, volume)
         if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
@@ -138,12 +138,12 @@ export class ManagedPod {
     }
   }
 
-  async #readVolume({ path }: DataDirectory): Promise<VolumeRecord> {
+  async #readVolumeRecord({ path }: DataDirectory): Promise<VolumeRecord> {
     const { files, entropy } = this.#options.host
-    const found = await readVolume(files, path)
+    const found = await readVolumeRecord(files, path)
     if (found !== undefined) return found
-    const volume = newVolume(entropy, this.#options.slot)
-    await writeVolume(files, path, volume)
+    const volume = newVolumeRecord(entropy, this.#options.slot)
+    await writeVolumeRecord(files, path, volume)
     return volume
   }
 
@@ -163,7 +163,7 @@ export class ManagedPod {
     }
     if (volume.removed) {
       // The data was moved aside, but the process exited before updating the volume record.
-      await this.#saveVolume(newVolume(entropy, this.#options.slot))
+      await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
     } else if (volume.clusterId !== 0n) {
       return { phase: SlotPhase.CORRUPT, reason: `the log of member ${hexId(volume.memberId)} is missing` }
     }
@@ -207,14 +207,14 @@ export class ManagedPod {
     await rm(aside, { recursive: true, force: true })
     await files.rename(member, aside)
     await files.syncDirectory(path)
-    await this.#saveVolume(newVolume(entropy, this.#options.slot))
+    await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
     await files.makeDirectory(member)
     logger.warn('moved aside the data of a removed member', { directory: aside, 'member-id': hexId(volume.memberId) })
   }
 
   async #saveVolume(volume: VolumeRecord): Promise<void> {
     const { files, config } = this.#options.host
-    await writeVolume(files, config.dataDir, volume)
+    await writeVolumeRecord(files, config.dataDir, volume)
     this.#volume = volume
   }
 
@@ -229,7 +229,7 @@ export class ManagedPod {
       ...(admission?.kind === 'permit' ? { initialClusterToken: admission.token } : {}),
       ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
     }
-    const volume = this.#volume ?? newVolume(options.entropy, slot)
+    const volume = this.#volume ?? newVolumeRecord(options.entropy, slot)
     if (admission !== undefined) await this.#saveVolume({ ...volume, beginning: true })
     const host = await Host.open({
       ...options,
@@ -358,12 +358,12 @@ export class ManagedPod {
    * response, which states whether the pod is terminating.
    */
   async #detectLostSignal(): Promise<void> {
-    const { host, controllerUrls, signal, onLostSignal } = this.#options
+    const { host, controllerUrls, signal, onMissedShutdownSignal } = this.#options
     if (controllerUrls.length === 0) return
     while (!signal.aborted && this.#shutdownDelayReason === undefined) {
       const response = await this.#queryIntent()
       if (response !== undefined) {
-        if (response.ending) onLostSignal()
+        if (response.ending) onMissedShutdownSignal()
         return
       }
       await sleep(host.clock, intentPollMs)

@@ -9,7 +9,7 @@ import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { createLoggerTo } from '../../platform/telemetry/log.ts'
 import { waitInQuarantine } from './quarantine.ts'
-import { newVolume } from './volume-record.ts'
+import { newVolumeRecord } from './volume-record.ts'
 
 test('a waiting pod logs a peer connection failure once and keeps polling', async () => {
   const [trusted, other] = [new TestCa('trusted'), new TestCa('other')]
@@ -30,7 +30,7 @@ test('a waiting pod logs a peer connection failure once and keeps polling', asyn
     const waiting = waitInQuarantine({
       phase: SlotPhase.AWAITING_ADMISSION,
       reason: '',
-      volume: newVolume(realEntropy, 'keelson-1'),
+      volume: newVolumeRecord(realEntropy, 'keelson-1'),
       version: '3.7.1',
       advertisePeerUrls: ['https://keelson-1.keelson-peers:2380'],
       listenPeerUrls: ['https://127.0.0.1:0'],

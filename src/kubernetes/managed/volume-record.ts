@@ -27,7 +27,7 @@ export interface VolumeRecord {
 
 const fileName = 'volume.json'
 
-export function newVolume(entropy: Entropy, slot: string): VolumeRecord {
+export function newVolumeRecord(entropy: Entropy, slot: string): VolumeRecord {
   const volumeId = entropy.bytes(16).toString('hex')
   return { volumeId, slot, clusterId: 0n, memberId: 0n, beginning: false, removed: false, recover: '' }
 }
@@ -36,7 +36,7 @@ export function newVolume(entropy: Entropy, slot: string): VolumeRecord {
  * Returns undefined if there is no record.
  * @throws Error if the record is corrupt
  */
-export async function readVolume(files: Files, directory: string): Promise<VolumeRecord | undefined> {
+export async function readVolumeRecord(files: Files, directory: string): Promise<VolumeRecord | undefined> {
   const path = join(directory, fileName)
   if ((await files.stat(path)) === undefined) return undefined
   const text = (await files.readFile(path)).toString()
@@ -59,7 +59,7 @@ export async function readVolume(files: Files, directory: string): Promise<Volum
 }
 
 /** Replaces the record atomically. The new record is durable when the promise resolves. */
-export async function writeVolume(files: Files, directory: string, record: VolumeRecord): Promise<void> {
+export async function writeVolumeRecord(files: Files, directory: string, record: VolumeRecord): Promise<void> {
   const { clusterId, memberId, ...rest } = record
   const text = JSON.stringify({ ...rest, clusterId: hexId(clusterId), memberId: hexId(memberId) })
   const path = join(directory, fileName)

@@ -72,7 +72,7 @@ const unaryRows: readonly {
   {
     name: 'a leader required while a stalled disk keeps this member behind',
     method: put,
-    backend: { isLeftBehind: () => true },
+    backend: { isBlockedByDisk: () => true },
     metadata: { hasleader: 'true' },
     want: 'NoLeader',
   },

@@ -121,7 +121,7 @@ function requiresLeader(call: CallContext): boolean {
 
 /** True if this member has a leader and keeps up with it. A lagging member could not show new writes to clients. */
 function isFollowingLeader(backend: MemberPort): boolean {
-  return backend.hasLeader() && !backend.isLeftBehind()
+  return backend.hasLeader() && !backend.isBlockedByDisk()
 }
 
 /** Closes streams that require a leader when there is none. It polls only while such a stream is open. */

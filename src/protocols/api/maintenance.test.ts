@@ -124,14 +124,14 @@ test('downgrade: each known action reaches the member, and unknown actions are r
   assert.equal(text, 'etcdserver: unknown method')
 })
 
-async function snapshot(pieces: readonly Buffer[], bytes = pieces.reduce((sum, { length }) => sum + length, 0)) {
+async function snapshot(chunks: readonly Buffer[], bytes = chunks.reduce((sum, { length }) => sum + length, 0)) {
   const stream = new FakeStream<never, SnapshotResponseInit>()
   const backend = fakeMemberPort({
     snapshot: async () => ({
       bytes,
       version: '3.7.0',
-      pieces: (async function* () {
-        yield* pieces
+      chunks: (async function* () {
+        yield* chunks
       })(),
     }),
   })
@@ -142,9 +142,9 @@ async function snapshot(pieces: readonly Buffer[], bytes = pieces.reduce((sum, {
 
 for (const sizes of [[], [512], [32_768], [32_768, 32_768], [1, 2, 100_000, 5], [131_072], [40_000, 40_000]]) {
   test(`a snapshot with piece sizes ${sizes.join(', ') || 'nothing'} is sent in 32 KiB blobs followed by its SHA-256`, async () => {
-    const pieces = sizes.map((size, i) => Buffer.alloc(size, i + 1))
-    const whole = Buffer.concat(pieces)
-    const { written, failure } = await snapshot(pieces)
+    const chunks = sizes.map((size, i) => Buffer.alloc(size, i + 1))
+    const whole = Buffer.concat(chunks)
+    const { written, failure } = await snapshot(chunks)
     assert.equal(failure, undefined)
     const blobs = written.map(({ blob }) => Buffer.from(blob ?? []))
     const digest = blobs.pop()

@@ -102,10 +102,10 @@ export function statusResponse(backend: MemberPort): StatusResponseInit {
  * client verifies it. `remaining_bytes` counts the bytes after each blob, excluding the digest.
  */
 export async function* snapshotMessages(backend: MemberPort): AsyncGenerator<SnapshotResponseInit> {
-  const { bytes, version, pieces } = await backend.maintenance.snapshot()
+  const { bytes, version, chunks } = await backend.maintenance.snapshot()
   const digest = createHash('sha256')
   let remainingBytes = bytes
-  for await (const blob of rechunk(pieces, snapshotBlobBytes)) {
+  for await (const blob of rechunk(chunks, snapshotBlobBytes)) {
     digest.update(blob)
     remainingBytes -= blob.length
     yield { remainingBytes, blob, version }
@@ -114,21 +114,21 @@ export async function* snapshotMessages(backend: MemberPort): AsyncGenerator<Sna
   yield { remainingBytes: 0, blob: digest.digest(), version }
 }
 
-/** Regroups the bytes into pieces of `pieceBytes`. The last piece may be shorter. */
-async function* rechunk(pieces: AsyncIterable<Buffer>, pieceBytes: number): AsyncGenerator<Buffer> {
+/** Regroups the bytes into chunks of `chunkBytes`. The last chunk may be shorter. */
+async function* rechunk(chunks: AsyncIterable<Buffer>, chunkBytes: number): AsyncGenerator<Buffer> {
   let held: Buffer[] = []
   let heldBytes = 0
-  for await (const piece of pieces) {
+  for await (const chunk of chunks) {
     let at = 0
-    for (let end = pieceBytes - heldBytes; end <= piece.length; end += pieceBytes) {
-      const part = piece.subarray(at, end)
+    for (let end = chunkBytes - heldBytes; end <= chunk.length; end += chunkBytes) {
+      const part = chunk.subarray(at, end)
       yield heldBytes === 0 ? part : Buffer.concat([...held, part])
       held = []
       heldBytes = 0
       at = end
     }
-    held.push(piece.subarray(at))
-    heldBytes += piece.length - at
+    held.push(chunk.subarray(at))
+    heldBytes += chunk.length - at
   }
   if (heldBytes > 0) yield Buffer.concat(held)
 }

@@ -30,7 +30,7 @@ import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
 import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.ts'
 import { withProbeMetrics } from './metrics/member-metrics.ts'
-import { refreshQueues } from './metrics/queue-metrics.ts'
+import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
 
 const timers: Timers = {
@@ -118,7 +118,7 @@ function monitoringRoutes(
     health: withProbeMetrics(createProbe(host, timers), metrics),
     metricsText: (format: 'text' | 'openMetrics') => {
       refreshLabeledMetrics(metrics, host)
-      refreshQueues(metrics, { config, host, services, passwords: access.passwords })
+      refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })
       regions?.refreshMetrics()
       return metrics.render(format)
     },

@@ -35,10 +35,10 @@ export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBy
 
 /**
  * Restarts this program with a larger heap, unless the user has chosen a size. Does not return if it restarts.
- * @param mayRestart see `isStartRepeatable`
+ * @param mayRestart see `canReexec`
  * @returns advice for the user, if a larger heap would help and the program cannot restart itself
  */
-export function growHeap(quotaBytes: number, mayRestart: boolean): string | undefined {
+export function reexecWithLargerHeap(quotaBytes: number, mayRestart: boolean): string | undefined {
   if (nodeOptions().some((option) => /^--max[-_](old[-_]space|heap)[-_]size/.test(option))) return undefined
   const sizeMiB = largerHeapMiB(memoryLimits(), quotaBytes)
   if (sizeMiB === undefined) return undefined

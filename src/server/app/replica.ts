@@ -8,7 +8,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
 import type { Config } from '../config/config.ts'
-import { checkSingleFounder } from '../config/follow.ts'
+import { checkSingleInitialMember } from '../config/follow.ts'
 import type { Host, HostOptions } from '../member/host.ts'
 import { openSourceSnapshot } from '../replica/follow/source-snapshot.ts'
 import type { Network } from '../replica/remote/connection.ts'
@@ -24,7 +24,7 @@ export function replicaOptions(
   const common = { network: lazyNetwork(config), clock: realClock, entropy: realEntropy, logger }
   const loadSourceSnapshot = async (endpoints: readonly string[]) => {
     const { managed, initialCluster, initialClusterToken, discovery } = config
-    const problem = managed ? undefined : checkSingleFounder(initialCluster, discovery !== undefined)
+    const problem = managed ? undefined : checkSingleInitialMember(initialCluster, discovery !== undefined)
     if (problem !== undefined) throw new Error(problem)
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
     // Each interrupted first start leaves a downloaded snapshot behind, and these would fill the disk.

@@ -94,7 +94,7 @@ async function awaitAdmission(
     host: options,
     signal: stop.signal,
     onRestart: (why) => shutdown.add({ kind: 'restart', why }),
-    onLostSignal: () => process.kill(process.pid, 'SIGTERM'),
+    onMissedShutdownSignal: () => process.kill(process.pid, 'SIGTERM'),
   })
   started.push({ name: 'the managed pod', stop: async () => managed.close() })
   started.push({ name: 'the wait for admission', stop: async () => stop.abort() })

@@ -11,8 +11,8 @@ import { errorMessage } from '../../base/error-message.ts'
 import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
-import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
+import { suggestName } from './suggest-name.ts'
 
 /** Loaded lazily, because the YAML parser accounts for a tenth of the startup time. */
 const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')
@@ -153,7 +153,7 @@ function checkShape(key: string, value: unknown): string | undefined {
     const example = name === 'initial-cluster' ? ', as in "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380"' : ''
     return `want a value as on the command line${example}, without nested keys or lists`
   }
-  const isSingleString = name !== undefined && flags[name].kind.word === 'string' && !listLikeStrings.has(name)
+  const isSingleString = name !== undefined && flags[name].kind.typeName === 'string' && !listLikeStrings.has(name)
   return isSingleString && items.length > 1 ? `want one value, not a list of ${items.length}` : undefined
 }
 
@@ -199,7 +199,7 @@ function topologyText(value: unknown): string {
 
 function parseValue(path: string, key: string, kind: FlagKind<unknown>, text: string): unknown {
   try {
-    if (kind.fileUnitMs === undefined) return kind.parse(normalizeScalar(kind.word, text))
+    if (kind.fileUnitMs === undefined) return kind.parse(normalizeScalar(kind.typeName, text))
     const whole = normalizeScalar('int', text).replaceAll('_', '')
     return /^-?\d+$/.test(whole) ? Number(whole) * kind.fileUnitMs : kind.parse(text)
   } catch (cause) {
@@ -213,10 +213,10 @@ const yes = /^(?:y|yes|on)$/i
 const no = /^(?:n|no|off)$/i
 
 /** Converts YAML 1.1 spellings of booleans and integers to the flag syntax. */
-function normalizeScalar(word: string, text: string): string {
-  if (word === 'bool') return yes.test(text) ? 'true' : no.test(text) ? 'false' : text
+function normalizeScalar(typeName: string, text: string): string {
+  if (typeName === 'bool') return yes.test(text) ? 'true' : no.test(text) ? 'false' : text
   const isWhole =
-    /^u?int$/.test(word) && /^[+-]?[\d.]+(?:e[+-]?\d+)?$/i.test(text) && Number.isSafeInteger(Number(text))
+    /^u?int$/.test(typeName) && /^[+-]?[\d.]+(?:e[+-]?\d+)?$/i.test(text) && Number.isSafeInteger(Number(text))
   return isWhole && !/^[+-]?0\d/.test(text) ? String(Number(text)) : text
 }
 

@@ -13,7 +13,7 @@ import { flagNames, flags, type Values } from './flags.ts'
 import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
 import { redact } from './secrets.ts'
-import { clientTls, peerTls, type SharedTlsSettings, type TlsConfig, tlsLimits } from './tls.ts'
+import { clientTls, peerTls, type SharedTlsSettings, sharedTlsSettings, type TlsConfig } from './tls.ts'
 import type { Url } from './urls.ts'
 import { keelsonVersion, serverVersion } from './version.ts'
 
@@ -194,7 +194,7 @@ function memberSettings(values: Values) {
     socketReusePort: values['socket-reuse-port'],
     clientTls: clientTls(values),
     peerTls: peerTls(values),
-    tls: tlsLimits(values),
+    tls: sharedTlsSettings(values),
     cors: values.cors,
     hostWhitelist: values['host-whitelist'],
     // `checkValues` has validated the format.
@@ -312,9 +312,9 @@ function effective(values: Values, initialCluster: readonly InitialMember[]): Co
     if (flags[name].ignored || name.startsWith('discovery-')) continue
     const value: unknown = values[name]
     const kind = flags[name].kind as FlagKind<unknown>
-    if (kind.word === 'urls') fields[name] = (value as readonly Url[]).map(({ text }) => text)
+    if (kind.typeName === 'urls') fields[name] = (value as readonly Url[]).map(({ text }) => text)
     else if (typeof value === 'string') fields[name] = redact(name, value)
-    else fields[name] = kind.word === 'duration' ? kind.show(value) : value
+    else fields[name] = kind.typeName === 'duration' ? kind.show(value) : value
   }
   return {
     ...fields,

@@ -125,6 +125,6 @@ function flagTable(title: string, names: readonly FlagName[]): string {
 function flagRow(name: string, flag: Flag<unknown>): string {
   const value = flag.kind.show(flag.default).replaceAll('|', '\\|')
   const file = flag.file === null ? 'not settable' : flag.file === undefined ? '' : `\`${flag.file}\``
-  const word = flag.kind.word.replaceAll('|', ' or ')
-  return `| \`--${name}\` *${word}* | ${value === '' ? '' : `\`${value}\``} | ${file} | ${describeFlag(name, flag)} |`
+  const typeName = flag.kind.typeName.replaceAll('|', ' or ')
+  return `| \`--${name}\` *${typeName}* | ${value === '' ? '' : `\`${value}\``} | ${file} | ${describeFlag(name, flag)} |`
 }

@@ -6,7 +6,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../base/go-flag-scanner.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { bool, choice, duration, type FlagKind, list, text, uint } from './flag-kinds.ts'
-import { suggestName } from './nearest.ts'
+import { suggestName } from './suggest-name.ts'
 import { keelsonVersion } from './version.ts'
 
 interface ControllerFlag<T> {
@@ -137,12 +137,12 @@ function parseFlags(argv: readonly string[]): Values {
       )
     }
     const kind = controllerFlags[name as FlagName].kind as FlagKind<unknown>
-    const given = takeValue(kind.word === 'bool')
+    const given = takeValue(kind.typeName === 'bool')
     if (given === undefined) throw new Error(`--${name} needs a value`)
     try {
       values[name] = kind.parse(given)
     } catch (cause) {
-      throw new Error(`--${name}=${given}: ${errorMessage(cause)}; want ${kind.word}`, { cause })
+      throw new Error(`--${name}=${given}: ${errorMessage(cause)}; want ${kind.typeName}`, { cause })
     }
   }
   if (words.length > 0) throw new Error(`${JSON.stringify(words[0])} is not a valid flag`)
@@ -251,7 +251,7 @@ function certificateSettings(values: Values): ControllerConfig['certificates'] {
 function helpText(): string {
   const lines = Object.entries(controllerFlags).map(([name, { kind, default: fallback, doc }]) => {
     const shown = (kind as FlagKind<unknown>).show(fallback)
-    return `  --${name} ${kind.word === 'bool' ? '' : kind.word}\n      ${doc}${shown === '' || kind.word === 'bool' ? '' : ` Default: ${shown}`}\n`
+    return `  --${name} ${kind.typeName === 'bool' ? '' : kind.typeName}\n      ${doc}${shown === '' || kind.typeName === 'bool' ? '' : ` Default: ${shown}`}\n`
   })
   return `keelson-controller manages the members of a Keelson StatefulSet: see docs/guides/kubernetes.md.\n\n${lines.join('')}`
 }

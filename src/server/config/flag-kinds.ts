@@ -10,21 +10,21 @@ import { formatUrlList, parseUrls, type Url, type UrlUse } from './urls.ts'
 
 export interface FlagKind<T> {
   /** The type name in help text, such as `int` or `duration`. A `bool` flag may be given without a value. */
-  readonly word: string
+  readonly typeName: string
   readonly parse: (text: string) => T
   readonly show: (value: T) => string
   /** Milliseconds per unit for durations, which are integers in the config file. */
   readonly fileUnitMs?: number
 }
 
-export const text: FlagKind<string> = { word: 'string', parse: (given) => given, show: String }
+export const text: FlagKind<string> = { typeName: 'string', parse: (given) => given, show: String }
 
-export const bool: FlagKind<boolean> = { word: 'bool', parse: parseBool, show: String }
+export const bool: FlagKind<boolean> = { typeName: 'bool', parse: parseBool, show: String }
 
 const safe = Number.MAX_SAFE_INTEGER
 
-function integer(word: string, min: number, max: number): FlagKind<number> {
-  return { word, parse: (given) => parseInteger(given, { min, max }), show: String }
+function integer(typeName: string, min: number, max: number): FlagKind<number> {
+  return { typeName, parse: (given) => parseInteger(given, { min, max }), show: String }
 }
 
 export const int = integer('int', -safe, safe)
@@ -35,7 +35,7 @@ const byteUnits: { readonly [unit: string]: number } = { '': 1, KiB: 1024, MiB: 
 
 /** A byte size, such as `1048576` or `64MiB`. */
 export const bytes: FlagKind<number> = {
-  word: 'bytes',
+  typeName: 'bytes',
   parse: (given) => {
     const [, amount, unit = ''] = /^(\d[\d_]*)(KiB|MiB|GiB)?$/.exec(given) ?? []
     if (amount === undefined) throw new Error('want a number of bytes, optionally with KiB, MiB or GiB')
@@ -61,7 +61,7 @@ export function withMax(kind: FlagKind<number>, max: number): FlagKind<number> {
 
 /** A duration in milliseconds, `1m30s` on the command line and nanoseconds in the config file. */
 export const duration: FlagKind<number> = {
-  word: 'duration',
+  typeName: 'duration',
   parse: (given) => {
     try {
       return parseDuration(given)
@@ -93,12 +93,12 @@ export const restoreTime: FlagKind<string> = {
 }
 
 export function urls(use: UrlUse): FlagKind<readonly Url[]> {
-  return { word: 'urls', parse: (given) => parseUrls(given, use), show: formatUrlList }
+  return { typeName: 'urls', parse: (given) => parseUrls(given, use), show: formatUrlList }
 }
 
 /** A comma-separated list of strings. */
 export const list: FlagKind<readonly string[]> = {
-  word: 'list',
+  typeName: 'list',
   parse: (given) => [...new Set(given.split(',').map((word) => word.trim()))].filter((word) => word !== ''),
   show: (value) => value.join(','),
 }
@@ -106,7 +106,7 @@ export const list: FlagKind<readonly string[]> = {
 /** A comma-separated subset of the given words. */
 export function multiChoice<const W extends string>(words: readonly W[]): FlagKind<readonly W[]> {
   return {
-    word: 'list',
+    typeName: 'list',
     parse: (given) =>
       list.parse(given).map((named) => {
         const word = words.find((known) => known === named.toLowerCase())
@@ -119,7 +119,7 @@ export function multiChoice<const W extends string>(words: readonly W[]): FlagKi
 
 /** A list of feature gates. Unlisted gates keep their defaults: see `feature-gates.ts`. */
 export const gates: FlagKind<string> = {
-  word: 'gates',
+  typeName: 'gates',
   parse: (given) => {
     parseFeatureGates(given)
     return given
@@ -138,7 +138,7 @@ export function choice<const W extends string>(
   synonyms: { readonly [word: string]: W } = {},
 ): FlagKind<W> {
   return {
-    word: words.join('|'),
+    typeName: words.join('|'),
     parse: (given) => {
       const lowerCase = given.toLowerCase()
       const synonym = Object.hasOwn(synonyms, lowerCase) ? synonyms[lowerCase] : undefined

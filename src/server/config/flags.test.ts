@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { configurationPage } from './configuration-page.ts'
 import { aliases, type Flag, flags } from './flags.ts'
 import { formatGoDuration, parseDuration, parseInteger } from './go-values.ts'
-import { editDistance, suggestName } from './nearest.ts'
+import { editDistance, suggestName } from './suggest-name.ts'
 import { parseUrl, parseUrls } from './urls.ts'
 
 for (const [name, flag] of Object.entries(flags) as [string, Flag<unknown>][]) {

@@ -60,7 +60,7 @@ export function followedUrls(values: Values): readonly string[] | undefined {
  * Returns an error message unless a new replica has one initial member. Several initial members would each load a
  * different snapshot.
  */
-export function checkSingleFounder(
+export function checkSingleInitialMember(
   initialCluster: readonly InitialMember[],
   usesDiscovery: boolean,
 ): string | undefined {

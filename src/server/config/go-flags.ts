@@ -8,8 +8,8 @@ import { scanGoFlags } from '../../base/go-flag-scanner.ts'
 import { type DeferredLogLine, usageError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { aliases, controlFlags, flags, isAlias, isFlagName, obsoleteFlags } from './flags.ts'
-import { suggestName } from './nearest.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
+import { suggestName } from './suggest-name.ts'
 
 export interface ScannedFlags {
   /** Each flag's validated string value, keyed by the name that was used (possibly an alias). */
@@ -47,7 +47,7 @@ export function scanFlags(argv: readonly string[]): ScannedFlags {
       if (name === 'h' || name === 'help') return { given, help: true, rest: [], log }
       throw usageError(`flag provided but not defined: -${name}${suggestion(name)}`)
     }
-    const text = takeValue(kind.word === 'bool')
+    const text = takeValue(kind.typeName === 'bool')
     if (text === undefined) throw usageError(`flag needs an argument: -${name}`)
     checkValue(name, kind, text)
     given.set(name, text)
@@ -79,8 +79,8 @@ function checkValue(name: string, kind: FlagKind<unknown>, text: string): void {
   try {
     kind.parse(text)
   } catch (cause) {
-    const what = kind.word === 'bool' ? 'boolean value' : 'value'
-    const flagLabel = kind.word === 'bool' ? `-${name}` : `flag -${name}`
+    const what = kind.typeName === 'bool' ? 'boolean value' : 'value'
+    const flagLabel = kind.typeName === 'bool' ? `-${name}` : `flag -${name}`
     throw usageError(`invalid ${what} ${JSON.stringify(text)} for ${flagLabel}: ${errorMessage(cause)}`, { cause })
   }
 }

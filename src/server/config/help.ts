@@ -34,7 +34,7 @@ export function helpText(): string {
   ]
   for (const [name, { kind, doc: text }] of Object.entries(controlFlags)) {
     if (!name.startsWith('test.'))
-      lines.push('', `  --${name}${kind.word === 'bool' ? '' : ` ${kind.word}`}`, `      ${text}`)
+      lines.push('', `  --${name}${kind.typeName === 'bool' ? '' : ` ${kind.typeName}`}`, `      ${text}`)
   }
   for (const [section, title] of Object.entries(sections)) {
     lines.push('', `${title}:`)

@@ -97,7 +97,7 @@ const suites: { readonly [go: string]: string } = {
 type LimitFlags = 'tls-min-version' | 'tls-max-version' | 'cipher-suites' | 'self-signed-cert-validity'
 
 /** @throws ConfigError with etcd's message */
-export function tlsLimits(values: Pick<Values, LimitFlags>): SharedTlsSettings {
+export function sharedTlsSettings(values: Pick<Values, LimitFlags>): SharedTlsSettings {
   const minVersion = tlsVersion(values['tls-min-version']) ?? 'TLSv1.2'
   const maxVersion = tlsVersion(values['tls-max-version'])
   if (minVersion === 'TLSv1.3' && maxVersion === 'TLSv1.2') {

@@ -406,8 +406,8 @@ export class Host implements MemberPort {
     return (this.#member ?? this.#replaced)?.hasLeader() ?? false
   }
 
-  isLeftBehind(): boolean {
-    return this.#member?.isLeftBehind() ?? false
+  isBlockedByDisk(): boolean {
+    return this.#member?.isBlockedByDisk() ?? false
   }
 
   checkQuota(costBytes: number): RequestError | undefined {

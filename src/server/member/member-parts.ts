@@ -10,7 +10,7 @@ import { MemoryBudget, type MemoryLimits, noMemoryLimits } from './background/me
 import type { Consensus } from './loop/consensus.ts'
 import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
-import type { LinearReads } from './loop/reads.ts'
+import type { LinearizableReads } from './loop/reads.ts'
 import type { Member } from './member.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
@@ -81,7 +81,7 @@ export interface MemberParts {
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly proposals: Proposals
-  readonly reads: LinearReads
+  readonly reads: LinearizableReads
   readonly truncator: LogTruncator
   readonly peers: PeerLink
   /** Set only with `--enable-c-raft`. */

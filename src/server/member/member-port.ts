@@ -181,7 +181,7 @@ export interface KeysPort {
    * Starts a long scan of everything that the caller may read. `throwIfCancelled` is called between slices and throws to
    * cancel the scan.
    */
-  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader
+  openKeyspaceReader(call: Call, throwIfCancelled: () => void): KeyspaceReader
   openWatch(sink: WatchSink): WatchStream
 }
 
@@ -227,7 +227,7 @@ export interface MaintenancePort {
   hashKv(revision: number): Promise<HashKv>
   defragment(): Promise<void>
   /** Streams the state at one applied index in chunks. `bytes` is their total size, a multiple of 512. */
-  snapshot(): Promise<{ readonly bytes: number; readonly version: string; readonly pieces: AsyncIterable<Buffer> }>
+  snapshot(): Promise<{ readonly bytes: number; readonly version: string; readonly chunks: AsyncIterable<Buffer> }>
   moveLeader(target: bigint, call: Call): Promise<void>
   /** Validates the request by etcd's rules, and resolves with the current cluster version as `X.Y`. */
   downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string>
@@ -258,7 +258,7 @@ export interface MemberPort {
    * True if the cluster makes progress under a leader while this member's disk blocks committed entries, so requests
    * here would hang.
    */
-  isLeftBehind(): boolean
+  isBlockedByDisk(): boolean
   /** Returns `NoSpace` and raises this member's alarm if the request would grow a store that is over its quota. */
   checkQuota(costBytes: number): RequestError | undefined
   /** Returns an error if an active alarm blocks this command. */

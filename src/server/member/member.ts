@@ -12,10 +12,10 @@ import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
 import type { Consensus } from './loop/consensus.ts'
+import type { DiskStallHandler } from './loop/disk-stall-handler.ts'
 import type { Log } from './loop/log.ts'
 import type { Finish, Proposals } from './loop/proposals.ts'
-import type { LinearReads, ReadOptions } from './loop/reads.ts'
-import type { StalledMember } from './loop/stalled-member.ts'
+import type { LinearizableReads, ReadOptions } from './loop/reads.ts'
 import type { Maintenance } from './maintenance.ts'
 import type { MemberConfig, MemberParts } from './member-parts.ts'
 import {
@@ -36,9 +36,9 @@ import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verify
 import { rejectOlderServer } from './start/startup-error.ts'
 import { checkBlockingAlarm, isDataWrite } from './state/alarm-check.ts'
 import type { StateMachine } from './state/state-machine.ts'
-import { endReadIndex, endRequest, type RequestSpans } from './tracing/request-spans.ts'
+import { type RequestSpans, withReadIndexSpanEnd, withRequestSpanEnd } from './tracing/request-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
-import type { CatchUp } from './transfer/catch-up.ts'
+import type { CatchUpPins } from './transfer/catch-up.ts'
 import { type SendSnapshot, sendStateSnapshot } from './transfer/snapshot-transfer.ts'
 
 /** How often sizes are refreshed and background work runs. */
@@ -56,9 +56,9 @@ export interface MemberServices
   > {
   readonly requestSpans: RequestSpans
   readonly versions: VersionMonitor
-  readonly catchUp: CatchUp
+  readonly catchUp: CatchUpPins
   readonly firstElection: FirstElection
-  readonly stalled: StalledMember
+  readonly stalled: DiskStallHandler
 }
 
 /** One running member. It routes requests to its components, and runs their timers. */
@@ -68,7 +68,7 @@ export class Member implements MemberPort {
   readonly limits: MemberPort['limits']
   readonly machine: StateMachine
   readonly consensus: Consensus
-  readonly reads: LinearReads
+  readonly reads: LinearizableReads
   readonly proposals: Proposals
   readonly leadership: Leadership
   readonly background: BackgroundTasks
@@ -320,8 +320,8 @@ export class Member implements MemberPort {
     return this.consensus.leader !== 0n
   }
 
-  isLeftBehind(): boolean {
-    return this.consensus.isLeftBehind
+  isBlockedByDisk(): boolean {
+    return this.consensus.isBlockedByDisk
   }
 
   checkQuota(costBytes: number): RequestError | undefined {
@@ -342,7 +342,7 @@ export class Member implements MemberPort {
     let span: Span | undefined
     if (call.span !== undefined) {
       span = this.#requestSpans.begin(call.span, request, this.raftTerm)
-      finish = endRequest(span, finish)
+      finish = withRequestSpanEnd(span, finish)
     }
     const tooLarge = this.background.memory.checkCommand(request)
     if (tooLarge !== undefined) setImmediate(() => finish(tooLarge, undefined))
@@ -383,7 +383,7 @@ export class Member implements MemberPort {
 
   #prepareRead({ span: parent, deadlineMs }: Call, done: Done<void>): [Finish, ReadOptions] {
     const span = parent?.child('raft.read_index')
-    return [span === undefined ? (done as Finish) : endReadIndex(span, done as Finish), { span, deadlineMs }]
+    return [span === undefined ? (done as Finish) : withReadIndexSpanEnd(span, done as Finish), { span, deadlineMs }]
   }
 
   /**

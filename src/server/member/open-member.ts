@@ -26,10 +26,10 @@ import { limits } from './limits.ts'
 import { readProposalId } from './loop/command-prefix.ts'
 import { Consensus } from './loop/consensus.ts'
 import type { ConsensusOptions } from './loop/consensus-options.ts'
+import { DiskStallHandler } from './loop/disk-stall-handler.ts'
 import { createMixedFlagsWarner } from './loop/fast-path-report.ts'
 import { Proposals } from './loop/proposals.ts'
-import { LinearReads } from './loop/reads.ts'
-import { StalledMember } from './loop/stalled-member.ts'
+import { LinearizableReads } from './loop/reads.ts'
 import { Maintenance } from './maintenance.ts'
 import { Member, type MemberServices } from './member.ts'
 import { createMemoryBudget, type MemberConfig, type MemberParts, memberRequestTimeoutMs } from './member-parts.ts'
@@ -43,14 +43,14 @@ import type { ReplicaPort } from './replica-port.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
 import type { DataDirectory } from './start/data-directory.ts'
 import { FirstElection } from './start/first-election.ts'
-import { rejectOlderServer, rejectRewrittenState } from './start/startup-error.ts'
+import { rejectMissingProposalTable, rejectOlderServer } from './start/startup-error.ts'
 import type { StateMachineHooks } from './state/hooks.ts'
 import { StateMachine } from './state/state-machine.ts'
 import { ElectionSpans } from './tracing/election-spans.ts'
 import { EntrySpans } from './tracing/entry-spans.ts'
 import { RequestSpans } from './tracing/request-spans.ts'
 import { observeWithSpans } from './tracing/work-spans.ts'
-import { CatchUp } from './transfer/catch-up.ts'
+import { CatchUpPins } from './transfer/catch-up.ts'
 import { stateDirectories } from './transfer/incoming-state.ts'
 
 /**
@@ -173,7 +173,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
   node = regions?.node ?? new RawNode(core)
   const truncator = createLogTruncator(assembly, machine)
-  const reads = new LinearReads({
+  const reads = new LinearizableReads({
     // Twice the request timeout, to match etcd: there, a read first waits for the previous batch of reads to time out.
     timeoutMs: 2 * memberRequestTimeoutMs({ config, regions }),
     contextPrefix: `${hexId(memberId)}-${clock.wallMs()}`,
@@ -254,7 +254,7 @@ async function openMachine(
     logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
   }
   rejectOlderServer(config.serverVersion, machine.membership)
-  rejectRewrittenState(machine)
+  rejectMissingProposalTable(machine)
   return machine
 }
 
@@ -314,7 +314,7 @@ function createLogTruncator({ options, disk, running }: Assembly, machine: State
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
       pinnedBytesMax: createMemoryBudget(config).pinnedLogBytesMax,
       onFailure: (error) => running().consensus.onDiskFailure(error),
-      onMarked: (seconds) => options.observe?.onWork('mark', seconds),
+      onSnapshotMarked: (seconds) => options.observe?.onWork('mark', seconds),
       nowMs: () => clock.monotonicMs(),
     },
     log.snapshot.index,
@@ -398,15 +398,15 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     keys: new KeyReads(parts, auth, requestSpans, background.memory),
     leases: new MemberLeases(parts, { auth, leadership, requestSpans, confirmLeader, stopping, source }),
     cluster: new ClusterMembers(parts, auth, leadership),
-    catchUp: createCatchUp(parts, leadership),
+    catchUp: createCatchUpPins(parts, leadership),
     firstElection: new FirstElection({
       clock,
       electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
       hasLeader: () => consensus.leader !== 0n,
-      quorumInReach: () => leadership.isQuorumReachable(),
+      isQuorumConnected: () => leadership.isQuorumReachable(),
       skipTicks: (count) => consensus.skipTicks(count),
     }),
-    stalled: new StalledMember({
+    stalled: new DiskStallHandler({
       disk: consensus.disk,
       logger,
       heartbeatIntervalMs: config.heartbeatIntervalMs,
@@ -451,9 +451,9 @@ function createAccess(parts: MemberParts, running: () => Member): Access {
   })
 }
 
-function createCatchUp(parts: MemberParts, leadership: Leadership): CatchUp {
+function createCatchUpPins(parts: MemberParts, leadership: Leadership): CatchUpPins {
   const { clock, consensus, truncator } = parts
-  return new CatchUp({
+  return new CatchUpPins({
     clock,
     pinLog: (index) => truncator.pin(index),
     keepEntries: truncator.keepEntries,

@@ -23,9 +23,9 @@ export interface RegionsPort {
   readonly electionTimeoutMs: number
   readonly members: MemberChanger
   /** On the leader, true if another region may have acknowledged a write that is not applied here. */
-  readonly mayLag: () => boolean
+  readonly mayHaveUnappliedWrites: () => boolean
   start(): void
-  receive(from: bigint, parcel: Buffer): void
+  receive(from: bigint, bytes: Buffer): void
   /** The progress of a member that this member has sent a snapshot to. Any member can send one, not only a leader. */
   progressOf(id: bigint): ReceiverProgress | undefined
   /** Transfers region leadership to another member. Resolves even if that fails. */

@@ -201,7 +201,7 @@ export class RegionChanges {
 
   /** A member has client URLs once it has received a snapshot and published itself. */
   #isUp({ id, row }: PlacedMember): boolean {
-    return row.clientUrls.length > 0 && this.#parts.peers.reach.isConnected(id)
+    return row.clientUrls.length > 0 && this.#parts.peers.connectivity.isConnected(id)
   }
 
   #lacksQuorum<T>(voters: readonly T[], isUp: (voter: T) => boolean): boolean {

@@ -34,7 +34,7 @@ export interface ViewSource {
   /** Undefined before the member starts, and while it waits for its first snapshot. */
   readonly tiers: Tiers | undefined
   requestLeadership(id: MemberId): void
-  onPlainMember(id: MemberId): void
+  onMemberWithoutCRaft(id: MemberId): void
 }
 
 /** The pseudo-sender of the entries fed to the base class. No member has this id, so responses to it are dropped. */
@@ -124,7 +124,7 @@ export class GlobalView extends RawNode {
    */
   override step(message: Message): StepResult {
     if (isLocalThread(message.from)) return super.step(message)
-    if (message.type !== 'MsgSnap') this.#source.onPlainMember(message.from)
+    if (message.type !== 'MsgSnap') this.#source.onMemberWithoutCRaft(message.from)
     return { ok: false, dropped: 'misdirected' }
   }
 

@@ -10,11 +10,11 @@ import type { Packet } from './tiers/ports.ts'
 function linkOf(initialTopology: string, given?: Packet, compression = true) {
   const errors: unknown[] = []
   let sent: Buffer = Buffer.alloc(0)
-  const sendParcel = (_to: bigint, bytes: Buffer): void => {
+  const sendRegionPacket = (_to: bigint, bytes: Buffer): void => {
     sent = bytes
   }
   const link = new PacketLink(
-    { sendParcel },
+    { sendRegionPacket },
     { error: (_sentence, fields) => void errors.push(fields) },
     initialTopology,
     { compression },

@@ -18,7 +18,7 @@ export class PacketLink {
   rejected = 0
   /** Metric: bytes of Raft messages sent to other regions. */
   globalBytes = 0
-  readonly #peers: Pick<PeerLink, 'sendParcel'>
+  readonly #peers: Pick<PeerLink, 'sendRegionPacket'>
   readonly #logger: Pick<Logger, 'error'>
   readonly #topology: string
   readonly #compression: boolean
@@ -27,7 +27,7 @@ export class PacketLink {
 
   /** @param topology empty while this member has no state */
   constructor(
-    peers: Pick<PeerLink, 'sendParcel'>,
+    peers: Pick<PeerLink, 'sendRegionPacket'>,
     logger: Pick<Logger, 'error'>,
     topology: string,
     { compression }: { readonly compression: boolean },
@@ -44,7 +44,7 @@ export class PacketLink {
     if (packet.case === 'global') this.globalBytes += bytes.length
     const urgent =
       packet.case === 'global' ? isUrgent(packet.value.message) : !hasMessage(packet) || isUrgent(packet.value)
-    this.#peers.sendParcel(to, bytes, urgent)
+    this.#peers.sendRegionPacket(to, bytes, urgent)
   }
 
   #encodeBody(packet: Packet): PacketInit['body'] {

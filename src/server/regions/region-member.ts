@@ -23,7 +23,7 @@ import {
   type TierPorts,
   type TierSettings,
 } from './tiers/ports.ts'
-import { transferToFirst } from './tiers/reconcile.ts'
+import { transferToFirstSuccessor } from './tiers/reconcile.ts'
 import { Tiers } from './tiers/tiers.ts'
 
 export type RegionObserver = Pick<TierPorts, 'onBatch' | 'observeLocalLatency'>
@@ -73,7 +73,8 @@ export class RegionMember implements RegionsPort {
     return this.tiers?.fetchServer.progressOf(id)
   }
 
-  readonly mayLag = (): boolean => (this.tiers?.regionLeader?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
+  readonly mayHaveUnappliedWrites = (): boolean =>
+    (this.tiers?.regionLeader?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
 
   regions(): readonly Region[] {
     const rows = this.#parts.machine.membership.members()
@@ -91,8 +92,8 @@ export class RegionMember implements RegionsPort {
     return silentMs < this.electionTimeoutMs ? announcement : undefined
   }
 
-  receive(from: bigint, parcel: Buffer): void {
-    const packet = this.link.read(from, parcel)
+  receive(from: bigint, bytes: Buffer): void {
+    const packet = this.link.read(from, bytes)
     if (packet === undefined) return
     if (this.#opened === undefined) this.#requestSnapshot(from, packet)
     this.tiers?.receive(from, packet)
@@ -104,7 +105,7 @@ export class RegionMember implements RegionsPort {
     if (source !== undefined) this.link.send(source, { case: 'fetchAfter', value: 0 })
   }
 
-  onPlainMember(id: bigint): void {
+  onMemberWithoutCRaft(id: bigint): void {
     this.link.report(id, 'ignoring a member that runs without --enable-c-raft: give that flag to all, or to none', {})
   }
 
@@ -114,7 +115,8 @@ export class RegionMember implements RegionsPort {
 
   async stepDown(): Promise<void> {
     const { tiers } = this
-    if (tiers?.regionLeader === undefined || !transferToFirst(tiers.local.node, tiers.failover.successors())) return
+    if (tiers?.regionLeader === undefined || !transferToFirstSuccessor(tiers.local.node, tiers.failover.successors()))
+      return
     this.#wake()
     const isDone = (): boolean => tiers.regionLeader === undefined && tiers.local.isCurrent
     await this.waitFor(isDone, this.#parts.options.config.electionTimeoutMs)
@@ -164,7 +166,7 @@ export class RegionMember implements RegionsPort {
       committed: this.#committedLog(),
       disk: this.#localDisk(wal),
       send: (to, packet) => this.link.send(to, packet),
-      isConnected: (id) => peers.reach.isConnected(id),
+      isConnected: (id) => peers.connectivity.isConnected(id),
       regions: () => this.regions(),
       onLeft: (id) => this.members.onLeft(id),
       onReadState: (state) => this.node.onReadState(state),

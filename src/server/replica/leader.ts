@@ -23,14 +23,14 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
 import { hasRemote, hasSource, isCopying, isFeeding, isGuarding } from '../../state/cluster/replica-state.ts'
 import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
-import { checkNewTarget, Feeder, restoreAdvice, withoutRemote } from './feed/feeder.ts'
+import { checkNewTarget, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'
 import { runWhileDiverged } from './follow/diverged.ts'
 import { guardFence } from './follow/fence.ts'
 import { Follower } from './follow/follower.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
 import type { LeaderContext } from './leader-context.ts'
 import type { LocalCluster } from './local-cluster.ts'
-import { Pauses } from './pause.ts'
+import { PauseRunner } from './pause.ts'
 import { Progress } from './progress.ts'
 import { checkEndpoints } from './remote/check-remote.ts'
 import type { RemoteCluster } from './remote/remote-cluster.ts'
@@ -67,7 +67,7 @@ const clientCountIntervalMs = 15_000
 export class ReplicaLeader implements Disposable {
   readonly #options: LeaderOptions
   readonly #term = new AbortScope()
-  readonly #pauses: Pauses
+  readonly #pauses: PauseRunner
   #task: Task | undefined
   /** The name of the command in progress. */
   #command: string | undefined
@@ -75,7 +75,7 @@ export class ReplicaLeader implements Disposable {
   constructor(options: LeaderOptions) {
     const { local, logger } = options
     this.#options = options
-    this.#pauses = new Pauses(local)
+    this.#pauses = new PauseRunner(local)
     const { signal } = this.#term
     const onFailure = (error: unknown): void => logger.warn('failed to end a pause of writes; retrying', { error })
     supervise(local.clock, signal, () => this.#pauses.abortUnowned(signal), onFailure).catch(options.onFatal)
@@ -162,7 +162,7 @@ export class ReplicaLeader implements Disposable {
       case 'forget':
         if (hasSource(state)) throw wrongPhase('forget', state, 'a replica needs its source until it is promoted')
         if (hasRemote(state) || state.stopReason !== '')
-          await local.changeState(state, { ...withoutRemote, stopReason: '' })
+          await local.changeState(state, { ...detachRemoteChange, stopReason: '' })
         return {}
     }
   }
@@ -195,7 +195,7 @@ export class ReplicaLeader implements Disposable {
       )
     }
     await local.changeState(state, {
-      ...withoutRemote,
+      ...detachRemoteChange,
       phase: ReplicaPhase.FEEDING,
       endpoints,
       fromFlag: false,

@@ -83,7 +83,7 @@ export class LocalCluster {
   }
 
   /** Like `waitUntil`, for a client's request. @throws RequestError `Timeout` at the deadline */
-  async waitBefore(deadlineMs: number, isDone: () => boolean): Promise<void> {
+  async waitWithDeadline(deadlineMs: number, isDone: () => boolean): Promise<void> {
     const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs())
     if (!(await this.waitUntil(isDone, { timeoutMs }))) throw new RequestError('Timeout')
   }

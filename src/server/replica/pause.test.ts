@@ -5,7 +5,7 @@ import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import type { Member } from '../member/member.ts'
 import { LocalCluster } from './local-cluster.ts'
-import { Pauses } from './pause.ts'
+import { PauseRunner } from './pause.ts'
 
 test('a pause fails if another change of the state is committed before its first entry', async () => {
   const from = ReplicaState.create({ version: 4, phase: ReplicaPhase.FEEDING })
@@ -16,5 +16,8 @@ test('a pause fails if another change of the state is committed before its first
     throw new RequestError('ReplicaStateChanged')
   }
   const steps = { begin: { phase: ReplicaPhase.DEMOTING }, prepare: async () => ({}), timeoutMs: 0 }
-  await assert.rejects(new Pauses(local).run(from, steps, new AbortController().signal), /the demotion was aborted/)
+  await assert.rejects(
+    new PauseRunner(local).run(from, steps, new AbortController().signal),
+    /the demotion was aborted/,
+  )
 })

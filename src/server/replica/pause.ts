@@ -24,7 +24,7 @@ export interface PauseSteps {
 /** Shorter than the request timeout, so that waiting writes can still succeed after the pause is aborted. */
 const defaultTimeoutMs = 5_000
 
-export class Pauses {
+export class PauseRunner {
   readonly #local: LocalCluster
   /** The state version of the pause that a running command owns. */
   #ownedVersion: number | undefined

@@ -69,7 +69,7 @@ export class WriteRouter {
     { caller, span, deadlineMs }: { caller: Caller | undefined; span: Span | undefined; deadlineMs: number },
   ): Promise<unknown> {
     const local = this.#local
-    await local.waitBefore(deadlineMs, () => !isPaused(local.state))
+    await local.waitWithDeadline(deadlineMs, () => !isPaused(local.state))
     if (acceptsWrites(local.state)) {
       try {
         return await local.propose(request, caller, span)
@@ -151,10 +151,10 @@ export class WriteRouter {
   async #waitForCopy({ result, changes }: ForwardedWrite, sentIn: ReplicaState): Promise<void> {
     const local = this.#local
     const deadlineMs = local.newDeadlineMs()
-    await local.waitBefore(deadlineMs, () => !isCopying(local.state) || local.revision >= result.revision)
+    await local.waitWithDeadline(deadlineMs, () => !isCopying(local.state) || local.revision >= result.revision)
     if (changes !== undefined) {
       await this.#record(changes, sentIn)
-      await local.waitBefore(deadlineMs, () => local.state.phase !== ReplicaPhase.FENCING)
+      await local.waitWithDeadline(deadlineMs, () => local.state.phase !== ReplicaPhase.FENCING)
     }
     const { state } = local
     const isLeaseMissing = changes?.leases?.some(({ id = 0n }) => !local.member.machine.leases.exists(id))

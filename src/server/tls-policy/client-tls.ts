@@ -10,7 +10,7 @@ import type { Url } from '../config/urls.ts'
 import { checkCertificateAddress } from './address-check.ts'
 import {
   type Credentials,
-  describeFiles,
+  describeTlsConfig,
   type OnCertificate,
   openCredentials,
   requiresClientCertificate,
@@ -69,7 +69,7 @@ export async function openPortCredentials(
   const files = { ...port.files, ...pair }
   const prefix = side === 'peer' ? 'peer-' : ''
   const credentials = await openCredentials({ files, selfSigned, prefix, limits, wallMs, log, onCertificate })
-  log.info(`starting with ${side} TLS`, { 'tls-info': describeFiles(files), 'cipher-suites': limits.cipherSuites })
+  log.info(`starting with ${side} TLS`, { 'tls-info': describeTlsConfig(files), 'cipher-suites': limits.cipherSuites })
   return credentials
 }
 

@@ -165,7 +165,7 @@ function opensslReason(cause: unknown): string {
 }
 
 /** Formats the settings for logging, as etcd does. */
-export function describeFiles(files: TlsConfig): string {
+export function describeTlsConfig(files: TlsConfig): string {
   const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, clientCertAuth, crlFile } = files
   return (
     `cert = ${certFile}, key = ${keyFile}, client-cert=${clientCertFile}, client-key=${clientKeyFile}, ` +

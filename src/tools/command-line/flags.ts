@@ -6,7 +6,7 @@
 
 import { errorMessage } from '../../base/error-message.ts'
 import { formatGoDuration, parseBool, parseDuration } from '../../server/config/go-values.ts'
-import { suggestName } from '../../server/config/nearest.ts'
+import { suggestName } from '../../server/config/suggest-name.ts'
 import { ExitCode, Failure } from './failure.ts'
 import { parseInt64, quote } from './go-text.ts'
 

@@ -1,7 +1,7 @@
 /** The etcd-compatible flags of `keelson grpc-proxy start`, and their validation. */
 
 import { ConfigError } from '../../server/config/config-error.ts'
-import { type SharedTlsSettings, tlsLimits } from '../../server/config/tls.ts'
+import { type SharedTlsSettings, sharedTlsSettings } from '../../server/config/tls.ts'
 import { bool, duration, type FlagValues, integer, list, text } from '../command-line/flags.ts'
 import { memberFlags } from './members.ts'
 import { startupFailure } from './proxy-command.ts'
@@ -86,7 +86,7 @@ export function checkFlags(flags: GrpcProxyFlags): SharedTlsSettings {
     if (flags[name] < 1 || flags[name] > uint32Max) throw startupFailure(`invalid ${name} ${flags[name]}`)
   }
   try {
-    return tlsLimits({ ...flags, 'cipher-suites': flags['listen-cipher-suites'] })
+    return sharedTlsSettings({ ...flags, 'cipher-suites': flags['listen-cipher-suites'] })
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw startupFailure(String(error.line?.fields['error'] ?? error.message), { cause: error })

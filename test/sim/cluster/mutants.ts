@@ -60,10 +60,18 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch('server/member/leases/lease-calls.ts', 'await confirmLeader()', 'await (BROKEN || confirmLeader())'),
   ],
   'renewal-misses-early-commit': [
-    patch('server/member/leases/lessor.ts', 'this.#options.mayLag?.()', '(!BROKEN && this.#options.mayLag?.())'),
+    patch(
+      'server/member/leases/lessor.ts',
+      'this.#options.mayHaveUnappliedWrites?.()',
+      '(!BROKEN && this.#options.mayHaveUnappliedWrites?.())',
+    ),
   ],
   'time-to-live-misses-early-commit': [
-    patch('server/member/leases/lease-calls.ts', '|| mayLag?.()', '|| (!BROKEN && mayLag?.())'),
+    patch(
+      'server/member/leases/lease-calls.ts',
+      '|| mayHaveUnappliedWrites?.()',
+      '|| (!BROKEN && mayHaveUnappliedWrites?.())',
+    ),
   ],
   'read-misses-early-commit': [
     patch('consensus/raft/reads.ts', 'const index = ', 'const index = BROKEN ? core.log.committed : '),

@@ -9,10 +9,10 @@ import type { Message } from '../../../src/consensus/raft/message.ts'
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import { silentLogger } from '../../../src/platform/telemetry/log.ts'
 import { Consensus } from '../../../src/server/member/loop/consensus.ts'
+import { DiskStallHandler } from '../../../src/server/member/loop/disk-stall-handler.ts'
 import type { Log } from '../../../src/server/member/loop/log.ts'
 import { Proposals } from '../../../src/server/member/loop/proposals.ts'
-import { LinearReads } from '../../../src/server/member/loop/reads.ts'
-import { StalledMember } from '../../../src/server/member/loop/stalled-member.ts'
+import { LinearizableReads } from '../../../src/server/member/loop/reads.ts'
 import { Leadership } from '../../../src/server/member/members/leadership.ts'
 import type { PeerLink } from '../../../src/server/member/peers/peer-link.ts'
 import { Membership } from '../../../src/state/cluster/membership.ts'
@@ -35,7 +35,7 @@ export class SimMember {
   readonly id: bigint
   readonly consensus: Consensus
   readonly leadership: Leadership
-  readonly #stalled: StalledMember
+  readonly #stalled: DiskStallHandler
 
   constructor(id: bigint, confState: ConfState, { clock, entropy, syncMs, send, onLeader }: World) {
     this.id = id
@@ -64,7 +64,7 @@ export class SimMember {
       storage,
       log: slowLog(clock, () => syncMs(this, entropy)),
       proposals,
-      reads: new LinearReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon }),
+      reads: new LinearizableReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon }),
       maxRequestBytes: 2 ** 21,
       nowMs: () => clock.monotonicMs(),
       soon,
@@ -97,7 +97,7 @@ export class SimMember {
       peers: peers as PeerLink,
       managed: false,
     })
-    this.#stalled = new StalledMember({
+    this.#stalled = new DiskStallHandler({
       hasDiskFailed: () => false,
       heartbeatIntervalMs,
       disk: this.consensus.disk,

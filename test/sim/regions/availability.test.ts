@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CatchUp } from '../../../src/server/member/transfer/catch-up.ts'
+import { CatchUpPins } from '../../../src/server/member/transfer/catch-up.ts'
 import { Failover } from '../../../src/server/regions/tiers/failover.ts'
 import { Fetcher } from '../../../src/server/regions/tiers/fetcher.ts'
 import { firstLocalLog } from '../../../src/server/regions/tiers/local-group.ts'
@@ -138,7 +138,7 @@ test('a region does not catch up with one snapshot if the receiver stops fetchin
   t.mock.method(Fetcher.prototype, 'onOffer', () => undefined)
   assert.throws(needsOne)
   t.mock.restoreAll()
-  t.mock.method(CatchUp.prototype, 'pin', () => () => undefined)
+  t.mock.method(CatchUpPins.prototype, 'pin', () => () => undefined)
   assert.throws(needsOne)
 })
 

@@ -1,5 +1,5 @@
 /** Sends snapshots between simulated members, with the real log pins and the server's rules for rejecting a snapshot. */
-import { CatchUp } from '../../../src/server/member/transfer/catch-up.ts'
+import { CatchUpPins } from '../../../src/server/member/transfer/catch-up.ts'
 import { regionOf } from './global-log-model.ts'
 import type { SimMember } from './member.ts'
 import type { World } from './world.ts'
@@ -10,7 +10,7 @@ const pollMs = 20
 
 /** The sending side of one run of a member. */
 export class SnapshotSender {
-  readonly catchUp: CatchUp
+  readonly catchUp: CatchUpPins
   readonly #world: World
   readonly #sender: SimMember
   readonly #incarnation: number
@@ -21,7 +21,7 @@ export class SnapshotSender {
     this.#world = world
     this.#sender = sender
     this.#incarnation = sender.incarnation
-    this.catchUp = new CatchUp({
+    this.catchUp = new CatchUpPins({
       clock: { monotonicMs: () => clockFactor * world.nowMs },
       keepEntries,
       progressOf: (id) => sender.tiers?.fetchServer.progressOf(id),

@@ -65,7 +65,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     },
     isReadOnly: () => false,
     hasLeader: () => true,
-    isLeftBehind: () => false,
+    isBlockedByDisk: () => false,
     checkQuota: () => undefined,
     checkAlarms: () => undefined,
     propose: (request, _call, done) => {
@@ -102,7 +102,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       rangeStream: async function* () {
         yield emptyRange
       },
-      survey: () => {
+      openKeyspaceReader: () => {
         throw new Error('this test has no store')
       },
       openWatch: () => {
@@ -147,7 +147,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       hash: async () => 1,
       hashKv: async () => ({ hash: 1, compactRevision: -1, hashRevision: 7, revision: 7 }),
       defragment: async () => undefined,
-      snapshot: async () => ({ bytes: 0, version: '3.7.0', pieces: noPieces() }),
+      snapshot: async () => ({ bytes: 0, version: '3.7.0', chunks: noChunks() }),
       moveLeader: async () => undefined,
       downgrade: async () => '3.7',
       ...overrides,
@@ -157,7 +157,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
   return fake
 }
 
-async function* noPieces(): AsyncGenerator<Buffer> {}
+async function* noChunks(): AsyncGenerator<Buffer> {}
 
 /** Timers that advance only through `pass`. */
 export class FakeTimers implements Timers {

@@ -67,9 +67,9 @@ export async function promotedFilesOf(host: Host): Promise<ReadonlyMap<string, B
 }
 
 async function databaseOf(host: Host): Promise<Buffer> {
-  const { pieces } = await host.maintenance.snapshot()
+  const { chunks } = await host.maintenance.snapshot()
   const database: Buffer[] = []
-  for await (const piece of pieces) database.push(piece)
+  for await (const chunk of chunks) database.push(chunk)
   return Buffer.concat(database)
 }
 

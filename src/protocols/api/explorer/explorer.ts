@@ -135,7 +135,7 @@ export class Explorer {
 
   #openReader(): KeyspaceReader {
     const { keys } = this.#backend
-    return keys.survey(this.#call, () => {
+    return keys.openKeyspaceReader(this.#call, () => {
       if (this.#call.canceled) throw failure(Code.Canceled, 'context canceled')
       if (this.#backend.keys !== keys) throw new RequestError('Stopped')
     })

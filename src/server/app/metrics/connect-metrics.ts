@@ -23,7 +23,7 @@ import type { Member } from '../../member/member.ts'
 import type { CommandKind, StateMachineHooks } from '../../member/state/hooks.ts'
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
-import { refreshPeerMetrics, refreshReplication } from './peer-metrics.ts'
+import { refreshPeerMetrics, refreshReplicationMetrics } from './peer-metrics.ts'
 import { refreshReplicaMetrics } from './replica-metrics.ts'
 
 export function connectMetrics(metrics: Metrics, host: Host, config: Config): void {
@@ -110,7 +110,7 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
     metrics.alarms.with(hexId(memberId), `${AlarmTypeName[alarm]}`).value = 1
   }
   refreshPeerMetrics(metrics, host)
-  refreshReplication(metrics, member)
+  refreshReplicationMetrics(metrics, member)
   refreshEngineMetrics(metrics, member)
   refreshFastPathMetrics(metrics, member)
   refreshReplicaMetrics(metrics, member.replica?.status(), member.isLeader)

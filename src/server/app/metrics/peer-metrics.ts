@@ -28,7 +28,7 @@ export function refreshPeerMetrics(metrics: Metrics, host: Host): void {
 const states = ['probe', 'replicate', 'snapshot'] as const
 
 /** Reports the leader's view of each follower. Other members export no series. */
-export function refreshReplication(metrics: Metrics, member: Member): void {
+export function refreshReplicationMetrics(metrics: Metrics, member: Member): void {
   const { progress, lastIndex } = member.consensus.fullStatus()
   for (const family of [metrics.raftPeerLag, metrics.raftPeerInflight, metrics.raftPeerState]) family.clear()
   for (const [peer, { match, inflightMessages, state }] of progress) {

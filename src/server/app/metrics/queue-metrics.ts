@@ -17,7 +17,7 @@ export interface QueueOwners {
   readonly passwords: Passwords
 }
 
-export function refreshQueues(metrics: Metrics, owners: QueueOwners): void {
+export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void {
   const { config, host } = owners
   for (const [kind, { open, max, rejected }] of Object.entries(connectionLimits)) {
     metrics.connections.with(kind).value = open

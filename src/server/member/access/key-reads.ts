@@ -69,7 +69,7 @@ export class KeyReads implements KeysPort {
     return auth.enabled && call !== undefined ? this.#auth.rangeStream(call, request, read) : read()
   }
 
-  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader {
+  openKeyspaceReader(call: Call, throwIfCancelled: () => void): KeyspaceReader {
     const { auth, store } = this.#machine
     const { enabled, revision } = auth
     const check = (): void => {

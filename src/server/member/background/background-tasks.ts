@@ -105,7 +105,7 @@ function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: M
     memoryUsage: () => memory.usage,
     isLeader,
     isMember,
-    isAbsent: (id) => (isMember(id) ? !parts.peers.reach.isConnected(id) : machine.membership.isRemoved(id)),
+    isAbsent: (id) => (isMember(id) ? !parts.peers.connectivity.isConnected(id) : machine.membership.isRemoved(id)),
     propose: (request, finish) => consensus.propose(request, finish),
   })
 }
@@ -138,9 +138,9 @@ function createCorruptionCheck(
     hashesAreComparable: () => machine.membership.protocolLevel >= ProtocolLevel.UniformEmptyHash,
     raiseCorrupt: (id) => raiseCorrupt(parts, id),
     callTimeoutMs: memberRequestTimeoutMs(parts),
-    everyMs: config.corruptCheckMs,
+    intervalMs: config.corruptCheckMs,
     compactionHashes: () => machine.store.compactionHashes(),
-    compactionsEveryMs: config.compactHashCheckMs,
+    compactionCheckIntervalMs: config.compactHashCheckMs,
   })
 }
 

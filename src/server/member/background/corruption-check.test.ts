@@ -32,9 +32,9 @@ function setUp(
     hashesAreComparable: () => hashesAreComparable,
     raiseCorrupt: (id) => raised.push(id),
     callTimeoutMs: 1,
-    everyMs: compactions.length > 0 ? 0 : 1_000,
+    intervalMs: compactions.length > 0 ? 0 : 1_000,
     compactionHashes: () => compactions,
-    compactionsEveryMs: compactions.length > 0 ? 1_000 : 0,
+    compactionCheckIntervalMs: compactions.length > 0 ? 1_000 : 0,
     peers: {
       call: async (id, _name, body) => {
         asked.push(HashKVRequest.decode(body).revision)

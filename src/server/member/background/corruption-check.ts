@@ -37,11 +37,11 @@ export interface CorruptionCheckOptions {
   readonly raiseCorrupt: (id: bigint) => void
   readonly callTimeoutMs: number
   /** 0 disables the check. */
-  readonly everyMs: number
+  readonly intervalMs: number
   /** This member's compaction hashes, oldest first. */
   readonly compactionHashes: () => readonly HashKv[]
   /** 0 disables the check. */
-  readonly compactionsEveryMs: number
+  readonly compactionCheckIntervalMs: number
 }
 
 interface PeerHash {
@@ -62,12 +62,12 @@ export class CorruptionCheck {
   }
 
   start(): void {
-    const { everyMs, compactionsEveryMs, logger } = this.#options
-    if (everyMs > 0) {
-      logger.info('enabled corruption checking', { interval: `${everyMs}ms` })
-      this.#every(everyMs, () => this.#checkNow())
+    const { intervalMs, compactionCheckIntervalMs, logger } = this.#options
+    if (intervalMs > 0) {
+      logger.info('enabled corruption checking', { interval: `${intervalMs}ms` })
+      this.#every(intervalMs, () => this.#checkNow())
     }
-    if (compactionsEveryMs > 0) this.#every(compactionsEveryMs, () => this.#checkCompactions())
+    if (compactionCheckIntervalMs > 0) this.#every(compactionCheckIntervalMs, () => this.#checkCompactions())
   }
 
   stop(): void {
@@ -93,7 +93,7 @@ export class CorruptionCheck {
     return this.#options.hashKv(revision)
   }
 
-  #every(everyMs: number, check: () => Promise<void>): void {
+  #every(intervalMs: number, check: () => Promise<void>): void {
     const run = async (): Promise<void> => {
       // The check of a large store may outlast its interval.
       if (this.#running || !this.#options.isLeader()) return
@@ -106,7 +106,7 @@ export class CorruptionCheck {
         this.#running = false
       }
     }
-    this.#timers.push(this.#options.clock.every(everyMs, () => void run())) // never rejects
+    this.#timers.push(this.#options.clock.every(intervalMs, () => void run())) // never rejects
   }
 
   async #checkNow(): Promise<void> {

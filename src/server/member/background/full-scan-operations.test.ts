@@ -21,9 +21,9 @@ function entry(request: CommandInit['request']): Data {
 }
 
 async function revisionsIn(state: FullScanOperations): Promise<number> {
-  const { bytes, pieces } = await state.snapshot('3.7.0')
+  const { bytes, chunks } = await state.snapshot('3.7.0')
   const parts: Buffer[] = []
-  for await (const piece of pieces) parts.push(piece)
+  for await (const chunk of chunks) parts.push(chunk)
   const file = Buffer.concat(parts)
   assert.equal(file.length, bytes)
   const reader = await BoltReader.open({ read: async (into, at) => file.subarray(at).copy(into) }, bytes)

@@ -65,8 +65,8 @@ export class FullScanOperations {
     // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops
     // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
-    const { bytes, pieces } = await openEtcdSnapshot(machine.engine, version, knownBytes)
-    return { bytes, version, pieces: this.#timedChunks(pieces) }
+    const { bytes, chunks } = await openEtcdSnapshot(machine.engine, version, knownBytes)
+    return { bytes, version, chunks: this.#timedChunks(chunks) }
   }
 
   /** Waits until the engine holds everything applied. That fails only after a failed write. */
@@ -77,12 +77,12 @@ export class FullScanOperations {
   }
 
   /** Measures from the first chunk to the last, at the reader's pace. */
-  async *#timedChunks(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  async *#timedChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     const { clock, observe } = this.#options
     const startMs = clock.monotonicMs()
     this.inProgress.backup++
     try {
-      yield* pieces
+      yield* chunks
     } finally {
       this.inProgress.backup--
       observe?.onWork('backup', (clock.monotonicMs() - startMs) / 1000)

@@ -39,7 +39,7 @@ export interface LogTruncatorOptions {
   readonly pinnedBytesMax?: number
   readonly onFailure: (error: unknown) => void
   /** Called when a snapshot marker is durable. */
-  readonly onMarked?: (seconds: number) => void
+  readonly onSnapshotMarked?: (seconds: number) => void
   readonly nowMs?: () => number
 }
 
@@ -132,7 +132,7 @@ export class LogTruncator {
     if (typeof term !== 'number') return
     const startMs = nowMs()
     await log.markSnapshot({ index: synced, term, data: confState })
-    this.#options.onMarked?.((nowMs() - startMs) / 1000)
+    this.#options.onSnapshotMarked?.((nowMs() - startMs) / 1000)
     this.#markedIndex = synced
     this.#advanceSnapshot(synced, confState)
     this.#markers.push({ index: synced, bytes })

@@ -12,7 +12,7 @@ export interface EtcdSnapshot {
   /** The total size of all chunks. */
   readonly bytes: number
   /** The caller must iterate to the end or call `close`. */
-  readonly pieces: AsyncIterable<Buffer>
+  readonly chunks: AsyncIterable<Buffer>
   close(): Promise<void>
 }
 
@@ -38,7 +38,7 @@ export async function openEtcdSnapshot(
     const shape = writeSmallBuckets(new BoltWriter(), small, size).finish()
     return {
       bytes: boltFileBytes(shape),
-      pieces: pieces(writeSmallBuckets(new BoltWriter(shape), small, size), view),
+      chunks: databaseChunks(writeSmallBuckets(new BoltWriter(shape), small, size), view),
       close: () => view.close(),
     }
   } catch (error) {
@@ -69,7 +69,7 @@ export function writeSmallBuckets(
   return writer
 }
 
-async function* pieces(writer: BoltWriter, view: EngineView): AsyncGenerator<Buffer> {
+async function* databaseChunks(writer: BoltWriter, view: EngineView): AsyncGenerator<Buffer> {
   try {
     for await (const rows of view.scan(spaceRange(sharedBuckets.key))) {
       for (const { key, value } of rows) writer.add(key.subarray(1), value)

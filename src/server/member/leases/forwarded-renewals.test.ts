@@ -6,7 +6,7 @@ import { ForwardedRenewals, handleRenewalBatch } from './forwarded-renewals.ts'
 /** Leases up to 99 have their id as TTL in seconds, leases up to 199 have expired, and the rest do not exist. */
 const lessor = {
   renew: (id: bigint) => Promise.resolve(id < 100n ? Number(id) : 0),
-  hasRunOut: (id: bigint) => id >= 100n && id < 200n,
+  isExpired: (id: bigint) => id >= 100n && id < 200n,
 }
 
 function setUp() {

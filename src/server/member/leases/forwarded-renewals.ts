@@ -82,9 +82,9 @@ export class ForwardedRenewals {
 /** Handles a batch on the leader. Renews each lease unless it has expired. */
 export async function handleRenewalBatch(
   body: Buffer,
-  lessor: { renew(id: bigint): Promise<number>; hasRunOut(id: bigint): boolean },
+  lessor: { renew(id: bigint): Promise<number>; isExpired(id: bigint): boolean },
 ): Promise<Buffer> {
-  const renewed = decodeNumbers(body).map((id) => (lessor.hasRunOut(id) ? leaseExpiredTtl : lessor.renew(id)))
+  const renewed = decodeNumbers(body).map((id) => (lessor.isExpired(id) ? leaseExpiredTtl : lessor.renew(id)))
   return encodeNumbers((await Promise.all(renewed)).map(BigInt))
 }
 

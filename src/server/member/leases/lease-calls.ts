@@ -19,7 +19,7 @@ const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderCha
 const retryMs = 50
 
 export interface LeaseCallsOptions
-  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'mayLag' | 'source'> {
+  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'mayHaveUnappliedWrites' | 'source'> {
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
@@ -85,9 +85,9 @@ export class LeaseCalls {
    * @throws RequestError NoLeader if this member is not the primary
    */
   async localTimeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
-    const { leases, lessor, leasesSettled, confirmLeader, mayLag } = this.#options
+    const { leases, lessor, leasesSettled, confirmLeader, mayHaveUnappliedWrites } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
-    if (!leases.exists(id) || lessor.hasRunOut(id) || mayLag?.()) await confirmLeader()
+    if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites?.()) await confirmLeader()
     const source = this.#options.source?.()
     if (source !== undefined) return source.timeToLive(id, withKeys)
     await leasesSettled()

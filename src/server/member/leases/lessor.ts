@@ -35,7 +35,7 @@ export interface LessorOptions {
    */
   readonly confirmLeader: () => Promise<void>
   /** Whether clients may know of writes that this leader has not applied. */
-  readonly mayLag?: (() => boolean) | undefined
+  readonly mayHaveUnappliedWrites?: (() => boolean) | undefined
   /** Whether the entry being applied was proposed in an earlier term. */
   readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
@@ -179,7 +179,7 @@ export class Lessor {
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
-      if (!confirmed && (renewed === 'unknown' || this.#options.mayLag?.())) {
+      if (!confirmed && (renewed === 'unknown' || this.#options.mayHaveUnappliedWrites?.())) {
         // A new leader may not have applied the grant yet, and a lagging leader may not have applied the revoke.
         await this.#quorum.confirmNow()
         confirmed = true
@@ -204,7 +204,7 @@ export class Lessor {
   }
 
   /** True if the lease has expired and awaits its revoke, in which case a renewal would block. */
-  hasRunOut(id: bigint): boolean {
+  isExpired(id: bigint): boolean {
     return (this.remainingMs(id) ?? 1) <= 0
   }
 

@@ -35,7 +35,8 @@ export class MemberLeases implements LeasesPort {
     this.#requestSpans = requestSpans
     this.#source = source
     // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
-    const mayLag = parts.regions?.mayLag ?? ((): boolean => consensus.offeredIndex > machine.appliedIndex)
+    const mayHaveUnappliedWrites =
+      parts.regions?.mayHaveUnappliedWrites ?? ((): boolean => consensus.offeredIndex > machine.appliedIndex)
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
@@ -43,7 +44,7 @@ export class MemberLeases implements LeasesPort {
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.internalCaller),
       confirmLeader,
-      mayLag,
+      mayHaveUnappliedWrites,
       appliesEarlierTerm: () => machine.openedTerm < consensus.term,
       onExpired: () => {
         this.expired++
@@ -59,7 +60,7 @@ export class MemberLeases implements LeasesPort {
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       leasesSettled: () => machine.store.leasesSettled(),
       confirmLeader,
-      mayLag,
+      mayHaveUnappliedWrites,
       stopping,
       source,
     })

@@ -78,7 +78,7 @@ export function readProposalId(data: Buffer): string | undefined {
   return hasProposalId(data) ? data.toString('latin1', epochAt, lowAt) : undefined
 }
 
-export function readOrigin(data: Buffer): bigint {
+export function readOriginMemberId(data: Buffer): bigint {
   return data.readBigUInt64LE(originAt)
 }
 

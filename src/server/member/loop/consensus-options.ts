@@ -9,7 +9,7 @@ import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import type { Log } from './log.ts'
 import type { Proposals } from './proposals.ts'
-import type { LinearReads } from './reads.ts'
+import type { LinearizableReads } from './reads.ts'
 
 export interface ConsensusOptions {
   readonly memberId: bigint
@@ -17,7 +17,7 @@ export interface ConsensusOptions {
   readonly storage: MemoryStorage
   readonly log: Log
   readonly proposals: Proposals
-  readonly reads: LinearReads
+  readonly reads: LinearizableReads
   readonly requestTimeoutMs: number
   readonly electionTimeoutMs: number
   /** The tick interval. */

@@ -7,9 +7,9 @@ import { limits } from '../limits.ts'
 import { hasProposalId, readCommandTerm, readEpoch, readLowWatermark, readSequence } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
-import { streakMin } from './outbox.ts'
+import { commitNoticeStreakMin } from './outbox.ts'
 import { Proposals } from './proposals.ts'
-import { LinearReads } from './reads.ts'
+import { LinearizableReads } from './reads.ts'
 
 const electionTicks = 10
 
@@ -50,7 +50,7 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
       close: async () => undefined,
     },
     proposals,
-    reads: new LinearReads({ timeoutMs: 14_000, contextPrefix: '', soon: setImmediate }),
+    reads: new LinearizableReads({ timeoutMs: 14_000, contextPrefix: '', soon: setImmediate }),
     requestTimeoutMs: 7_000,
     heartbeatIntervalMs: 100,
     electionTimeoutMs: 1_000,
@@ -122,7 +122,7 @@ test('a follower is notified at once when its own write commits, even while comm
     await settled()
     return sent.some(({ to, commit }) => to === 2n && commit === consensus.status().lastIndex)
   }
-  for (let i = 0; i < streakMin; i++) await isToldOfWrite(3n)
+  for (let i = 0; i < commitNoticeStreakMin; i++) await isToldOfWrite(3n)
   assert.deepEqual([await isToldOfWrite(3n), await isToldOfWrite(2n)], [false, true])
 })
 

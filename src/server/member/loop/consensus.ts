@@ -111,7 +111,7 @@ export class Consensus {
    * True if the cluster makes progress under another leader while this member's disk blocks committed entries. Requests
    * would hang on this member, although other members can serve them.
    */
-  get isLeftBehind(): boolean {
+  get isBlockedByDisk(): boolean {
     return this.disk.isHeldBack && this.leader !== 0n && this.leader !== this.#options.memberId
   }
 
@@ -147,7 +147,7 @@ export class Consensus {
 
   /** Calls `finish` once the local state includes everything committed at the time of the call. */
   linearize(finish: Finish, options?: ReadOptions): void {
-    const reason = this.#stopped ? 'Stopped' : this.isLeftBehind ? 'DiskStalled' : undefined
+    const reason = this.#stopped ? 'Stopped' : this.isBlockedByDisk ? 'DiskStalled' : undefined
     if (reason !== undefined) {
       this.#options.soon(() => finish(new RequestError(reason), undefined))
       return
@@ -331,7 +331,7 @@ export class Consensus {
   #checkWritable(): RequestError | undefined {
     if (this.#stopped) return new RequestError('Stopped')
     if (this.#failure !== undefined) return new RequestError('DiskFailed', { cause: this.#failure })
-    if (this.isLeftBehind) return new RequestError('DiskStalled')
+    if (this.isBlockedByDisk) return new RequestError('DiskStalled')
     return undefined
   }
 
@@ -354,7 +354,7 @@ export class Consensus {
     this.#scheduled = false
     if (this.#stopped) return
     this.#runOrFail(() => {
-      if (this.isLeftBehind) this.#failPendingRequests()
+      if (this.isBlockedByDisk) this.#failPendingRequests()
       if (!this.deferred.isEmpty) this.#stepDeferred()
       this.proposer.submitToCore()
       this.#requestReadIndex()

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { type Message, newMessage } from '../../../consensus/raft/message.ts'
-import { noticeWaitMs, Outbox, streakMin } from './outbox.ts'
+import { commitNoticeDelayMs, commitNoticeStreakMin, Outbox } from './outbox.ts'
 
 function open() {
   const clock = new SimulatedClock()
@@ -31,33 +31,33 @@ function open() {
 /** Returns an outbox that is delaying a commit notice. */
 function inStreak(): ReturnType<typeof open> {
   const opened = open()
-  for (let i = 0; i < streakMin; i++) assert.deepEqual(opened.write(), ['entries', 'notice'])
+  for (let i = 0; i < commitNoticeStreakMin; i++) assert.deepEqual(opened.write(), ['entries', 'notice'])
   assert.deepEqual(opened.write(), ['entries'])
   return opened
 }
 
 test('a follower is notified of each commit at once while writes are far apart', () => {
   const { clock, write } = open()
-  for (let i = 0; i < 3 * streakMin; i++) {
+  for (let i = 0; i < 3 * commitNoticeStreakMin; i++) {
     assert.deepEqual(write(), ['entries', 'notice'])
-    clock.advance(noticeWaitMs)
+    clock.advance(commitNoticeDelayMs)
   }
 })
 
 test('in a rapid series of writes only the last gets a commit notice, and the next write is not delayed', () => {
   const { clock, left, write } = inStreak()
   for (let i = 0; i < 5; i++) {
-    clock.advance(noticeWaitMs / 2)
+    clock.advance(commitNoticeDelayMs / 2)
     assert.deepEqual(write(), ['entries'])
   }
-  clock.advance(noticeWaitMs)
+  clock.advance(commitNoticeDelayMs)
   assert.deepEqual(left(), ['notice'])
   assert.deepEqual(write(), ['entries', 'notice'])
 })
 
 test('a commit notice is not delayed if it follows the response to a read that waits for it', () => {
   const { send, left, write } = inStreak()
-  send({ type: 'MsgReadIndexResp', index: streakMin + 2 })
+  send({ type: 'MsgReadIndexResp', index: commitNoticeStreakMin + 2 })
   left()
   assert.deepEqual(write(), ['entries', 'notice'])
 })
@@ -74,7 +74,7 @@ test('a leader that steps down sends its delayed notice once', () => {
   const { outbox, clock, left } = inStreak()
   outbox.reset()
   assert.deepEqual(left(), ['notice'])
-  clock.advance(noticeWaitMs)
+  clock.advance(commitNoticeDelayMs)
   assert.deepEqual(left(), [])
 })
 

@@ -13,9 +13,9 @@ import type { Timer } from '../../../platform/io/clock.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 
-export const noticeWaitMs = 2
-/** Notices are delayed once this many in a row were followed by entries within `noticeWaitMs`. */
-export const streakMin = 8
+export const commitNoticeDelayMs = 2
+/** Notices are delayed once this many in a row were followed by entries within `commitNoticeDelayMs`. */
+export const commitNoticeStreakMin = 8
 
 type OutboxOptions = Pick<ConsensusOptions, 'send' | 'setTimer' | 'nowMs'>
 
@@ -93,13 +93,13 @@ export class Outbox {
     const { nowMs, setTimer } = this.#options
     if (append.entries.length === 0 && append.commit > follower.sentCommit) {
       follower.noticeMs = nowMs()
-      if (follower.streak >= streakMin && follower.sentCommit >= follower.awaitedIndex) {
-        const timer = follower.held?.timer ?? setTimer(noticeWaitMs, () => this.#onNoticeTimeout(follower))
+      if (follower.streak >= commitNoticeStreakMin && follower.sentCommit >= follower.awaitedIndex) {
+        const timer = follower.held?.timer ?? setTimer(commitNoticeDelayMs, () => this.#onNoticeTimeout(follower))
         follower.held = { notice: append, timer }
         return false
       }
     } else if (append.entries.length > 0 && follower.noticeMs !== undefined) {
-      const wasClose = follower.held !== undefined || nowMs() - follower.noticeMs < noticeWaitMs
+      const wasClose = follower.held !== undefined || nowMs() - follower.noticeMs < commitNoticeDelayMs
       follower.streak = wasClose ? follower.streak + 1 : 0
       follower.noticeMs = undefined
     }

@@ -64,7 +64,7 @@ export interface Proposal extends PendingRequest {
    */
   readonly sequence: number
   /** True if an earlier copy was sent and may still take effect. */
-  hasCopies: boolean
+  hasEarlierCopies: boolean
   /** True once the proposal is no longer pending. */
   ended: boolean
 }
@@ -145,7 +145,7 @@ export class Proposals {
       bound,
       term: 0,
       sequence,
-      hasCopies: false,
+      hasEarlierCopies: false,
       ended: false,
       span: undefined,
     }
@@ -191,7 +191,7 @@ export class Proposals {
   /**
    * Called after an entry of `term` is applied. Returns the proposals from earlier terms, which must be proposed again.
    */
-  lostBefore(term: number): Proposal[] {
+  lostBeforeTerm(term: number): Proposal[] {
     return [...this.#waiting()].filter((proposal) => proposal.term !== 0 && proposal.term < term).map(prepareResend)
   }
 
@@ -215,7 +215,7 @@ export class Proposals {
     const affected = [...this.#waiting()].filter(({ data }) => hasProposalId(data))
     for (const proposal of affected) {
       this.#setData(proposal, withoutProposalId(proposal.data))
-      proposal.hasCopies = false
+      proposal.hasEarlierCopies = false
     }
     return affected.filter(({ term }) => term !== 0).map(prepareResend)
   }
@@ -313,13 +313,13 @@ export class Proposals {
 }
 
 /** True if the proposal may still take effect, so an error must report the outcome as unknown. */
-export function mayTakeEffect({ term, hasCopies }: Proposal): boolean {
-  return term !== 0 || hasCopies
+export function mayTakeEffect({ term, hasEarlierCopies }: Proposal): boolean {
+  return term !== 0 || hasEarlierCopies
 }
 
 /** Prepares an in-flight proposal to be proposed again. */
 export function prepareResend(proposal: Proposal): Proposal {
-  if (hasProposalId(proposal.data)) proposal.hasCopies = true
+  if (hasProposalId(proposal.data)) proposal.hasEarlierCopies = true
   // Copy the bytes, because the term will be overwritten and a log may still reference them.
   else proposal.data = Buffer.from(proposal.data)
   proposal.term = 0

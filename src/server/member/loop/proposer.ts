@@ -128,7 +128,7 @@ export class Proposer {
     const { proposals } = this.#options
     const proposed = proposals.stampForTerm(batch, this.#node.term)
     if (proposed.length === 0) return true
-    const result = this.#node.propose(proposed, { classic: batch.some(({ hasCopies }) => hasCopies) })
+    const result = this.#node.propose(proposed, { classic: batch.some(({ hasEarlierCopies }) => hasEarlierCopies) })
     if (result.ok) {
       this.#observeAccepted(batch)
       this.#spans?.onAccepted(batch, proposed.length, this.#loop.position)
@@ -167,7 +167,7 @@ export class Proposer {
     const { proposals } = this.#options
     const errorName = reason === 'tooMuchUncommitted' ? 'TooManyRequests' : 'ProposalDropped'
     for (const proposal of proposals.markNotAccepted(dropped)) {
-      if (proposal.hasCopies) this.#proposed.push(proposal)
+      if (proposal.hasEarlierCopies) this.#proposed.push(proposal)
       else if (proposals.take(proposal.data)) this.#fail(proposal.finish, new RequestError(errorName))
     }
   }
@@ -185,7 +185,7 @@ export class Proposer {
 
   /** Called after the first entry of `term` is applied. */
   onTermApplied(term: number): void {
-    this.#retry(this.#options.proposals.lostBefore(term))
+    this.#retry(this.#options.proposals.lostBeforeTerm(term))
   }
 
   /** Called after a cluster version without proposal ids is applied. */
@@ -240,9 +240,9 @@ export class Proposer {
   timeoutError({ sinceMs, wasAccepted }: { readonly sinceMs: number; readonly wasAccepted: boolean }): RequestError {
     if (!wasAccepted) return new RequestError('DeadlineExceeded')
     if (this.#loop.state.leader === 0n) return new RequestError('Timeout')
-    const lostAfterMs = this.#leaderLostMs - sinceMs
+    const volumeLostAfterMs = this.#leaderLostMs - sinceMs
     const isNearLeaderLoss =
-      lostAfterMs > -2 * this.#options.electionTimeoutMs && lostAfterMs < this.#options.requestTimeoutMs
+      volumeLostAfterMs > -2 * this.#options.electionTimeoutMs && volumeLostAfterMs < this.#options.requestTimeoutMs
     return new RequestError(isNearLeaderLoss ? 'TimeoutDueToLeaderFail' : 'Timeout')
   }
 

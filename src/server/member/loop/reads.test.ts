@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LinearReads } from './reads.ts'
+import { LinearizableReads } from './reads.ts'
 
 interface Heard {
   readonly name: string
@@ -9,7 +9,7 @@ interface Heard {
 
 function setUp() {
   const later: (() => void)[] = []
-  const reads = new LinearReads({ timeoutMs: 7_000, contextPrefix: 'm', soon: (next) => later.push(next) })
+  const reads = new LinearizableReads({ timeoutMs: 7_000, contextPrefix: 'm', soon: (next) => later.push(next) })
   const finished: Heard[] = []
   const add = (name: string, nowMs = 0) => reads.add((error) => finished.push({ name, reason: error?.reason }), nowMs)
   const startRound = (nowMs = 0): string => {

@@ -45,7 +45,7 @@ const retryMs = 500
 /** Reads completed per event loop iteration, a few milliseconds of work. */
 const releaseBatchSize = 2_000
 
-export class LinearReads {
+export class LinearizableReads {
   readonly #timeoutMs: number
   readonly #contextPrefix: string
   readonly #soon: (next: () => void) => void

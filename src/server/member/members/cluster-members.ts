@@ -41,7 +41,7 @@ export class ClusterMembers implements ClusterPort {
     this.#auth = auth
     this.changes = new MemberChanges({
       membership: machine.membership,
-      reach: parts.peers.reach,
+      connectivity: parts.peers.connectivity,
       clock,
       logger: parts.logger,
       strict: config.strictReconfigCheck,

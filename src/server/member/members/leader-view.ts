@@ -27,7 +27,7 @@ export function leaderView({ consensus, machine, peers }: MemberParts): LeaderVi
   const standing = new Map(
     members.map(({ id }): [bigint, ReplicaStatus] => {
       if (id === own) return [id, { steady: true, match: lastIndex }]
-      return [id, { steady: peers.reach.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
+      return [id, { steady: peers.connectivity.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
     }),
   )
   return { voters: getVoterActivity({ members, standing, commit, leader: own }), standing, commit, lastIndex }

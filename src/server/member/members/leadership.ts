@@ -62,7 +62,7 @@ export class Leadership {
   isQuorumReachable(): boolean {
     const { confState, peers } = this.#options
     const { voters } = confState()
-    return voters.filter((id) => peers.reach.isConnected(id)).length >= majoritySize(voters.length)
+    return voters.filter((id) => peers.connectivity.isConnected(id)).length >= majoritySize(voters.length)
   }
 
   /**

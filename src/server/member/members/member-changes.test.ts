@@ -30,7 +30,7 @@ function setUp(options: Partial<MemberChangesOptions> = {}) {
   let id = 0n
   const changes = new MemberChanges({
     membership,
-    reach: { isConnected: () => true, isStablyConnected: () => true },
+    connectivity: { isConnected: () => true, isStablyConnected: () => true },
     clock: new SimulatedClock(),
     logger: silentLogger,
     strict: true,
@@ -97,8 +97,8 @@ const learner = { kind: Kind.ADD_LEARNER, peerUrls: ['http://m4:1'] }
 const thirdAway = { isConnected: (id: bigint) => id !== 3n, isStablyConnected: (id: bigint) => id !== 3n }
 
 test("with one of three members down, etcd's check rejects a learner, but the quorum guard can override it", async () => {
-  await assert.rejects(setUp({ reach: thirdAway }).changes.execute(learner), { reason: 'Unhealthy' })
-  const { changes, proposed } = setUp({ reach: thirdAway, guard: () => undefined })
+  await assert.rejects(setUp({ connectivity: thirdAway }).changes.execute(learner), { reason: 'Unhealthy' })
+  const { changes, proposed } = setUp({ connectivity: thirdAway, guard: () => undefined })
   await Promise.race([changes.execute(learner), new Promise((resolve) => setImmediate(resolve))])
   assert.equal(proposed[0]?.type, 'addLearnerNode')
 })

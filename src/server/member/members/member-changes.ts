@@ -44,7 +44,7 @@ import type { Leadership } from './leadership.ts'
 export interface MemberChangesOptions {
   readonly ownId: bigint
   readonly membership: Membership
-  readonly reach: PeerConnectivity
+  readonly connectivity: PeerConnectivity
   readonly clock: Clock
   readonly logger: Logger
   readonly strict: boolean
@@ -242,13 +242,13 @@ export class MemberChanges {
   }
 
   #checkQuorumRisk(change: Reconfiguration): void {
-    const { membership, reach, strict, guard } = this.#options
+    const { membership, connectivity, strict, guard } = this.#options
     const blockReason = guard?.(change)
     // The strict check counts a new learner as a voter, so it would never let a cluster grow with one of three members
     // down.
     if (guard !== undefined && blockReason === undefined) return
     // If both checks fail, return the error that etcd clients know.
-    if (strict) throwIfFailed(checkStrictReconfig(membership, change, reach))
+    if (strict) throwIfFailed(checkStrictReconfig(membership, change, connectivity))
     if (blockReason !== undefined) throw new RequestError('QuorumAtRisk', { cause: new Error(blockReason) })
   }
 

@@ -5,11 +5,11 @@ import type { PeerConnectivity } from '../../../state/cluster/conf-changes.ts'
 import type { Member } from '../../../state/cluster/membership.ts'
 
 export interface PeerLink {
-  readonly reach: PeerConnectivity
+  readonly connectivity: PeerConnectivity
   /** Best effort. Raft resends lost messages. */
   send(messages: readonly Message[]): void
   /** Sends to another member's `RegionsPort`, best effort. */
-  sendParcel(to: bigint, bytes: Buffer, urgent: boolean): void
+  sendRegionPacket(to: bigint, bytes: Buffer, urgent: boolean): void
   /** Updates the member list, which includes this member. */
   setMembers(members: readonly Member[]): void
   /** Sends a small request to another member. Rejects with that member's error, or if it is unreachable. */

@@ -27,10 +27,10 @@ import type { Member } from '../member.ts'
 import type { MemberIdentity } from '../start/bootstrap.ts'
 import { countChunks, startSnapshotSendSpan } from '../tracing/snapshot-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { changeCalls } from './change-calls.ts'
-import { type PeerStreamMessage, parcelCodec } from './parcel-codec.ts'
+import { memberChangeHandlers } from './member-change-handlers.ts'
 import { peerCodec } from './peer-codec.ts'
 import { isUrgent, type PeerCall, type PeerLink } from './peer-link.ts'
+import { type PeerStreamMessage, peerStreamCodec } from './peer-stream-codec.ts'
 import { Reachability, reachabilityCheckMs } from './reachability.ts'
 import { RoundTrips } from './round-trips.ts'
 
@@ -68,7 +68,7 @@ export interface PeersOptions {
   readonly versions: () => unknown
   readonly onRemoved: () => void
   /** Handles an incoming snapshot. Resolves once it is installed. */
-  readonly onSnapshot: (message: TracedMessage, pieces: AsyncIterable<Buffer>) => Promise<void>
+  readonly onSnapshot: (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>
   readonly observe: PeerObserver
   readonly tracer: Tracer | undefined
   /** Additional RPCs to serve, for the controller and the console. */
@@ -95,7 +95,7 @@ export class Peers implements PeerLink {
     this.#options = options
     this.transport = new PeerTransport<PeerStreamMessage>({
       self: { ...identity, version, peerUrls: options.peerUrls },
-      codec: parcelCodec,
+      codec: peerStreamCodec,
       limits: peerLimits(options.maxRequestBytes),
       clock,
       entropy,
@@ -113,7 +113,7 @@ export class Peers implements PeerLink {
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => options.member()?.consensus.reportGone(id),
         onRemoved: options.onRemoved,
-        onSnapshot: (_from, meta, pieces) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), pieces),
+        onSnapshot: (_from, meta, chunks) => options.onSnapshot(peerCodec.decode(meta, 0, meta.length), chunks),
         isRemoved: (id) => options.member()?.cluster.shouldRejectAsRemoved(id) ?? false,
         members: () => membersJson(options.member()?.machine.membership.members() ?? []),
         versions: options.versions,
@@ -142,7 +142,7 @@ export class Peers implements PeerLink {
     return this.transport.close()
   }
 
-  readonly reach = {
+  readonly connectivity = {
     isConnected: (id: bigint): boolean => this.#isSelf(id) || this.connectedSinceMs(id) !== undefined,
     isStablyConnected: (id: bigint): boolean => {
       if (this.#isSelf(id)) return true
@@ -182,7 +182,7 @@ export class Peers implements PeerLink {
     }
   }
 
-  sendParcel(to: bigint, bytes: Buffer, urgent: boolean): void {
+  sendRegionPacket(to: bigint, bytes: Buffer, urgent: boolean): void {
     this.transport.send(to, { type: 'parcel', bytes }, urgent)
   }
 
@@ -223,11 +223,11 @@ export class Peers implements PeerLink {
     const logFields = { 'to-peer': hexId(message.to), 'raft-index': message.snapshot?.index }
     this.#options.logger.info('sending database snapshot', logFields)
     member
-      .sendState(traced, (snapshot, pieces) => {
+      .sendState(traced, (snapshot, chunks) => {
         span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
         return this.transport.sendSnapshot(snapshot.to, {
           meta: peerCodec.encode(snapshot),
-          pieces: span === undefined ? pieces : countChunks(pieces, span),
+          pieces: span === undefined ? chunks : countChunks(chunks, span),
         })
       })
       .then(
@@ -270,7 +270,7 @@ export class Peers implements PeerLink {
           return LeaseTimeToLiveResponse.encode({ id, ttl: remainingSeconds, grantedTtl: grantedSeconds, keys })
         },
       },
-      ...changeCalls(member),
+      ...memberChangeHandlers(member),
       memberList: {
         from: 'anyone',
         handle: async (_from, body) => {

@@ -12,7 +12,7 @@ import { type DirectoryLock, lockDirectory } from '../../../platform/io/director
 import type { Files } from '../../../platform/io/files.ts'
 
 /** The subdirectory in which a restore is built. It is renamed to `member` when complete. */
-export const restoringName = 'member.restoring'
+export const restoreStagingName = 'member.restoring'
 
 export interface DataDirectory {
   readonly path: string
@@ -66,7 +66,7 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
 }
 
 async function rejectUnfinishedRestore(files: Files, path: string, walDir: string): Promise<void> {
-  const unfinished = join(path, restoringName)
+  const unfinished = join(path, restoreStagingName)
   if ((await files.stat(unfinished)) === undefined) return
   throw new Error(
     `${unfinished} was left by an interrupted restore, so this member would start without the restored data. ` +

@@ -5,13 +5,13 @@ import { FirstElection } from './first-election.ts'
 
 function setUp() {
   const clock = new SimulatedClock()
-  const state = { hasLeader: false, quorumInReach: false }
+  const state = { hasLeader: false, isQuorumConnected: false }
   const skipped: number[] = []
   const election = new FirstElection({
     clock,
     electionTicks: 10,
     hasLeader: () => state.hasLeader,
-    quorumInReach: () => state.quorumInReach,
+    isQuorumConnected: () => state.isQuorumConnected,
     skipTicks: (count) => skipped.push(count),
   })
   election.start()
@@ -22,7 +22,7 @@ test('all but two ticks of the first election timeout are skipped, once, if a qu
   const { clock, state, skipped } = setUp()
   clock.advance(1_000)
   assert.deepEqual(skipped, [])
-  state.quorumInReach = true
+  state.isQuorumConnected = true
   clock.advance(1_000)
   assert.deepEqual(skipped, [8])
 })
@@ -32,12 +32,12 @@ test('no ticks are skipped if there is a leader, or long after startup', () => {
   led.state.hasLeader = true
   led.clock.advance(100)
   led.state.hasLeader = false
-  led.state.quorumInReach = true
+  led.state.isQuorumConnected = true
   led.clock.advance(1_000)
   assert.deepEqual(led.skipped, [])
   const late = setUp()
   late.clock.advance(5_100)
-  late.state.quorumInReach = true
+  late.state.isQuorumConnected = true
   late.clock.advance(1_000)
   assert.deepEqual(late.skipped, [])
 })

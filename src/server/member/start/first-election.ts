@@ -12,7 +12,7 @@ export interface FirstElectionOptions {
   readonly electionTicks: number
   readonly hasLeader: () => boolean
   /** True if this member and its connected peers form a quorum. */
-  readonly quorumInReach: () => boolean
+  readonly isQuorumConnected: () => boolean
   readonly skipTicks: (count: number) => void
 }
 
@@ -40,9 +40,9 @@ export class FirstElection {
   }
 
   #poll(timedOut: boolean): void {
-    const { electionTicks, hasLeader, quorumInReach, skipTicks } = this.#options
+    const { electionTicks, hasLeader, isQuorumConnected, skipTicks } = this.#options
     const isDone = timedOut || hasLeader()
-    if (!isDone && !quorumInReach()) return
+    if (!isDone && !isQuorumConnected()) return
     this.stop()
     if (!isDone) skipTicks(Math.max(0, electionTicks - ticksLeft))
   }

@@ -87,11 +87,11 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   checkVersion()
   const committed = log.entries.filter(({ index }) => index <= log.hardState.commit)
   const { membership } = machine
-  const knowsRemoval = membership.isRemoved(memberId) || committed.some((entry) => isRemovalOf(memberId, entry))
+  const knowsOwnRemoval = membership.isRemoved(memberId) || committed.some((entry) => isRemovalOf(memberId, entry))
   // An interrupted attempt has already changed the state and must be finished.
-  if (knowsRemoval || (await findInterruptedForceNewCluster(files, directory.member)) === undefined) {
+  if (knowsOwnRemoval || (await findInterruptedForceNewCluster(files, directory.member)) === undefined) {
     const { advertisePeerUrls } = options.config
-    await checkClusterIsDown({ ...options, membership, memberId, advertisePeerUrls, knowsRemoval })
+    await checkClusterIsDown({ ...options, membership, memberId, advertisePeerUrls, knowsOwnRemoval })
   }
   const marker = join(directory.member, markerNames[mode])
   await files.makeDirectory(marker)

@@ -66,9 +66,9 @@ before(async () => {
 })
 after(() => rm(directory, { recursive: true }))
 
-async function bytesOf({ pieces }: { readonly pieces: AsyncIterable<Buffer> }): Promise<Buffer> {
+async function bytesOf({ chunks }: { readonly chunks: AsyncIterable<Buffer> }): Promise<Buffer> {
   const all: Buffer[] = []
-  for await (const piece of pieces) all.push(piece)
+  for await (const chunk of chunks) all.push(chunk)
   return Buffer.concat(all)
 }
 

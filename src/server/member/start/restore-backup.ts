@@ -17,7 +17,7 @@ import type { Files } from '../../../platform/io/files.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'
-import { restoringName } from './data-directory.ts'
+import { restoreStagingName } from './data-directory.ts'
 import { type BackupState, importBackup } from './import-backup.ts'
 import { initializeMember } from './initialize-member.ts'
 import {
@@ -45,7 +45,7 @@ export interface RestoreOptions extends RestoreDirectories {
   readonly bumpRevision: number
 }
 
-export interface Restored extends MemberIdentity {
+export interface RestoreResult extends MemberIdentity {
   /** The new cluster's revision. */
   readonly revision: number
   readonly rows: number
@@ -55,7 +55,7 @@ export interface Restored extends MemberIdentity {
  * Creates a data directory from a backup.
  * @throws Error with the reason, using etcd's message where there is one; SnapshotDamaged. Anything written is removed.
  */
-export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
+export async function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
   const { files, dataDir, walDir } = options
   const existed = { data: await checkEmptyDataDir(options), wal: await checkEmptyWalDir(options) }
   await using _dataLock = await makeAndLock(files, dataDir)
@@ -63,7 +63,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<Restored> 
   // Check again under the lock, because another restore may have finished meanwhile and its files must not be removed.
   await checkEmptyDataDir(options)
   await checkEmptyWalDir(options)
-  const stagingPath = join(dataDir, restoringName)
+  const stagingPath = join(dataDir, restoreStagingName)
   try {
     await claimWalDir(options)
     await files.remove(stagingPath) // left by an interrupted restore
@@ -85,7 +85,7 @@ async function makeAndLock(files: Files, directory: string): Promise<DirectoryLo
   return lockDirectory(files, directory)
 }
 
-async function build(options: RestoreOptions, state: BackupState, stagingPath: string): Promise<Restored> {
+async function build(options: RestoreOptions, state: BackupState, stagingPath: string): Promise<RestoreResult> {
   const { files, clock, walDir, storageEngine, name, initialCluster, token, bumpRevision } = options
   const { memberId, clusterId, revision, rows } = await initializeMember({
     directory: stagingPath,

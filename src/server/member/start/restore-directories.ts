@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { isLockName } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
-import { restoringName } from './data-directory.ts'
+import { restoreStagingName } from './data-directory.ts'
 
 export interface RestoreDirectories {
   readonly files: Files
@@ -28,7 +28,7 @@ export async function checkEmptyDataDir({ files, dataDir }: RestoreDirectories):
   const found = await files.stat(dataDir)
   if (found === undefined) return false
   const names = found.isDirectory ? await listWithoutLocks(files, dataDir) : [dataDir]
-  if (names.every((name) => name === restoringName)) return true
+  if (names.every((name) => name === restoreStagingName)) return true
   throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`)
 }
 

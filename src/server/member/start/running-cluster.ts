@@ -20,7 +20,7 @@ export interface RunningClusterOptions {
   readonly memberId: bigint
   readonly advertisePeerUrls: readonly string[]
   /** This member's own state or log contains its removal. */
-  readonly knowsRemoval: boolean
+  readonly knowsOwnRemoval: boolean
 }
 
 /**
@@ -30,7 +30,7 @@ export interface RunningClusterOptions {
  * without it
  */
 export async function checkClusterIsDown(options: RunningClusterOptions): Promise<void> {
-  const { clock, tls, logger, membership, memberId, advertisePeerUrls, knowsRemoval } = options
+  const { clock, tls, logger, membership, memberId, advertisePeerUrls, knowsOwnRemoval } = options
   const peerUrls = membership.members().flatMap(({ id, peerUrls }) => (id === memberId ? [] : peerUrls))
   const client = new PeerClient({ clock, tls })
   const queryPeers = (linearizable: boolean) =>
@@ -46,17 +46,17 @@ export async function checkClusterIsDown(options: RunningClusterOptions): Promis
   try {
     const responding = await queryPeers(false)
     if (responding === undefined) return
-    const withQuorum = knowsRemoval ? undefined : await queryPeers(true)
+    const withQuorum = knowsOwnRemoval ? undefined : await queryPeers(true)
     const { url, response } = withQuorum ?? responding
     const listed = response.members.find(({ id }) => id === memberId)
-    if (listed === undefined && !knowsRemoval && withQuorum === undefined) {
+    if (listed === undefined && !knowsOwnRemoval && withQuorum === undefined) {
       // The peer may have missed this member's addition. This data directory may then be the most recent copy.
       const problem = `the peer at ${url} has no quorum and does not list this member, which was removed or added recently`
       const advice =
         'keep this data directory, stop all other members, and use the flag on the one with the newest data'
       throw new StartupError('badFlags', `--force-new-cluster: ${problem}: ${advice}`)
     }
-    if (knowsRemoval || listed === undefined) {
+    if (knowsOwnRemoval || listed === undefined) {
       const advice = 'remove its data and add it as a new member; --force-new-cluster needs all others stopped'
       throw new StartupError('removed', `this member was removed, and its cluster still runs at ${url}: ${advice}`)
     }

@@ -44,7 +44,7 @@ export function rejectOlderServer(
 }
 
 /** @throws StartupError if an earlier release dropped the table of applied proposals from the state */
-export function rejectRewrittenState({ lacksProposalTable: lacksProposals, engine }: StateMachine): void {
+export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals, engine }: StateMachine): void {
   if (!lacksProposals) return
   const text =
     `an earlier release has rewritten the state in ${engine.directory} after the cluster was upgraded, and it may lack writes. ` +

@@ -22,7 +22,7 @@ import {
   readCommandTerm,
   readEpoch,
   readLowWatermark,
-  readOrigin,
+  readOriginMemberId,
   readSequence,
 } from '../loop/command-prefix.ts'
 
@@ -77,7 +77,9 @@ export class AppliedProposals {
     const epoch = readEpoch(data)
     const row = this.#rows.get(epoch)
     const isNew =
-      row === undefined ? this.#isNewEpoch(readOrigin(data), epoch) : !rangesContain(row.finished, readSequence(data))
+      row === undefined
+        ? this.#isNewEpoch(readOriginMemberId(data), epoch)
+        : !rangesContain(row.finished, readSequence(data))
     if (!isNew) this.skipped++
     return isNew
   }
@@ -89,7 +91,7 @@ export class AppliedProposals {
   record(data: Buffer): void {
     if (!this.idsEnabled || !hasProposalId(data)) return
     const epoch = readEpoch(data)
-    const { finished } = this.#rows.get(epoch) ?? this.#beginEpoch(readOrigin(data), epoch)
+    const { finished } = this.#rows.get(epoch) ?? this.#beginEpoch(readOriginMemberId(data), epoch)
     const sequence = readSequence(data)
     if (finished.length === 2 && finished[1] === sequence) finished[1]++
     else {

@@ -37,13 +37,13 @@ export function decodeConfState(bytes: Buffer): ConfState {
  * snapshot before it detects that the snapshot needs a newer release. That member drops the table from the end of the
  * applied record but keeps the configuration bytes, so this copy is still there after an upgrade.
  */
-export function embedProposals(record: Buffer, proposals: Buffer | undefined): Buffer {
+export function embedProposalTable(record: Buffer, proposals: Buffer | undefined): Buffer {
   if (proposals === undefined) return record
   return Buffer.from(JSON.stringify({ ...parseRecordFields(record), proposals: proposals.toString('base64') }))
 }
 
-/** Returns the table that `embedProposals` embedded. */
-export function readEmbeddedProposals(record: Buffer): Buffer | undefined {
+/** Returns the table that `embedProposalTable` embedded. */
+export function readEmbeddedProposalTable(record: Buffer): Buffer | undefined {
   const { proposals } = parseRecordFields(record)
   return typeof proposals === 'string' ? Buffer.from(proposals, 'base64') : undefined
 }

@@ -39,7 +39,7 @@ import type { CommandRequest } from '../member-port.ts'
 import { checkBlockingAlarm } from './alarm-check.ts'
 import { AppliedProposals } from './applied-proposals.ts'
 import { applyAuthCommand } from './auth-commands.ts'
-import { decodeConfState, encodeConfState, readEmbeddedProposals } from './conf-state-record.ts'
+import { decodeConfState, encodeConfState, readEmbeddedProposalTable } from './conf-state-record.ts'
 import type { StateMachineHooks } from './hooks.ts'
 import { applyMemberChange } from './member-commands.ts'
 import { leaseGrantCost, putCost, txnPutCost } from './quota.ts'
@@ -208,7 +208,7 @@ export class StateMachine {
       index: applied.index,
       term: applied.term,
       confState: decodeConfState(applied.confState),
-      proposals: applied.proposals ?? readEmbeddedProposals(applied.confState),
+      proposals: applied.proposals ?? readEmbeddedProposalTable(applied.confState),
     })
     return machine
   }

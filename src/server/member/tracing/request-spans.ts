@@ -52,7 +52,7 @@ export class RequestSpans {
   }
 }
 
-export function endRequest(span: Span, finish: Finish): Finish {
+export function withRequestSpanEnd(span: Span, finish: Finish): Finish {
   return (error, result) => {
     span.event('Receive raft result')
     if (typeof result === 'object' && result !== null && 'revision' in result) {
@@ -64,7 +64,7 @@ export function endRequest(span: Span, finish: Finish): Finish {
 }
 
 /** Ends the span when a linearizable read finishes waiting. */
-export function endReadIndex(span: Span, finish: Finish): Finish {
+export function withReadIndexSpanEnd(span: Span, finish: Finish): Finish {
   return (error: RequestError | undefined) => {
     span.end(error)
     finish(error, undefined)

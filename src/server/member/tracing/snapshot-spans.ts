@@ -24,13 +24,13 @@ export function startSnapshotInstallSpan(
 }
 
 /** Passes the chunks through, and records their count and size on the span. */
-export async function* countChunks(pieces: AsyncIterable<Buffer>, span: Span): AsyncGenerator<Buffer> {
-  let [bytes, chunks] = [0, 0]
-  for await (const chunk of pieces) {
+export async function* countChunks(chunks: AsyncIterable<Buffer>, span: Span): AsyncGenerator<Buffer> {
+  let [bytes, count] = [0, 0]
+  for await (const chunk of chunks) {
     bytes += chunk.length
-    chunks++
+    count++
     yield chunk
   }
   span.set('keelson.bytes', bytes)
-  span.set('keelson.chunks', chunks)
+  span.set('keelson.chunks', count)
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
-import { CatchUp } from './catch-up.ts'
+import { CatchUpPins } from './catch-up.ts'
 
 function setUp() {
   const clock = new SimulatedClock()
   const held = new Set<number>()
   const state = { leads: true, match: 0, lastIndex: 10_000 }
-  const catchUp = new CatchUp({
+  const catchUp = new CatchUpPins({
     clock,
     keepEntries: 100,
     pinLog: (index) => {

@@ -17,7 +17,7 @@ export interface ReceiverProgress {
   readonly isFetching?: boolean
 }
 
-export interface CatchUpOptions {
+export interface CatchUpPinsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** Keeps the log from `index` on, until the returned function is called. */
   readonly pinLog: (index: number) => () => void
@@ -43,11 +43,11 @@ interface Pin {
   maxLag: number | undefined
 }
 
-export class CatchUp {
-  readonly #options: CatchUpOptions
+export class CatchUpPins {
+  readonly #options: CatchUpPinsOptions
   readonly #pins = new Set<Pin>()
 
-  constructor(options: CatchUpOptions) {
+  constructor(options: CatchUpPinsOptions) {
     this.#options = options
   }
 

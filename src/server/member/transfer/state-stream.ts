@@ -22,7 +22,7 @@ import {
 import type { Engine, EngineView, PackedRow, Row } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/engine/row-envelope.ts'
-import { embedProposals } from '../state/conf-state-record.ts'
+import { embedProposalTable } from '../state/conf-state-record.ts'
 
 const lengthBytes = 4
 const { pieceBytesMax } = peerLimitsDefault
@@ -48,7 +48,7 @@ export async function openStateStream(engine: Engine): Promise<StateStream> {
 
 async function* encodeState(view: EngineView, applied: Applied): AsyncGenerator<Buffer> {
   try {
-    yield encodeApplied({ ...applied, confState: embedProposals(applied.confState, applied.proposals) })
+    yield encodeApplied({ ...applied, confState: embedProposalTable(applied.confState, applied.proposals) })
     for (const space of replicatedSpaces) {
       for await (const rows of view.scan(spaceRange(space))) yield* encodeChunks(rows)
     }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { MemberStatus } from '../../../generated/keelson/regions.ts'
-import { CatchUp } from '../../member/transfer/catch-up.ts'
+import { CatchUpPins } from '../../member/transfer/catch-up.ts'
 import { FetchServer } from './fetch-server.ts'
 import { PeerView } from './peer-view.ts'
 import type { TierPorts, TierSettings } from './ports.ts'
@@ -31,7 +31,7 @@ test("a joining region is served again after its snapshot's receiver has crashed
   } as unknown as TierPorts
   const peers = new PeerView(settings, ports)
   const server = new FetchServer(settings, ports, peers)
-  const catchUp: CatchUp = new CatchUp({
+  const catchUp: CatchUpPins = new CatchUpPins({
     clock,
     keepEntries: 10,
     pinLog: () => () => undefined,

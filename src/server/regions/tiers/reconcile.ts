@@ -13,7 +13,7 @@ import type { DesiredRole } from './ports.ts'
 export function reconcileConfiguration<S extends DesiredRole>(leader: RawNode, desired: readonly S[]): S[] {
   const status = leader.status()
   const change = nextChange(status, desired)
-  if (change?.nodeId === status.id) transferToFirst(leader, replicatingVoters(leader))
+  if (change?.nodeId === status.id) transferToFirstSuccessor(leader, replicatingVoters(leader))
   else if (change !== undefined) leader.proposeConfChange({ ...change, id: 0n, context: noData })
   return desired.filter(({ id, role }) => role === 'leaving' && !status.progress.has(id))
 }
@@ -44,7 +44,7 @@ export function replicatingVoters(leader: RawNode): MemberId[] {
 }
 
 /** Transfers leadership to the first of `successors`, unless a transfer is in progress. Returns false if there is no successor. */
-export function transferToFirst(leader: RawNode, [successor]: readonly MemberId[]): boolean {
+export function transferToFirstSuccessor(leader: RawNode, [successor]: readonly MemberId[]): boolean {
   if (leader.basicStatus().leadTransferee !== noMember) return true
   if (successor !== undefined) leader.transferLeader(successor)
   return successor !== undefined

@@ -12,14 +12,14 @@ import { describeAlarm, newFenceId } from '../follow/fence.ts'
 import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import type { Pauses } from '../pause.ts'
+import type { PauseRunner } from '../pause.ts'
 import { pauseLagMs, waitForCopy } from '../progress.ts'
 import { checkEndpoints, requirePrimary } from '../remote/check-remote.ts'
 import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Sender } from './sender.ts'
 
 /** The state change that makes this cluster stop feeding its target, or stop fencing its former source. */
-export const withoutRemote = {
+export const detachRemoteChange = {
   phase: ReplicaPhase.PRIMARY,
   endpoints: [],
   memberUrls: [],
@@ -105,7 +105,7 @@ export class Feeder {
     return hashes
   }
 
-  async demote({ timeoutMs }: ReplicaDemoteRequest, pauses: Pauses, signal: AbortSignal) {
+  async demote({ timeoutMs }: ReplicaDemoteRequest, pauses: PauseRunner, signal: AbortSignal) {
     const { local } = this.#context
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(local.state.stopReason)
@@ -174,6 +174,6 @@ export class Feeder {
   async #stop(reason: string): Promise<void> {
     const { local } = this.#context
     const stopReason = `the feed stopped: ${reason}. To start again, ${restoreAdvice}`
-    if (isFeeding(local.state)) await local.changeState(local.state, { ...withoutRemote, stopReason })
+    if (isFeeding(local.state)) await local.changeState(local.state, { ...detachRemoteChange, stopReason })
   }
 }

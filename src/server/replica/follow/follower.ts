@@ -14,7 +14,7 @@ import { isCopying } from '../../../state/cluster/replica-state.ts'
 import { HistoryMismatch, ReplicaError } from '../errors.ts'
 import { compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import type { Pauses } from '../pause.ts'
+import type { PauseRunner } from '../pause.ts'
 import { catchUpMs, pauseLagMs, waitForCopy } from '../progress.ts'
 import { requirePrimary } from '../remote/check-remote.ts'
 import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
@@ -69,7 +69,7 @@ export class Follower {
     return hashes
   }
 
-  async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: Pauses, signal: AbortSignal) {
+  async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: PauseRunner, signal: AbortSignal) {
     const { local, remote, logger } = this.#context
     const { source, poller, stopped } = await this.#getCopier(signal)
     await requirePrimary(source)

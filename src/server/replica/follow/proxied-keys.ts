@@ -48,8 +48,8 @@ export class ProxiedKeys implements KeysPort {
   }
 
   /** The console explores the local copy, which helps to find out how it differs from the source. */
-  survey(call: Call, throwIfCancelled: () => void): KeyspaceReader {
-    return this.#local.member.keys.survey(call, throwIfCancelled)
+  openKeyspaceReader(call: Call, throwIfCancelled: () => void): KeyspaceReader {
+    return this.#local.member.keys.openKeyspaceReader(call, throwIfCancelled)
   }
 
   openWatch(sink: WatchSink): WatchStream {

@@ -54,7 +54,7 @@ export class SourceLeases {
     if (!hasSource(state)) {
       // A demotion is in progress. It renews all leases at the target one last time, and the target would miss any
       // renewal acknowledged here after that. So wait until the demotion is over, and make the caller retry.
-      await local.waitBefore(local.newDeadlineMs(), () => !isPaused(local.state))
+      await local.waitWithDeadline(local.newDeadlineMs(), () => !isPaused(local.state))
       throw new RequestError('LeaderChanged')
     }
     const result = await local.whileState(

@@ -45,7 +45,7 @@ export class SourceReads {
     if (revision === undefined) return
     // If the source's revision is below `ownRevision`, the source was restored from a backup, so the copy must not serve the
     // read. The read then waits until the leader detects this and stops copying, or until its deadline.
-    await local.waitBefore(
+    await local.waitWithDeadline(
       deadlineMs,
       () => !isCopying(local.state) || (revision >= ownRevision && local.revision >= revision),
     )

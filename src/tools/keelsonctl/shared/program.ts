@@ -1,7 +1,7 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
-import { suggestName } from '../../../server/config/nearest.ts'
+import { suggestName } from '../../../server/config/suggest-name.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import {
   bool,

@@ -11,7 +11,7 @@ const descriptorPath = /\/dev\/stdin\b|\/(?:dev|proc\/self)\/fd\//
  *
  * @param filesRead the files that `config` was read from
  */
-export async function isStartRepeatable(config: object, filesRead: readonly string[]): Promise<boolean> {
+export async function canReexec(config: object, filesRead: readonly string[]): Promise<boolean> {
   if (process.send !== undefined) return false
   if (descriptorPath.test(inspect([config, filesRead], { depth: null, maxArrayLength: null }))) return false
   if (!filesRead.every((path) => statSync(path, { throwIfNoEntry: false })?.isFile())) return false

@@ -9,7 +9,7 @@
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { DiskStallDetector } from './disk-stall-detector.ts'
 
-export interface StalledMemberOptions {
+export interface DiskStallHandlerOptions {
   readonly disk: DiskStallDetector
   readonly logger: Logger
   readonly heartbeatIntervalMs: number
@@ -29,8 +29,8 @@ export interface StalledMemberOptions {
 const maxBackoffFactor = 4
 const backoffResetMs = 600_000
 
-export class StalledMember {
-  readonly #options: StalledMemberOptions
+export class DiskStallHandler {
+  readonly #options: DiskStallHandlerOptions
   #backoffFactor = 1
   #ticksSinceAttempt = 0
   /** The disk's `heldTicks` at the last attempt, or 0 if the disk has responded since. */
@@ -38,7 +38,7 @@ export class StalledMember {
   #transferring = false
   #wasStalled = false
 
-  constructor(options: StalledMemberOptions) {
+  constructor(options: DiskStallHandlerOptions) {
     this.#options = options
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { DiskStallDetector } from './disk-stall-detector.ts'
-import { StalledMember } from './stalled-member.ts'
+import { DiskStallHandler } from './disk-stall-handler.ts'
 
 const heartbeatIntervalMs = 100
 const patience = 20
@@ -12,7 +12,7 @@ function leader() {
   const disk = new DiskStallDetector(patience)
   let tries = 0
   let ticks = 0
-  const member = new StalledMember({
+  const member = new DiskStallHandler({
     disk,
     logger: silentLogger,
     heartbeatIntervalMs,
@@ -70,7 +70,7 @@ test('a failed write is not logged as a disk that does not respond', (t) => {
     const disk = new DiskStallDetector(1)
     disk.began('log')
     disk.tick({ commit: 5, durable: 5, progress: 5 })
-    new StalledMember({
+    new DiskStallHandler({
       disk,
       logger: silentLogger,
       heartbeatIntervalMs,

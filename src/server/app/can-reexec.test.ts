@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { listenToSignals } from '../../platform/process/early-signals.ts'
-import { isStartRepeatable } from './repeatable-start.ts'
+import { canReexec } from './can-reexec.ts'
 
 const rows = [
   { name: 'flags alone', config: { dataDir: '/data' }, files: [], want: true },
@@ -14,13 +14,13 @@ const rows = [
 
 for (const { name, config, files, want } of rows) {
   test(`a start with ${name} is ${want ? '' : 'not '}repeatable`, async () => {
-    assert.equal(await isStartRepeatable(config, files), want)
+    assert.equal(await canReexec(config, files), want)
   })
 }
 
 test('a start is not repeatable while a signal waits to be handled', async () => {
   process.kill(process.pid, 'SIGTERM')
-  assert.equal(await isStartRepeatable({}, []), false)
+  assert.equal(await canReexec({}, []), false)
   listenToSignals(() => undefined)
-  assert.equal(await isStartRepeatable({}, []), true)
+  assert.equal(await canReexec({}, []), true)
 })

@@ -12,7 +12,9 @@ import {
 } from '../../../generated/etcdserverpb/cluster.ts'
 import type { Member } from '../member.ts'
 
-export function changeCalls(member: () => Member): Record<'memberChange' | 'memberAdd' | 'memberPromote', PeerRpc> {
+export function memberChangeHandlers(
+  member: () => Member,
+): Record<'memberChange' | 'memberAdd' | 'memberPromote', PeerRpc> {
   /**
    * Rejects a forwarded change on a follower instead of forwarding it again. Otherwise two members that each consider
    * the other the leader would pass it back and forth.
