@@ -31,7 +31,7 @@ export function throwToProcess(error: unknown): void {
 let verifying = process.env['KEELSON_VERIFY'] === '1'
 
 /** Enables or disables the expensive checks. They are on in tests and simulation, and off in production. */
-export function setVerifying(on: boolean): void {
+export function setExpensiveChecks(on: boolean): void {
   verifying = on
 }
 

@@ -4,12 +4,12 @@
  */
 
 /** Encodes a key for the wire or the disk. */
-export function keyBytes(key: string): Buffer {
+export function keyToBytes(key: string): Buffer {
   return Buffer.from(key, 'latin1')
 }
 
 /** Decodes bytes as a key. */
-export function bytesKey(bytes: Uint8Array): string {
+export function keyFromBytes(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }
 
@@ -17,23 +17,23 @@ export function bytesKey(bytes: Uint8Array): string {
 export const openEnd = '\0'
 
 /**
- * The keys that a request's `(key, rangeEnd)` selects, with etcd's semantics. If `one` is set, the range is the single
- * key `from`. Otherwise an undefined `to` means no upper bound.
+ * The keys that a request's `(key, rangeEnd)` selects, with etcd's semantics. If `isSingleKey` is set, the range is the
+ * single key `from`. Otherwise an undefined `to` means no upper bound.
  */
-export type KeyRange = { readonly from: string; readonly to: string | undefined; readonly one: boolean }
+export type KeyRange = { readonly from: string; readonly to: string | undefined; readonly isSingleKey: boolean }
 
 /**
  * Interprets `(key, rangeEnd)`: '' selects one key, the zero byte selects every key from `key`, and any other value
  * gives a half-open range.
  */
 export function keyRange(key: string, rangeEnd: string): KeyRange {
-  if (rangeEnd === '') return { from: key, to: undefined, one: true }
-  return { from: key, to: rangeEnd === openEnd ? undefined : rangeEnd, one: false }
+  if (rangeEnd === '') return { from: key, to: undefined, isSingleKey: true }
+  return { from: key, to: rangeEnd === openEnd ? undefined : rangeEnd, isSingleKey: false }
 }
 
 /** True if `key` is in the range. */
 export function inRange(range: KeyRange, key: string): boolean {
-  if (range.one) return key === range.from
+  if (range.isSingleKey) return key === range.from
   return key >= range.from && (range.to === undefined || key < range.to)
 }
 

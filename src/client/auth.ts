@@ -1,6 +1,6 @@
 /** Manages users, roles and permissions. */
 
-import { keyBytes } from '../base/bytes.ts'
+import { keyToBytes } from '../base/bytes.ts'
 import { PermissionType } from '../generated/authpb/auth.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import { checkArgument, checkOptions, checkPassword, must, oneOf } from './arguments.ts'
@@ -117,7 +117,7 @@ export class Auth {
     const { perm } = await this.#transport.call(AuthService.methods.roleGet, { role }, options)
     return perm.flatMap(({ permType, key, rangeEnd }) => {
       const access = accesses.find((name) => permissionTypes[name] === permType)
-      return access === undefined ? [] : [{ access, key: keyBytes(key), rangeEnd: keyBytes(rangeEnd) }]
+      return access === undefined ? [] : [{ access, key: keyToBytes(key), rangeEnd: keyToBytes(rangeEnd) }]
     })
   }
 

@@ -5,7 +5,7 @@
  * Buffers. The wire types hold keys as latin-1 strings, with one character per byte.
  */
 
-import { bytesKey, keyBytes, openEnd, prefixEnd } from '../base/bytes.ts'
+import { keyFromBytes, keyToBytes, openEnd, prefixEnd } from '../base/bytes.ts'
 import type { KeyValue as WireKeyValue } from '../generated/mvccpb/kv.ts'
 import { checkArgument, describeArgument, must, type OptionRules } from './arguments.ts'
 
@@ -47,7 +47,7 @@ export interface KeyValue {
  * @throws TypeError unless the key is a string or bytes
  */
 export function wireKey(key: Bytes): string {
-  return bytesKey(toBytes('key', key))
+  return keyFromBytes(toBytes('key', key))
 }
 
 /**
@@ -117,7 +117,7 @@ export function wireRange(key: Bytes, options: RangeOptions): { key: string; ran
 
 export function toKeyValue(kv: WireKeyValue): KeyValue {
   return {
-    key: keyBytes(kv.key),
+    key: keyToBytes(kv.key),
     value: kv.value,
     createRevision: kv.createRevision,
     modRevision: kv.modRevision,

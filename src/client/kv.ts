@@ -1,6 +1,6 @@
 /** The KV API: put, get, delete, transactions and compaction. */
 
-import { keyBytes } from '../base/bytes.ts'
+import { keyToBytes } from '../base/bytes.ts'
 import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { checkArgument, checkOptions, must, type OptionRules } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
@@ -74,8 +74,8 @@ export class Kv {
   async *pages(prefix: Bytes, options: PageOptions & CallOptions = {}): AsyncGenerator<GetResult> {
     const { pageSize = 1000, ...getOptions } = checkOptions('kv.pages', options, pageRules)
     const range = wireRange(prefix, { prefix: true })
-    const rangeEnd = keyBytes(range.rangeEnd)
-    let from = keyBytes(range.key)
+    const rangeEnd = keyToBytes(range.rangeEnd)
+    let from = keyToBytes(range.key)
     let { revision } = options
     for (;;) {
       const page = await this.get(from, { ...getOptions, rangeEnd, revision, limit: pageSize })

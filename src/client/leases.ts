@@ -1,6 +1,6 @@
 /** The lease API. A lease expires unless it is renewed, and its attached keys are then deleted. */
 
-import { keyBytes } from '../base/bytes.ts'
+import { keyToBytes } from '../base/bytes.ts'
 import { RequestError } from '../base/errors.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { checkArgument, checkOptions, must } from './arguments.ts'
@@ -69,7 +69,7 @@ export class Leases {
       id: response.id,
       ttlSeconds: response.ttl,
       grantedTtlSeconds: response.grantedTtl,
-      keys: this.#prefix.leaseKeys(response.keys).map(keyBytes),
+      keys: this.#prefix.leaseKeys(response.keys).map(keyToBytes),
     }
   }
 

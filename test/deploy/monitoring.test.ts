@@ -7,8 +7,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { dashboardPath, dashboardText } from '../../scripts/grafana/write-dashboard.mjs'
-import { archiveTable } from '../../src/platform/telemetry/archive-table.ts'
-import { controllerTable } from '../../src/platform/telemetry/controller-table.ts'
+import { archiveMetricTable } from '../../src/platform/telemetry/archive-table.ts'
+import { controllerMetricTable } from '../../src/platform/telemetry/controller-table.ts'
 import { createMetricSet } from '../../src/platform/telemetry/metrics.ts'
 import { startCluster } from '../support/cluster.ts'
 import { scrape, smallSession } from '../support/metrics-session.ts'
@@ -42,7 +42,8 @@ test('every metric that a rule or panel queries exists on a running cluster', as
   await smallSession(leader.client, leader.endpoint)
   const pages = await Promise.all(cluster.members.map(({ endpoint }) => scrape(endpoint)))
   const there = new Set([...pages.flatMap((page) => [...namesOn(page)]), ...recordedNames()])
-  for (const name of namesOn(await createMetricSet({ ...controllerTable, ...archiveTable }).render())) there.add(name)
+  for (const name of namesOn(await createMetricSet({ ...controllerMetricTable, ...archiveMetricTable }).render()))
+    there.add(name)
   const asked = queries().flatMap(({ by, expr }) => metricsIn(expr).map((name) => ({ by, name })))
   assert.ok(asked.length > 120, 'queries are found')
   assert.deepEqual(

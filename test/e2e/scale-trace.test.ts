@@ -16,7 +16,7 @@ import type { Kube, KubeSet, MembershipConfigMap } from '../../src/kubernetes/co
 import type { LeaseRecord } from '../../src/kubernetes/controller/lease.ts'
 import { realClock } from '../../src/platform/io/clock.ts'
 import { realEntropy } from '../../src/platform/io/entropy.ts'
-import { controllerTable } from '../../src/platform/telemetry/controller-table.ts'
+import { controllerMetricTable } from '../../src/platform/telemetry/controller-table.ts'
 import { createLogger } from '../../src/platform/telemetry/log.ts'
 import { createMetricSet } from '../../src/platform/telemetry/metrics.ts'
 import { startTracing } from '../../src/platform/telemetry/tracing.ts'
@@ -148,7 +148,7 @@ test('one trace covers a scaling operation, from the StatefulSet change to the l
     clock: realClock,
     entropy: realEntropy,
     logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
-    metrics: createMetricSet(controllerTable).cells,
+    metrics: createMetricSet(controllerMetricTable).cells,
     tracer: tracing.tracer,
     statefulSet: 'k',
     identity: 'controller',

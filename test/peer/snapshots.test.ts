@@ -25,7 +25,7 @@ async function startPair(
 }
 
 /** Yields `count` distinct chunks, and calls `onTaken` as each is consumed. */
-async function* piecesOf(
+async function* chunksOf(
   count: number,
   bytes: number,
   onTaken: (bytes: number) => void = () => undefined,
@@ -42,25 +42,25 @@ test('64 MiB arrive intact, with backpressure from the receiver', { timeout }, a
   let taken = 0
   let received = 0
   let ahead = 0
-  const { one, two } = await startPair(async (from, meta, pieces) => {
+  const { one, two } = await startPair(async (from, meta, chunks) => {
     assert.equal(from, 1n)
     assert.equal(meta.toString(), 'index 17')
-    for await (const piece of pieces) {
-      assert.equal(piece.length, MiB / 4)
-      digest.update(piece)
-      received += piece.length
+    for await (const chunk of chunks) {
+      assert.equal(chunk.length, MiB / 4)
+      digest.update(chunk)
+      received += chunk.length
       // Consume more slowly than the sender can produce.
       for (let i = 0; i < 3; i++) await turn()
       await new Promise((resolve) => setTimeout(resolve, 1))
     }
   })
-  const pieces = piecesOf(256, MiB / 4, (bytes) => {
+  const chunks = chunksOf(256, MiB / 4, (bytes) => {
     taken += bytes
     ahead = Math.max(ahead, taken - received)
   })
-  await one.transport.sendSnapshot(2n, { meta: Buffer.from('index 17'), pieces })
+  await one.transport.sendSnapshot(2n, { meta: Buffer.from('index 17'), chunks })
   const wanted = createHash('sha256')
-  for await (const piece of piecesOf(256, MiB / 4)) wanted.update(piece)
+  for await (const chunk of chunksOf(256, MiB / 4)) wanted.update(chunk)
   assert.equal(received, 64 * MiB)
   assert.equal(digest.digest('hex'), wanted.digest('hex'))
   // In flight are the kernel socket buffers on both sides of the proxy, plus one or two of our chunks.
@@ -71,39 +71,39 @@ test('64 MiB arrive intact, with backpressure from the receiver', { timeout }, a
 
 test('an empty snapshot and odd-sized chunks are delivered', { timeout }, async () => {
   const got: string[] = []
-  const { one } = await startPair(async (_from, meta, pieces) => {
+  const { one } = await startPair(async (_from, meta, chunks) => {
     got.push(`meta ${meta.length}`)
-    for await (const piece of pieces) got.push(piece.toString())
+    for await (const chunk of chunks) got.push(chunk.toString())
   })
-  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(0), pieces: piecesOf(0, 0) })
+  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(0), chunks: chunksOf(0, 0) })
   const odd = async function* (): AsyncGenerator<Buffer> {
     for (const text of ['a', '', 'bc', 'def']) yield Buffer.from(text)
   }
-  await one.transport.sendSnapshot(2n, { meta: Buffer.from('m'), pieces: odd() })
+  await one.transport.sendSnapshot(2n, { meta: Buffer.from('m'), chunks: odd() })
   assert.deepEqual(got, ['meta 0', 'meta 1', 'a', 'bc', 'def'])
 })
 
 test('the sender waits for the install, however long it takes', { timeout }, async () => {
   let installed = false
   const { one } = await startPair(
-    async (_from, _meta, pieces) => {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+    async (_from, _meta, chunks) => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
       await new Promise((resolve) => setTimeout(resolve, 3000))
       installed = true
     },
     { limits: { snapshotSilenceMs: 2000, probeMs: 20 } },
   )
-  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(4), pieces: piecesOf(3, 1000) })
+  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(4), chunks: chunksOf(3, 1000) })
   assert.ok(installed)
 })
 
 test('a connection that breaks mid-transfer fails on both sides', { timeout }, async () => {
   let failure: unknown
-  const { one, two, proxy } = await startPair(async (_from, _meta, pieces) => {
+  const { one, two, proxy } = await startPair(async (_from, _meta, chunks) => {
     let count = 0
     try {
-      for await (const piece of pieces) {
-        assert.equal(piece.length, MiB)
+      for await (const chunk of chunks) {
+        assert.equal(chunk.length, MiB)
         if (++count === 3) proxy.breakAll((head) => head.includes('/keelson/snapshot'))
       }
     } catch (error) {
@@ -112,15 +112,15 @@ test('a connection that breaks mid-transfer fails on both sides', { timeout }, a
     }
   })
   let ended = false
-  const pieces = (async function* () {
+  const chunks = (async function* () {
     try {
-      yield* piecesOf(64, MiB)
+      yield* chunksOf(64, MiB)
     } finally {
       ended = true
     }
   })()
   await assert.rejects(
-    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces }),
+    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks }),
     /ECONNRESET|EPIPE|broke|hang up/,
   )
   await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
@@ -135,9 +135,9 @@ test('a failing source aborts the transfer, and nothing is installed', { timeout
   const begun = new Promise<void>((resolve) => {
     began = resolve
   })
-  const { one, two } = await startPair(async (_from, _meta, pieces) => {
+  const { one, two } = await startPair(async (_from, _meta, chunks) => {
     began()
-    for await (const piece of pieces) assert.ok(piece.length > 0)
+    for await (const chunk of chunks) assert.ok(chunk.length > 0)
     installed = true
   })
   const failing = (async function* (): AsyncGenerator<Buffer> {
@@ -146,7 +146,7 @@ test('a failing source aborts the transfer, and nothing is installed', { timeout
     throw new Error('the disk is on fire')
   })()
   await assert.rejects(
-    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: failing }),
+    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: failing }),
     /the disk is on fire/,
   )
   await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
@@ -154,26 +154,26 @@ test('a failing source aborts the transfer, and nothing is installed', { timeout
 })
 
 test('a receiver that rejects the snapshot reports why before the rest is sent', { timeout }, async () => {
-  const { one } = await startPair(async (_from, _meta, pieces) => {
-    for await (const piece of pieces) throw new Error(`no room for ${piece.length} bytes`)
+  const { one } = await startPair(async (_from, _meta, chunks) => {
+    for await (const chunk of chunks) throw new Error(`no room for ${chunk.length} bytes`)
   })
   let taken = 0
-  const pieces = piecesOf(256, MiB, (bytes) => {
+  const chunks = chunksOf(256, MiB, (bytes) => {
     taken += bytes
   })
   await assert.rejects(
-    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces }),
+    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks }),
     /the snapshot was rejected: 500 no room for 1048576 bytes/,
   )
   assert.ok(taken < 128 * MiB, `${taken} bytes were taken from the source`)
 })
 
 test('the transfer fails if the receiver stops reading early', { timeout }, async () => {
-  const { one } = await startPair(async (_from, _meta, pieces) => {
-    for await (const piece of pieces) if (piece.length > 0) break
+  const { one } = await startPair(async (_from, _meta, chunks) => {
+    for await (const chunk of chunks) if (chunk.length > 0) break
   })
   await assert.rejects(
-    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(4, 1000) }),
+    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: chunksOf(4, 1000) }),
     /the snapshot was not read to its end/,
   )
 })
@@ -190,8 +190,8 @@ for (const { name, body, reason } of [
 ]) {
   test(`a malformed snapshot is rejected: ${name}`, { timeout }, async () => {
     let installed = false
-    const { two } = await startPair(async (_from, _meta, pieces) => {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+    const { two } = await startPair(async (_from, _meta, chunks) => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
       installed = true
     })
     const response = await fetch(
@@ -216,8 +216,8 @@ function beginAndFallSilent(two: TestMember): Socket {
 
 test('a sender that stalls mid-transfer times out', { timeout }, async () => {
   const { two } = await startPair(
-    async (_from, _meta, pieces) => {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+    async (_from, _meta, chunks) => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
     },
     { limits: { snapshotSilenceMs: 100, probeMs: 20 } },
   )
@@ -229,8 +229,8 @@ test('a sender that stalls mid-transfer times out', { timeout }, async () => {
 
 test("a stalled sender's transfer is preempted by the next leader's", { timeout }, async () => {
   const { two } = await startPair(
-    async (_from, _meta, pieces) => {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+    async (_from, _meta, chunks) => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
     },
     { limits: { snapshotSilenceMs: 10 * timeout, silenceMs: 500, probeMs: 20 } },
   )
@@ -238,7 +238,7 @@ test("a stalled sender's transfer is preempted by the next leader's", { timeout 
   await two.until(() => two.transport.peers().some((peer) => peer.snapshotReceivesInFlight === 1))
   const three = await TestMember.start({ id: 3n })
   three.transport.setPeer(2n, [two.url])
-  const offer = (): Promise<void> => three.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(1, 1) })
+  const offer = (): Promise<void> => three.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: chunksOf(1, 1) })
   await assert.rejects(offer(), /503/)
   await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
   await offer()
@@ -247,13 +247,13 @@ test("a stalled sender's transfer is preempted by the next leader's", { timeout 
 
 test('a stalled receiver times out', { timeout }, async () => {
   const { one, proxy } = await startPair(
-    async (_from, _meta, pieces) => {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+    async (_from, _meta, chunks) => {
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
     },
     { limits: { snapshotSilenceMs: 200, probeMs: 20 } },
   )
   proxy.hold('both', (head) => head.includes('/keelson/snapshot'))
-  const sent = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(64, MiB) })
+  const sent = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: chunksOf(64, MiB) })
   await assert.rejects(sent, /no progress for 200 ms/)
 })
 
@@ -262,16 +262,16 @@ test('only one snapshot at a time is sent to a member or received by it', { time
   const released = new Promise<void>((resolve) => {
     release = resolve
   })
-  const { one, two } = await startPair(async (_from, _meta, pieces) => {
-    for await (const piece of pieces) assert.ok(piece.length > 0)
+  const { one, two } = await startPair(async (_from, _meta, chunks) => {
+    for await (const chunk of chunks) assert.ok(chunk.length > 0)
     await released
   })
   const three = await TestMember.start({ id: 3n })
   three.transport.setPeer(2n, [two.url])
-  const first = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(1, 1) })
+  const first = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: chunksOf(1, 1) })
   await two.until(() => two.transport.peers().some((peer) => peer.snapshotReceivesInFlight === 1))
   const again = (from: TestMember): Promise<void> =>
-    from.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: piecesOf(1, 1) })
+    from.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: chunksOf(1, 1) })
   await assert.rejects(again(one), /already being sent to member 2/)
   await assert.rejects(again(three), /503 another snapshot is already being received/)
   release()
@@ -281,9 +281,9 @@ test('only one snapshot at a time is sent to a member or received by it', { time
 
 test('stopping aborts outgoing and incoming transfers', { timeout }, async () => {
   let failed = 0
-  const { one, two } = await startPair(async (_from, _meta, pieces) => {
+  const { one, two } = await startPair(async (_from, _meta, chunks) => {
     try {
-      for await (const piece of pieces) assert.ok(piece.length > 0)
+      for await (const chunk of chunks) assert.ok(chunk.length > 0)
     } catch (error) {
       failed++
       throw error
@@ -295,14 +295,14 @@ test('stopping aborts outgoing and incoming transfers', { timeout }, async () =>
       await turn()
     }
   }
-  const first = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: endless() })
+  const first = one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: endless() })
   first.catch(() => undefined)
   await two.until(() => two.transport.peers().some((peer) => peer.snapshotReceivesInFlight === 1))
   await two.transport.close()
   assert.equal(failed, 1)
   await assert.rejects(first)
   await assert.rejects(
-    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), pieces: endless(), signal: AbortSignal.abort() }),
+    one.transport.sendSnapshot(2n, { meta: Buffer.alloc(1), chunks: endless(), signal: AbortSignal.abort() }),
     /transfer was canceled/,
   )
 })

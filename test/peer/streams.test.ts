@@ -137,10 +137,10 @@ test('a stalled receiver uses bounded memory, and the leader is notified of drop
   const queue = { logQueueBytes: 4 * 1024 * 1024, logQueueMessages: 64, socketBytes: 1024 * 1024 }
   const { one, two, proxy } = await startBehindProxy(() => ({ limits: queue }))
   proxy.hold('toTarget', isLog)
-  const piece = 'x'.repeat(256 * 1024)
+  const chunk = 'x'.repeat(256 * 1024)
   let dropped = 0
   for (let i = 0; i < 200; i++) {
-    if (!one.transport.send(2n, piece, false)) dropped++
+    if (!one.transport.send(2n, chunk, false)) dropped++
     await new Promise((resolve) => setImmediate(resolve))
   }
   await one.until(() => one.unreachable.length > 0)
@@ -258,8 +258,8 @@ test("a peer's new addresses are used immediately", { timeout }, async () => {
 })
 
 test("the working one of a peer's addresses is found, also for snapshots", { timeout }, async () => {
-  const onSnapshot = async (_from: bigint, _meta: Buffer, pieces: AsyncIterable<Buffer>): Promise<void> => {
-    for await (const piece of pieces) assert.equal(piece.toString(), 'state')
+  const onSnapshot = async (_from: bigint, _meta: Buffer, chunks: AsyncIterable<Buffer>): Promise<void> => {
+    for await (const chunk of chunks) assert.equal(chunk.toString(), 'state')
   }
   // Advertise no address, so that a handshake in the other direction cannot speed things up.
   const one = await TestMember.start({ id: 1n, advertise: [] })
@@ -268,10 +268,10 @@ test("the working one of a peer's addresses is found, also for snapshots", { tim
   await gone.transport.close()
   one.transport.setPeer(2n, [gone.url, two.url])
   await one.connected(two)
-  const pieces = (async function* () {
+  const chunks = (async function* () {
     yield Buffer.from('state')
   })()
-  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(0), pieces })
+  await one.transport.sendSnapshot(2n, { meta: Buffer.alloc(0), chunks })
 })
 
 test('a removed peer receives nothing more, and its streams are closed', { timeout }, async () => {

@@ -28,11 +28,11 @@ describe('peers over TLS', () => {
 
   test('messages, calls and snapshots are delivered', { timeout }, async () => {
     const pair = authority.issue({ cn: 'member', hosts })
-    const pieces: string[] = []
+    const chunks: string[] = []
     const handlers: MemberOptions['handlers'] = {
       rpc: { echo: { from: 'members', handle: (_from, body) => Promise.resolve(body) } },
       onSnapshot: async (_from, _meta, from) => {
-        for await (const piece of from) pieces.push(piece.toString())
+        for await (const chunk of from) chunks.push(chunk.toString())
       },
     }
     const one = await start(1n, mutual(pair))
@@ -51,8 +51,8 @@ describe('peers over TLS', () => {
       yield Buffer.from('a')
       yield Buffer.from('b')
     })()
-    await one.transport.sendSnapshot(2n, { meta: Buffer.from('m'), pieces: source })
-    assert.deepEqual(pieces, ['a', 'b'])
+    await one.transport.sendSnapshot(2n, { meta: Buffer.from('m'), chunks: source })
+    assert.deepEqual(chunks, ['a', 'b'])
   })
 
   test('a member with no certificate, or one from another CA, is rejected', {

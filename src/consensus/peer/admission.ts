@@ -2,9 +2,9 @@
 import type { IncomingMessage } from 'node:http'
 import { hexId } from '../../base/bytes.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { PeerAuthenticator } from './authenticator.ts'
 import { checkHandshake, type Handshake, memberMismatch, type PeerIdentity, type PeerRejection } from './handshake.ts'
 import type { PeerStats } from './peer-stats.ts'
-import type { PeerAuthenticator } from './proof.ts'
 
 export interface PeerAdmissionOptions {
   readonly self: PeerIdentity
@@ -36,7 +36,10 @@ export class PeerAdmission {
     return rejection
   }
 
-  /** Returns the reason to reject a stream or snapshot request. Also verifies the proof in its headers (`proof.ts`). */
+  /**
+   * Returns the reason to reject a stream or snapshot request. Also verifies the proof in its headers
+   * (`authenticator.ts`).
+   */
   checkMemberRequest(handshake: Handshake, { url = '', headers }: IncomingMessage): PeerRejection | undefined {
     return this.#checkMember(handshake) ?? this.#options.proofs.checkProof(url, headers, handshake.memberId)
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { crc32c } from '../../base/crc32c.ts'
-import { FrameError, FrameKind, FrameReader, frameHeaderBytes, numberFrame, sealFrame } from './frame.ts'
+import { encodeNumberFrame, FrameError, FrameKind, FrameReader, frameHeaderBytes, sealFrame } from './frame.ts'
 
 function frameOf(body: Uint8Array, kind: FrameKind = FrameKind.message): Buffer {
   const frame = Buffer.concat([Buffer.alloc(frameHeaderBytes), body])
@@ -82,5 +82,5 @@ test('a frame of the maximum size is accepted, and a larger one is rejected befo
 })
 
 test('a number is encoded as a little-endian double', () => {
-  assert.deepEqual(readAll([numberFrame(FrameKind.ping, 1.5)]), [{ kind: 2, body: '000000000000f83f' }])
+  assert.deepEqual(readAll([encodeNumberFrame(FrameKind.ping, 1.5)]), [{ kind: 2, body: '000000000000f83f' }])
 })

@@ -56,7 +56,7 @@ function writeLengthAndKind(frame: Buffer, kind: FrameKind): void {
 }
 
 /** Builds a `ping`, `pong` or `progress` frame. */
-export function numberFrame(kind: FrameKind, value: number): Buffer {
+export function encodeNumberFrame(kind: FrameKind, value: number): Buffer {
   const frame = Buffer.allocUnsafe(frameHeaderBytes + numberBytes)
   frame.writeDoubleLE(value, frameHeaderBytes)
   sealFrame(frame, kind)

@@ -20,7 +20,7 @@ export interface PeerRpc {
    * Requires every caller to prove that it knows the cluster secret, if there is one. Members-only calls always require
    * this.
    */
-  readonly proven?: boolean
+  readonly requiresProof?: boolean
   /** `signal` aborts when the caller disconnects. A thrown `RequestError` reaches the caller as a `RequestError`. */
   handle(from: bigint, body: Buffer, signal: AbortSignal): Promise<Buffer>
 }
@@ -38,7 +38,7 @@ export interface PeerHandlers<M> {
    * Receives a snapshot. It is complete and may be installed only once the iteration has finished without an error.
    * When the promise resolves, the sender is notified that the snapshot is installed.
    */
-  onSnapshot(from: bigint, meta: Buffer, pieces: AsyncIterable<Buffer>): Promise<void>
+  onSnapshot(from: bigint, meta: Buffer, chunks: AsyncIterable<Buffer>): Promise<void>
   isRemoved(id: bigint): boolean
   /** The response bodies of `GET /members` and `GET /version`: a JSON string, or a value to serialize as JSON. */
   members(): unknown

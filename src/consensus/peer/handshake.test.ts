@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { areCompatible, checkHandshake, encodeHandshake, type PeerIdentity, parseHandshake } from './handshake.ts'
+import {
+  areVersionsCompatible,
+  checkHandshake,
+  encodeHandshake,
+  type PeerIdentity,
+  parseHandshake,
+} from './handshake.ts'
 
 const self: PeerIdentity = { memberId: 0x8e9e05c52164694dn, clusterId: 0xef37ad9dc622a7c4n, version: '3.7.1' }
 
@@ -56,5 +62,5 @@ const versions: readonly [string, string, boolean][] = [
   ['3.7.1', 'x', false],
 ]
 for (const [one, other, want] of versions) {
-  test(`areCompatible: ${one} and ${other}`, () => assert.equal(areCompatible(one, other), want))
+  test(`areVersionsCompatible: ${one} and ${other}`, () => assert.equal(areVersionsCompatible(one, other), want))
 }

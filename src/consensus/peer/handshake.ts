@@ -44,7 +44,7 @@ export const duplicateMember: PeerRejection = {
   status: 409,
   text: 'two processes are running as this member: stop this copy, and add a new member with an empty data directory instead',
 }
-export const malformed: PeerRejection = { status: 400, text: 'malformed request' }
+export const malformedRequest: PeerRejection = { status: 400, text: 'malformed request' }
 
 export function encodeHandshake(
   self: PeerIdentity,
@@ -94,14 +94,14 @@ export function checkHandshake(
   if (handshake.to !== 0n && handshake.to !== self.memberId) return memberMismatch
   if (handshake.memberId === self.memberId) return memberMismatch
   if (isRemoved(handshake.memberId)) return removedMember
-  if (!areCompatible(handshake.version, self.version)) {
+  if (!areVersionsCompatible(handshake.version, self.version)) {
     return { status: 412, text: `incompatible version: ${handshake.version} here ${self.version}` }
   }
   return undefined
 }
 
 /** Members may differ by one minor version, which is what a rolling upgrade requires. */
-export function areCompatible(one: string, other: string): boolean {
+export function areVersionsCompatible(one: string, other: string): boolean {
   const a = versionPattern.exec(one)
   const b = versionPattern.exec(other)
   if (a === null || b === null) return false

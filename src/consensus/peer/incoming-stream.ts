@@ -3,7 +3,7 @@
  */
 import type { Duplex } from 'node:stream'
 import { DecodeError } from '../../generated/runtime/codec.ts'
-import { FrameError, FrameKind, FrameReader, numberBytes, numberFrame } from './frame.ts'
+import { encodeNumberFrame, FrameError, FrameKind, FrameReader, numberBytes } from './frame.ts'
 import type { PeerStats } from './peer-stats.ts'
 
 export interface IncomingStreamOptions<M> {
@@ -101,7 +101,7 @@ export class IncomingStream<M> {
 
   #confirm(kind: FrameKind, value: number): void {
     this.#confirmedBytes = this.#readBytes
-    this.#options.socket.write(numberFrame(kind, value))
+    this.#options.socket.write(encodeNumberFrame(kind, value))
   }
 
   #deliver(): void {

@@ -6,11 +6,12 @@ import { hexId } from '../../base/bytes.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { type PeerAdmission, parseRequestUrl } from './admission.ts'
+import type { PeerAuthenticator } from './authenticator.ts'
 import type { MessageCodec } from './handlers.ts'
 import {
   duplicateMember,
   type Handshake,
-  malformed,
+  malformedRequest,
   memberMismatch,
   type PeerRejection,
   parseHandshake,
@@ -20,7 +21,6 @@ import { type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { headerLines, rejectUpgrade } from './peer-server.ts'
 import type { PeerStatsTable } from './peer-stats.ts'
-import type { PeerAuthenticator } from './proof.ts'
 import { clusterHeader, instanceHeader, progressHeader, streamPath, streamProtocol } from './wire-names.ts'
 
 export interface IncomingStreamsOptions<M> {
@@ -61,7 +61,7 @@ export class IncomingStreams<M> {
     const isPeerProtocol = pathname === streamPath && request.headers.upgrade === streamProtocol
     if (!isPeerProtocol || handshake === undefined || handshake.memberId === 0n || kind === undefined) {
       this.#options.statsTable.unidentified.receiveFailures++
-      rejectUpgrade(socket, malformed)
+      rejectUpgrade(socket, malformedRequest)
       return
     }
     const rejection = this.#checkAdmission(handshake, request)

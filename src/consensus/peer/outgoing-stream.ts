@@ -14,7 +14,7 @@ import type { Duplex } from 'node:stream'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import type { BackOff } from './back-off.ts'
-import { FrameError, FrameKind, FrameReader, numberBytes, numberFrame, sealFrame, sealInSteps } from './frame.ts'
+import { encodeNumberFrame, FrameError, FrameKind, FrameReader, numberBytes, sealFrame, sealInSteps } from './frame.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import type { PeerStats } from './peer-stats.ts'
 import type { LargeFrame, SendQueue } from './send-queue.ts'
@@ -66,7 +66,7 @@ export interface OutgoingStreamOptions {
   readonly dial: () => ClientRequest
   /**
    * Called with each response. Returns true if the response is a rejection with a new authentication challenge (see
-   * `proof.ts`), in which case the request is retried immediately.
+   * `authenticator.ts`), in which case the request is retried immediately.
    */
   readonly recordChallenge: (response: IncomingMessage) => boolean
   /** Validates the upgrade response. Returns a reason to disconnect, or undefined to accept it. */
@@ -131,8 +131,8 @@ export class OutgoingStream {
   }
 
   /**
-   * Called every `probeMs`. `wasPaused` means that this process itself was paused, so silence does not count against the
-   * peer.
+   * Called every `probeMs`. `wasPaused` means that this process itself was paused, so silence does not count against
+   * the peer.
    */
   onProbe(nowMs: number, wasPaused: boolean): void {
     const state = this.#state
@@ -330,7 +330,7 @@ export class OutgoingStream {
     while (state.unwritten.length + queue.count > 0 && socket.writableLength < limits.socketBytes) {
       const remaining = limits.socketBytes - socket.writableLength
       if (state.unwritten.length > 0) {
-        // Write in pieces, so that each `drain` event shows that the peer is still reading.
+        // Write in chunks, so that each `drain` event shows that the peer is still reading.
         this.#write(state, [state.unwritten.subarray(0, remaining)])
         state.unwritten = state.unwritten.subarray(remaining)
         if (state.unwritten.length === 0) queue.writingBytes = 0
@@ -350,12 +350,12 @@ export class OutgoingStream {
     }
   }
 
-  #write(open: OpenState, pieces: readonly Buffer[]): void {
+  #write(open: OpenState, chunks: readonly Buffer[]): void {
     let bytes = 0
-    for (const piece of pieces) bytes += piece.length
+    for (const chunk of chunks) bytes += chunk.length
     this.#options.stats.sentBytes += bytes
     open.writtenBytes += bytes
-    writeTogether(open.socket, pieces, bytes)
+    writeTogether(open.socket, chunks, bytes)
   }
 
   /** Encodes and checksums a large frame in steps, yielding to the event loop between them. */
@@ -388,7 +388,7 @@ export class OutgoingStream {
 }
 
 function ping(open: OpenState, nowMs: number): void {
-  const frame = numberFrame(FrameKind.ping, nowMs)
+  const frame = encodeNumberFrame(FrameKind.ping, nowMs)
   open.writtenBytes += frame.length
   open.pingEnd = open.writtenBytes
   open.socket.write(frame)

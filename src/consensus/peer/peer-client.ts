@@ -8,12 +8,12 @@ import { errorTable, type Reason, RequestError } from '../../base/errors.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import { readBody } from '../../platform/io/read-body.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
+import type { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
 import { encodeHandshake, type PeerIdentity } from './handshake.ts'
 import { peerLimitsDefault } from './peer-limits.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { parsePeerUrl } from './peer-url.ts'
-import type { PeerAuthenticator } from './proof.ts'
 import { callPath, clusterHeader, reasonHeader } from './wire-names.ts'
 
 /**

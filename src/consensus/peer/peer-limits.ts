@@ -38,7 +38,7 @@ export const peerLimitsDefault = {
   /** Maximum number of incoming calls handled concurrently. Further calls are rejected. */
   callsInFlight: 1024,
   /** Maximum size of a snapshot chunk or of the snapshot's metadata. */
-  pieceBytesMax: 16 * MiB,
+  chunkBytesMax: 16 * MiB,
   /**
    * A snapshot transfer that makes no progress for this long is aborted. The shorter `silenceMs` applies once a new
    * transfer could start: the sender has reconnected to the receiver, or the receiver has been offered another

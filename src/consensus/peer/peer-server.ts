@@ -22,12 +22,12 @@ import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
-import { handshakeRecord, rejectedFields } from '../../platform/io/handshake-failure.ts'
+import { rejectedConnectionFields, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { listen } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import { handshakeTimeoutMs } from '../../platform/tls/context.ts'
-import { malformed, type PeerRejection } from './handshake.ts'
+import { malformedRequest, type PeerRejection } from './handshake.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { formatBoundUrl, parsePeerUrl } from './peer-url.ts'
 
@@ -144,7 +144,7 @@ export class PeerServer {
           return
         }
         socket.unshift(bytes)
-        const server = bytes[0] === handshakeRecord ? secure : plain
+        const server = bytes[0] === tlsHandshakeRecordType ? secure : plain
         server.emit('connection', socket)
       })
     })
@@ -158,7 +158,7 @@ export class PeerServer {
     server.on('upgrade', (request, socket, head) => {
       this.#afterCertificateCheck(request, () => closeOnError(log, socket, () => onUpgrade(request, socket, head)))
     })
-    server.on('clientError', (_error, socket) => rejectUpgrade(socket, malformed))
+    server.on('clientError', (_error, socket) => rejectUpgrade(socket, malformedRequest))
     return server
   }
 
@@ -169,7 +169,7 @@ export class PeerServer {
       createHttpsServer({ ...serverOptions, ...tls.server(), handshakeTimeout: handshakeTimeoutMs }),
     )
     const reject = (socket: TLSSocket, error: string): void => {
-      log.warn('rejected connection on peer endpoint', rejectedFields(socket, error))
+      log.warn('rejected connection on peer endpoint', rejectedConnectionFields(socket, error))
     }
     const applyVerdict = (socket: TLSSocket, reason: string | undefined): boolean => {
       if (reason === undefined) return true

@@ -9,13 +9,13 @@ import type { Clock } from '../../platform/io/clock.ts'
 import { BodyTooLarge, readBody } from '../../platform/io/read-body.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { type PeerAdmission, parseRequestUrl } from './admission.ts'
+import type { PeerAuthenticator } from './authenticator.ts'
 import type { PeerHandlers, PeerRpc } from './handlers.ts'
-import { malformed, parseHandshake } from './handshake.ts'
+import { malformedRequest, parseHandshake } from './handshake.ts'
 import { discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { rejectRequest } from './peer-server.ts'
 import type { PeerStats, PeerStatsTable } from './peer-stats.ts'
-import type { PeerAuthenticator } from './proof.ts'
 import { receiveSnapshot } from './snapshot-receive.ts'
 import { callPath, clusterHeader, reasonHeader, snapshotPath } from './wire-names.ts'
 
@@ -90,7 +90,7 @@ export class PeerRequests {
     const handshake = parseHandshake(query)
     if (call === undefined) rejectRequest(response, { status: 404, text: `unknown call ${name}` })
     else if (request.method !== 'POST') rejectRequest(response, notAllowed)
-    else if (handshake === undefined) rejectRequest(response, malformed)
+    else if (handshake === undefined) rejectRequest(response, malformedRequest)
     else if (this.#callsInFlight >= limits.callsInFlight) {
       rejectRequest(response, { status: 503, text: 'too many concurrent peer requests' })
     } else {
@@ -128,7 +128,7 @@ export class PeerRequests {
       const body = await readBody(request, limits.callBytesMax, { admit })
       bodyTimeout.cancel()
       stats.receivedBytes += body.length
-      const isPublic = call.from === 'anyone' && call.proven !== true
+      const isPublic = call.from === 'anyone' && call.requiresProof !== true
       const rejection = isPublic ? undefined : proofs.checkProof(request.url ?? '', request.headers, from, body)
       if (rejection !== undefined) {
         rejectRequest(response, rejection)
@@ -160,7 +160,7 @@ export class PeerRequests {
   #onSnapshot(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): void {
     const handshake = parseHandshake(query)
     if (request.method !== 'POST') rejectRequest(response, notAllowed)
-    else if (handshake === undefined || handshake.memberId === 0n) rejectRequest(response, malformed)
+    else if (handshake === undefined || handshake.memberId === 0n) rejectRequest(response, malformedRequest)
     else {
       const rejection = this.#options.admission.checkMemberRequest(handshake, request)
       if (rejection !== undefined) rejectRequest(response, rejection)
@@ -189,7 +189,7 @@ export class PeerRequests {
       response,
       clock,
       limits,
-      install: (meta, pieces) => handlers.onSnapshot(from, meta, pieces),
+      install: (meta, chunks) => handlers.onSnapshot(from, meta, chunks),
       isBlockingAnother: () => this.#rejectedSnapshot,
       onBytes: (bytes) => {
         stats.receivedBytes += bytes

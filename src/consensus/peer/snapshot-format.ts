@@ -39,15 +39,15 @@ type Part = 'metadata' | 'chunk' | 'digest' | 'nothing'
 /** Splits the body back into its parts, each in its own buffer. */
 export class SnapshotReader {
   readonly #hash = createHash('sha256')
-  readonly #pieceBytesMax: number
+  readonly #chunkBytesMax: number
   #expects: Part = 'metadata'
   /** Collects the length prefix, or the part itself if `#inPart` is set. */
   #buffer: Buffer = Buffer.allocUnsafe(lengthBytes)
   #filled = 0
   #inPart = false
 
-  constructor({ pieceBytesMax }: { readonly pieceBytesMax: number }) {
-    this.#pieceBytesMax = pieceBytesMax
+  constructor({ chunkBytesMax }: { readonly chunkBytesMax: number }) {
+    this.#chunkBytesMax = chunkBytesMax
   }
 
   /** True once the whole snapshot has arrived and its digest matches. */
@@ -85,8 +85,8 @@ export class SnapshotReader {
       return
     }
     const bytes = full.readUInt32LE()
-    if (bytes > this.#pieceBytesMax) {
-      throw new SnapshotError(`a snapshot chunk of ${bytes} bytes exceeds the limit of ${this.#pieceBytesMax} bytes`)
+    if (bytes > this.#chunkBytesMax) {
+      throw new SnapshotError(`a snapshot chunk of ${bytes} bytes exceeds the limit of ${this.#chunkBytesMax} bytes`)
     }
     if (bytes > 0) this.#begin(bytes, true)
     else if (this.#expects === 'metadata') this.#onPart(Buffer.alloc(0), parts)

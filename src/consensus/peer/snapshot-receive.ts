@@ -13,8 +13,8 @@ export interface ReceiveSnapshotOptions {
   readonly response: ServerResponse
   readonly clock: Clock
   readonly limits: PeerLimits
-  /** Resolves once the snapshot is installed. Installation may start only after `pieces` is read to the end. */
-  readonly install: (meta: Buffer, pieces: AsyncIterable<Buffer>) => Promise<void>
+  /** Resolves once the snapshot is installed. Installation may start only after `chunks` is read to the end. */
+  readonly install: (meta: Buffer, chunks: AsyncIterable<Buffer>) => Promise<void>
   /** True if another snapshot has been rejected because this one is in progress. */
   readonly isBlockingAnother: () => boolean
   readonly onBytes: (bytes: number) => void
@@ -26,7 +26,7 @@ export interface ReceiveSnapshotOptions {
  */
 export async function receiveSnapshot(options: ReceiveSnapshotOptions): Promise<Error | undefined> {
   const { request, response, clock, limits } = options
-  const reader = new SnapshotReader({ pieceBytesMax: limits.pieceBytesMax })
+  const reader = new SnapshotReader({ chunkBytesMax: limits.chunkBytesMax })
   const waiting: Waiting = { sinceMs: undefined }
   const probeTimer = clock.every(limits.probeMs, () => {
     const { sinceMs } = waiting
@@ -71,18 +71,18 @@ async function* readParts(
   waiting: Waiting,
 ): AsyncGenerator<Buffer, void> {
   // Keep the connection open after an early exit, so that the error response can be sent on it.
-  const chunks = request.iterator({ destroyOnReturn: false })
+  const body = request.iterator({ destroyOnReturn: false })
   try {
     for (;;) {
       waiting.sinceMs = clock.monotonicMs()
-      const { done, value } = (await chunks.next()) as IteratorResult<Buffer, undefined>
+      const { done, value } = (await body.next()) as IteratorResult<Buffer, undefined>
       waiting.sinceMs = undefined
       if (done === true) break
       onBytes(value.length)
       yield* reader.feed(value)
     }
   } finally {
-    await chunks.return?.()
+    await body.return?.()
   }
   if (!reader.isComplete) throw new SnapshotError('the snapshot is truncated')
 }

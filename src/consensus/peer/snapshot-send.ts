@@ -12,7 +12,7 @@ export interface OutgoingSnapshot {
   /** Metadata that the receiver uses to accept or reject the snapshot. It is sent before the first chunk. */
   readonly meta: Buffer
   /** Read one at a time. Chunks of a few hundred KiB avoid blocking other work. The iterator is always closed. */
-  readonly pieces: AsyncIterable<Buffer>
+  readonly chunks: AsyncIterable<Buffer>
   readonly signal?: AbortSignal | undefined
 }
 
@@ -28,7 +28,7 @@ export interface SendSnapshotOptions extends OutgoingSnapshot {
 
 const maxResponseBytes = 4096
 
-/** @throws Error describing why the transfer failed, or any error that `pieces` throws */
+/** @throws Error describing why the transfer failed, or any error that `chunks` throws */
 export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> {
   const { request, clock, limits, signal } = options
   let lastProgressMs = clock.monotonicMs()
@@ -77,11 +77,11 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   try {
     let isWanted = await send(options.meta)
     if (isWanted) {
-      for await (const piece of options.pieces) {
-        if (piece.length === 0) continue
-        if (piece.length > limits.pieceBytesMax)
-          throw new Error(`a snapshot chunk of ${piece.length} bytes exceeds the size limit`)
-        isWanted = await send(piece)
+      for await (const chunk of options.chunks) {
+        if (chunk.length === 0) continue
+        if (chunk.length > limits.chunkBytesMax)
+          throw new Error(`a snapshot chunk of ${chunk.length} bytes exceeds the size limit`)
+        isWanted = await send(chunk)
         if (!isWanted) break
       }
     }

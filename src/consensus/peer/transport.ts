@@ -16,6 +16,7 @@ import { unmapIpv4 } from '../../platform/io/dual-stack.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { PeerAdmission } from './admission.ts'
+import { PeerAuthenticator } from './authenticator.ts'
 import { dial } from './dial.ts'
 import { DuplicateMembers } from './duplicate-members.ts'
 import { frameHeaderBytes } from './frame.ts'
@@ -30,7 +31,6 @@ import { type BoundAddress, PeerServer } from './peer-server.ts'
 import { type PeerStats, PeerStatsTable } from './peer-stats.ts'
 import type { PeerTls } from './peer-tls.ts'
 import { isPeerUrl, parsePeerUrl } from './peer-url.ts'
-import { PeerAuthenticator } from './proof.ts'
 import { PeerRequests } from './requests.ts'
 import { type OutgoingSnapshot, sendSnapshot } from './snapshot-send.ts'
 import {
@@ -212,7 +212,7 @@ export class PeerTransport<M> {
   /**
    * Sends a snapshot over a dedicated connection. Resolves once the member has installed it.
    * @throws Error if the connection breaks, the snapshot is rejected or another one is in progress, or any error that
-   * `pieces` throws
+   * `chunks` throws
    */
   async sendSnapshot(to: bigint, snapshot: OutgoingSnapshot): Promise<void> {
     const { clock, handlers } = this.#options
@@ -391,7 +391,7 @@ export class PeerTransport<M> {
   #hintAddress(id: bigint, remoteAddress: string): void {
     for (const url of this.#peers.get(id)?.urls.filter(isPeerUrl) ?? []) {
       const { address } = parsePeerUrl(url)
-      if ('host' in address) resolver.hint(address.host, remoteAddress)
+      if ('host' in address) resolver.addHint(address.host, remoteAddress)
     }
   }
 

@@ -16,7 +16,8 @@ export const streamProtocol = 'keelson-peer/1'
 export const progressHeader = 'keelson-progress'
 
 /**
- * A member that requires authentication sends a challenge in responses, and expects a proof in requests (`proof.ts`).
+ * A member that requires authentication sends a challenge in responses, and expects a proof in requests
+ * (`authenticator.ts`).
  */
 export const challengeHeader = 'keelson-challenge'
 export const proofHeader = 'keelson-proof'

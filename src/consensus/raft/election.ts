@@ -144,7 +144,7 @@ export function learnCommit(core: Core, { reject, index, logTerm }: Message): vo
 
 /** Handles a response to this member's vote or pre-vote request. */
 export function onVoteResponse(core: Core, message: Message): void {
-  if (core.fast.recovery.missesConfChange(message)) {
+  if (core.fast.recovery.lacksCommittedConfChange(message)) {
     core.log.commitTo(core.fast.starts.committable(message.commit))
     becomeFollower(core, core.term, noMember)
     return

@@ -57,7 +57,7 @@ function trySendAppend(core: Core, to: MemberId, progress: Progress, sendIfEmpty
   const append = draftMessage('MsgApp', to)
   append.index = previous
   append.logTerm = previousTerm
-  append.entries = core.fast.starts.complete(entries)
+  append.entries = core.fast.starts.extendToEndOfStart(entries)
   // Every heartbeat response repeats the probe. Repeated large probes would saturate a slow link.
   if (progress.state.at === 'probe' && totalEntryBytes(append.entries) > core.settings.maxProbeBytes) {
     append.entries = noEntries

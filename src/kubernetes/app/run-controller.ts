@@ -8,7 +8,7 @@ import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import { readSecret } from '../../platform/process/secret.ts'
-import { controllerTable } from '../../platform/telemetry/controller-table.ts'
+import { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { startTracing } from '../../platform/telemetry/tracing.ts'
@@ -52,7 +52,7 @@ export async function runController(config: ControllerConfig, logger: Logger): P
 }
 
 async function start(config: ControllerConfig, logger: Logger, onFatal: (error: unknown) => void) {
-  const { cells: metrics, render } = createMetricSet(controllerTable)
+  const { cells: metrics, render } = createMetricSet(controllerMetricTable)
   // Controller actions are rare, so all of them are traced.
   const tracing =
     config.tracing &&

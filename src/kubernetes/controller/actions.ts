@@ -5,7 +5,7 @@
  * that it was planned on and is rejected if the list has changed. A bootstrap permit names its volume. The bootstrap
  * record is written only if it is unchanged since it was read.
  */
-import type { VoterActivity } from '../../consensus/raft/guard.ts'
+import type { VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
 import type { BootstrapRecord, ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'

@@ -17,7 +17,7 @@ import {
   SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
 import type { MemberRow } from '../../generated/keelson/raft.ts'
-import { controllerTable } from '../../platform/telemetry/controller-table.ts'
+import { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
@@ -253,7 +253,7 @@ class World {
       clock: this.clock,
       entropy: new SeededEntropy(7),
       logger: createLogger({ level: 'fatal', format: 'json', outputs: [], caller: 'test' }),
-      metrics: createMetricSet(controllerTable).cells,
+      metrics: createMetricSet(controllerMetricTable).cells,
       statefulSet: 'k',
       identity,
       policy: this.policy,

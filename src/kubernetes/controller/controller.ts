@@ -10,7 +10,7 @@ import { parsePodName } from '../../base/stateful-set-pod.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
-import type { controllerTable } from '../../platform/telemetry/controller-table.ts'
+import type { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { CellsOf } from '../../platform/telemetry/metrics.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
@@ -33,7 +33,7 @@ export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'po
   readonly clock: Clock
   readonly entropy: Entropy
   readonly logger: Logger
-  readonly metrics: CellsOf<typeof controllerTable>
+  readonly metrics: CellsOf<typeof controllerMetricTable>
   /** If undefined, tracing is disabled. */
   readonly tracer?: Pick<Tracer, 'start'> | undefined
   /** Undefined if the certificates are managed externally. */

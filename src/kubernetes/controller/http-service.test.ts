@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { controllerTable } from '../../platform/telemetry/controller-table.ts'
+import { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import { createLogger } from '../../platform/telemetry/log.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { HttpService } from './http-service.ts'
 import { hasIpv6 } from './ipv6.fixture.ts'
 
-const page = createMetricSet(controllerTable)
+const page = createMetricSet(controllerMetricTable)
 const http = new HttpService({
   intent: async (slot) => {
     if (slot === 'k-9') throw new Error('the API server is away')

@@ -5,7 +5,7 @@
  * The controller can read all of this again at any time. It keeps only the durations (`…ForMs`) and `rejections` in
  * memory, and these are reset when it restarts.
  */
-import type { ReplicaStatus } from '../../consensus/raft/guard.ts'
+import type { MemberProgress } from '../../consensus/raft/quorum-guard.ts'
 import type { KubeClaim, PodProblem, VolumeSpec } from './kube.ts'
 
 export interface ObservedState {
@@ -147,7 +147,7 @@ export interface ObservedCluster {
   readonly leader: bigint
   readonly commit: number
   /** The connection state and match index of each member, including the leader, as the leader sees them. */
-  readonly standing: ReadonlyMap<bigint, ReplicaStatus>
+  readonly standing: ReadonlyMap<bigint, MemberProgress>
   /** Members with a CORRUPT alarm. */
   readonly corrupt: ReadonlySet<bigint>
 }

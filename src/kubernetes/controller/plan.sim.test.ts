@@ -8,13 +8,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { claimOf, defaultPolicy } from '../../../test/support/fixtures/controller.ts'
+import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import {
   checkLearnerAddition,
   checkPromotionQuorum,
   checkVoterRemoval,
   type VoterActivity,
-} from '../../consensus/raft/guard.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+} from '../../consensus/raft/quorum-guard.ts'
 import type { Step } from './actions.ts'
 import { permitToken } from './bootstrap.ts'
 import {

@@ -13,6 +13,7 @@
  * 4. Add new replicas.
  */
 
+import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import {
   checkLearnerAddition,
   checkLearnerCaughtUp,
@@ -21,8 +22,7 @@ import {
   getVoterActivity,
   quorumMargin,
   type VoterActivity,
-} from '../../consensus/raft/guard.ts'
-import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+} from '../../consensus/raft/quorum-guard.ts'
 import {
   type BlockedStep,
   type Decision,

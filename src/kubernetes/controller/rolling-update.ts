@@ -9,7 +9,7 @@
  * - Pods that are already broken are replaced first, so that a corrected template reaches them.
  */
 import { assert } from '../../base/assert.ts'
-import type { VoterActivity } from '../../consensus/raft/guard.ts'
+import type { VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 import type { Decision, PlanContext, Step } from './actions.ts'
 import type { ObservedSet } from './observed.ts'
 import type { PodView } from './pod-state.ts'

@@ -8,7 +8,7 @@
  * `--replace-volumes`. The StatefulSet first gets the new template. Then the controller deletes the claim and the pod
  * of one member at a time, and that pod rejoins like any member whose volume was lost.
  */
-import { checkVoterRemoval } from '../../consensus/raft/guard.ts'
+import { checkVoterRemoval } from '../../consensus/raft/quorum-guard.ts'
 import { type Condition, type Notice, type PlanContext, rejectionKey, type Step, warning } from './actions.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
 import type { ObservedSet, ObservedState } from './observed.ts'

@@ -2,7 +2,7 @@
  * The leader grants terminating members permission to stop, one after another. Otherwise several members that receive
  * SIGTERM together would each assume that the others stay up.
  */
-import { checkTemporaryLeave, type VoterActivity } from '../../consensus/raft/guard.ts'
+import { checkTemporaryLeave, type VoterActivity } from '../../consensus/raft/quorum-guard.ts'
 
 /** A request expires after this long: the member has exited or no longer wants to restart. */
 const requestTtlMs = 5_000

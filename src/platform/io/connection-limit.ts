@@ -1,5 +1,5 @@
 import type { Server, Socket } from 'node:net'
-import { fileShares } from './file-limit.ts'
+import { openFileBudget } from './file-limit.ts'
 
 const warnIntervalMs = 10_000
 
@@ -54,7 +54,7 @@ export class ConnectionLimit {
 
 /** Each kind of listener has its own limit, so that clients cannot lock out peers or probes. */
 export const connectionLimits = {
-  client: new ConnectionLimit(fileShares.clientConnections),
-  peer: new ConnectionLimit(fileShares.peerConnections),
-  metrics: new ConnectionLimit(fileShares.metricsConnections),
+  client: new ConnectionLimit(openFileBudget.clientConnections),
+  peer: new ConnectionLimit(openFileBudget.peerConnections),
+  metrics: new ConnectionLimit(openFileBudget.metricsConnections),
 } as const

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { errorCode } from './files.ts'
 
-export interface FileShares {
+export interface OpenFileBudget {
   /** For one RocksDB instance. A second instance is open while a snapshot is received. */
   readonly storage: number
   readonly peerConnections: number
@@ -27,7 +27,7 @@ function openFileLimit(): number {
   }
 }
 
-function shareFiles(limit: number): FileShares {
+function divideFileLimit(limit: number): OpenFileBudget {
   const share = (divisor: number, max: number): number => Math.min(max, Math.floor(limit / divisor))
   // A read of a table file that is not open loads the file's whole index. 8,192 files hold more than 100 GB.
   const storage = Math.max(share(8, 500), share(16, 8_192))
@@ -39,4 +39,4 @@ function shareFiles(limit: number): FileShares {
   return { storage, peerConnections, metricsConnections, clientConnections }
 }
 
-export const fileShares: FileShares = shareFiles(openFileLimit())
+export const openFileBudget: OpenFileBudget = divideFileLimit(openFileLimit())

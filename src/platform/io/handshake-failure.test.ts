@@ -4,7 +4,7 @@ import { type AddressInfo, connect as connectPlain, type Socket } from 'node:net
 import { after, before, describe, test } from 'node:test'
 import { type ConnectionOptions, connect, createServer, type Server, type TLSSocket } from 'node:tls'
 import { TestCa } from '../../../test/support/certificates.ts'
-import { handshakeFailure, rejectedFields, rememberAddress } from './handshake-failure.ts'
+import { handshakeFailure, rejectedConnectionFields, rememberAddress } from './handshake-failure.ts'
 
 describe('TLS handshake failure messages', () => {
   let authority: TestCa
@@ -34,7 +34,7 @@ describe('TLS handshake failure messages', () => {
     socket.on('error', () => undefined) // the client's error is irrelevant here
     const [error, seen] = await failed
     socket.destroy()
-    return rejectedFields(seen, handshakeFailure(error, seen))
+    return rejectedConnectionFields(seen, handshakeFailure(error, seen))
   }
   const dialing = (options: ConnectionOptions) => (): Socket => connect({ port: port(), host: '127.0.0.1', ...options })
 

@@ -5,7 +5,7 @@ import { formatHostPort } from '../../base/address.ts'
 import { unmapIpv4 } from './dual-stack.ts'
 
 /** The first byte of a TLS connection (RFC 8446 5.1). No HTTP request starts with it. */
-export const handshakeRecord = 22
+export const tlsHandshakeRecordType = 22
 
 /** Maps OpenSSL's alert names to Go's where they differ. */
 const alerts: Readonly<Record<string, string>> = {
@@ -46,7 +46,7 @@ export function rememberAddress(socket: Socket): void {
 }
 
 /** The fields of etcd's `rejected connection` lines. */
-export function rejectedFields(socket: TLSSocket, error: string): Readonly<Record<string, string>> {
+export function rejectedConnectionFields(socket: TLSSocket, error: string): Readonly<Record<string, string>> {
   return { 'remote-addr': formatRemoteAddress(socket), 'server-name': serverName(socket), error }
 }
 

@@ -1,7 +1,7 @@
 /** Defines every metric of `keelsonctl archive run`. */
 import { counter, gauge } from './metric-table.ts'
 
-export const archiveTable = {
+export const archiveMetricTable = {
   lag: gauge('keelson_archive_lag_seconds', 'Time since the archive was last known to hold every change.'),
   revision: gauge('keelson_archive_revision', 'The newest revision in the archive.'),
   bases: counter('keelson_archive_bases_total', 'Base snapshots saved.'),

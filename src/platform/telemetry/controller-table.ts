@@ -6,7 +6,7 @@ import { counter, doublingBuckets, gauge, histogram } from './metric-table.ts'
 
 const changeSeconds = doublingBuckets(0.01, 14)
 
-export const controllerTable = {
+export const controllerMetricTable = {
   desiredReplicas: gauge(
     'keelson_controller_desired_replicas',
     'Desired number of members (spec.replicas of the StatefulSet).',

@@ -380,7 +380,7 @@ const grpc = {
 }
 
 /** Exported only with `--metrics=extensive`. */
-export const extensiveTable = {
+export const extensiveMetricTable = {
   grpcHandling: histogram(
     'grpc_server_handling_seconds',
     'RPC latency, from start to completion.',
@@ -610,4 +610,4 @@ export const metricTable = {
 }
 
 /** The metrics that `keelson grpc-proxy` exports. */
-export const proxyTable = { ...proxy, ...grpc }
+export const proxyMetricTable = { ...proxy, ...grpc }

@@ -1,8 +1,8 @@
 /** Renders `docs/reference/metrics.md` from the metric tables. A test fails if the page is out of date. */
 import { fileURLToPath } from 'node:url'
-import { archiveTable } from './archive-table.ts'
-import { controllerTable } from './controller-table.ts'
-import { extensiveTable, type MetricRow, metricTable } from './metric-table.ts'
+import { archiveMetricTable } from './archive-table.ts'
+import { controllerMetricTable } from './controller-table.ts'
+import { extensiveMetricTable, type MetricRow, metricTable } from './metric-table.ts'
 
 /** The absolute path of the page. */
 export const metricsPagePath = fileURLToPath(new URL('../../../docs/reference/metrics.md', import.meta.url))
@@ -26,10 +26,10 @@ export function metricsPage(): string {
   return [
     intro,
     table('Metrics shared with etcd', rows.filter(isShared)),
-    table('With `--metrics=extensive`', Object.values(extensiveTable)),
+    table('With `--metrics=extensive`', Object.values(extensiveMetricTable)),
     table('Keelson metrics', rows.filter(isOwn)),
-    table('Controller metrics', Object.values(controllerTable)),
-    table('Archiver metrics', Object.values(archiveTable)),
+    table('Controller metrics', Object.values(controllerMetricTable)),
+    table('Archiver metrics', Object.values(archiveMetricTable)),
   ].join('\n')
 }
 

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { FakeSpan } from '../../../test/support/fakes/spans.ts'
 import { Histogram } from './metric-cells.ts'
-import { extensiveTable, type MetricRow, metricTable } from './metric-table.ts'
+import { extensiveMetricTable, type MetricRow, metricTable } from './metric-table.ts'
 import { createMetrics } from './metrics.ts'
 import { metricsPage, metricsPagePath } from './metrics-page.ts'
 
-const rows: MetricRow[] = [...Object.values(metricTable), ...Object.values(extensiveTable)]
+const rows: MetricRow[] = [...Object.values(metricTable), ...Object.values(extensiveMetricTable)]
 
 /** Parses rendered metrics into a map from `name{labels}` to value. */
 function samples(page: string): Map<string, string> {

@@ -12,7 +12,7 @@ import { assert, unreachable } from '../../base/assert.ts'
 import { traceIds } from '../../base/trace-ids.ts'
 import { GrpcMethodCells, type GrpcMethodName } from './grpc-metrics.ts'
 import { Counter, type Exemplar, Family, Gauge, Histogram } from './metric-cells.ts'
-import { type CounterRow, extensiveTable, type GaugeRow, type MetricRow, metricTable } from './metric-table.ts'
+import { type CounterRow, extensiveMetricTable, type GaugeRow, type MetricRow, metricTable } from './metric-table.ts'
 import { renderOpenMetrics } from './open-metrics.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
 
@@ -79,7 +79,7 @@ function registerTable<T extends Readonly<Record<string, MetricRow>>>(registry: 
 export function createMetrics(options: MetricsOptions = {}): Metrics {
   const registry = new prom.Registry()
   const cells = registerTable(registry, metricTable)
-  const handling = options.extensive === true ? registerTable(registry, extensiveTable).grpcHandling : null
+  const handling = options.extensive === true ? registerTable(registry, extensiveMetricTable).grpcHandling : null
   if (options.process !== false) registerProcessMetrics(registry)
   cells.serverGoVersion.with(`node ${process.version}`).value = 1
   cells.compactRevision.value = -1
@@ -162,7 +162,9 @@ class ExportedMetric {
   }
 }
 
-/** Formats a bucket bound as Go does, such as `0.5`, `5e-05` or `1.048576e+06`, because rules match the label's text. */
+/**
+ * Formats a bucket bound as Go does, such as `0.5`, `5e-05` or `1.048576e+06`, because rules match the label's text.
+ */
 function formatBound(bound: number): string {
   if (bound === 0 || (bound >= 1e-4 && bound < 1e6)) return String(bound)
   return bound.toExponential().replace(/(?<=e[+-])\d$/, '0$&')

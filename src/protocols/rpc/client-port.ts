@@ -20,7 +20,7 @@ import { formatHostPort } from '../../base/address.ts'
 import { assert } from '../../base/assert.ts'
 import { type ConnectionLimit, connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
-import { handshakeRecord, rejectedFields } from '../../platform/io/handshake-failure.ts'
+import { rejectedConnectionFields, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
@@ -205,7 +205,7 @@ export class ClientPort {
       handshakeTimeout: this.#firstBytesMs,
     })
     const onRejected = (socket: TLSSocket, reason: string): void =>
-      this.#options.log.warn(rejectedMessage, rejectedFields(socket, reason))
+      this.#options.log.warn(rejectedMessage, rejectedConnectionFields(socket, reason))
     const serve = (socket: TLSSocket): void => {
       if (socket.alpnProtocol === 'h2') this.#toGrpc(socket)
       else if (socket.alpnProtocol === 'http/1.1') this.#toHttp(socket)
@@ -249,7 +249,7 @@ export class ClientPort {
       const more = socket.read() as Buffer | null
       if (more === null) return
       bytes = bytes.length === 0 ? more : Buffer.concat([bytes, more])
-      const tlsServer = bytes[0] === handshakeRecord ? plaintext?.tlsServer : undefined
+      const tlsServer = bytes[0] === tlsHandshakeRecordType ? plaintext?.tlsServer : undefined
       const compared = Math.min(bytes.length, http2Preface.length)
       const maybeHttp2 = bytes.compare(http2Preface, 0, compared, 0, compared) === 0
       if (maybeHttp2 && compared < http2Preface.length) return

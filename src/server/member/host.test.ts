@@ -129,7 +129,7 @@ class Group implements AsyncDisposable {
     try {
       await this.#leader.sendSnapshot(to, {
         meta: peerCodec.encode(newMessage({ type: 'MsgSnap', to, from, term, snapshot })),
-        pieces: interrupted(),
+        chunks: interrupted(),
       })
     } finally {
       await close()

@@ -6,7 +6,7 @@ import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
-import { acceptsWrites, isCopying, isFeeding } from '../../state/cluster/replica-state.ts'
+import { acceptsWrites, isCopying, isSendingToTarget } from '../../state/cluster/replica-state.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
@@ -264,7 +264,10 @@ export class Member implements MemberPort {
     this.#services.versions.check()
   }
 
-  /** The only voter keeps serving reads until its disk recovers. Any other member exits, so that it cannot block an election. */
+  /**
+   * The only voter keeps serving reads until its disk recovers. Any other member exits, so that it cannot block an
+   * election.
+   */
   onDiskFailure(cause: Error): void {
     const hasOtherVoters = this.machine.confState.voters.length > 1
     this.#logger.error('a disk write failed: this member rejects all writes', {
@@ -350,10 +353,12 @@ export class Member implements MemberPort {
     else this.submit(request, finish, undefined, span)
   }
 
-  /** Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary. */
+  /**
+   * Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary.
+   */
   submit(request: CommandRequest, finish: Finish, caller: Caller | undefined, span: Span | undefined): void {
     const state = this.machine.membership.replica
-    if ((acceptsWrites(state) && !isFeeding(state)) || this.replica === undefined || !isDataWrite(request)) {
+    if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.replica === undefined || !isDataWrite(request)) {
       this.consensus.propose(request, finish, caller, span)
     } else this.#finishWith(this.replica.write(request, caller, span), finish)
   }

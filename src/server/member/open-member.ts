@@ -497,7 +497,7 @@ export function stateMachineOptions({
     writeBehindBytes: config.writeBehindBytes,
     watchFragmentBytes: config.maxRequestBytes + 512 * 1024,
     nowMs: () => clock.monotonicMs(),
-    afterPause: (go: () => void) => clock.setTimer(engineWritePauseMs, go),
+    scheduleWrite: (go: () => void) => clock.setTimer(engineWritePauseMs, go),
   }
 }
 

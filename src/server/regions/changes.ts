@@ -6,8 +6,8 @@
 import { RequestError, throwIfFailed } from '../../base/errors.ts'
 import { isRegionName, regionNameRule } from '../../base/topology.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
-import { hasShareOfLog } from '../../consensus/raft/guard.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
+import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { MemberChange, type MemberChangeInit } from '../../generated/keelson/raft.ts'
 import { Placement } from '../../generated/keelson/regions.ts'
 import { checkAdd, checkPeerUrls, checkPromote } from '../../state/cluster/conf-changes.ts'
@@ -93,7 +93,7 @@ export class RegionChanges {
       throw regionChangeError(`the region ${name} is not a learner`)
     const regionIndex = this.#self.recentAnnouncement(region)?.commit ?? 0
     const localIndex = this.#parts.machine.appliedIndex
-    if (!hasShareOfLog(regionIndex, localIndex))
+    if (!hasLogForPromotion(regionIndex, localIndex))
       throw regionChangeError(
         `the region ${name} is at index ${regionIndex} of ${localIndex}: start its members, and let it catch up`,
       )

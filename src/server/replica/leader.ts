@@ -21,7 +21,13 @@ import { sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
-import { hasRemote, hasSource, isCopying, isFeeding, isGuarding } from '../../state/cluster/replica-state.ts'
+import {
+  hasRemote,
+  hasSource,
+  isCopying,
+  isGuardingFormerSource,
+  isSendingToTarget,
+} from '../../state/cluster/replica-state.ts'
 import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
 import { checkNewTarget, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'
 import { runWhileDiverged } from './follow/diverged.ts'
@@ -142,9 +148,13 @@ export class ReplicaLeader implements Disposable {
         return this.#promote(task, request.value)
       case 'feed':
         if (state.phase !== ReplicaPhase.PRIMARY) {
-          throw wrongPhase('feed', state, `run 'keelsonctl replica ${isFeeding(state) ? 'forget' : 'promote'}' first`)
+          throw wrongPhase(
+            'feed',
+            state,
+            `run 'keelsonctl replica ${isSendingToTarget(state) ? 'forget' : 'promote'}' first`,
+          )
         }
-        if (isGuarding(state) && state.isSourceLost) {
+        if (isGuardingFormerSource(state) && state.isSourceLost) {
           throw new ReplicaError(
             "a feed would end the guard that fences the lost source when it returns: make sure that it stays down, and run 'keelsonctl replica forget' first",
           )
@@ -263,8 +273,8 @@ const taskDescriptions: Readonly<Record<TaskKind, string>> = {
 
 function findTaskKind(state: ReplicaState): TaskKind | undefined {
   if (isCopying(state)) return 'follow'
-  if (isFeeding(state)) return 'feed'
-  if (isGuarding(state)) return 'guard'
+  if (isSendingToTarget(state)) return 'feed'
+  if (isGuardingFormerSource(state)) return 'guard'
   return hasRemote(state) ? 'proxy' : undefined
 }
 

@@ -18,7 +18,13 @@ import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
-import { acceptsWrites, hasRemote, hasSource, isGuarding, standaloneState } from '../../state/cluster/replica-state.ts'
+import {
+  acceptsWrites,
+  hasRemote,
+  hasSource,
+  isGuardingFormerSource,
+  standaloneState,
+} from '../../state/cluster/replica-state.ts'
 import type { Member } from '../member/member.ts'
 import type { KeysPort } from '../member/member-port.ts'
 import type { ReplicaPort } from '../member/replica-port.ts'
@@ -123,7 +129,7 @@ export class Replica implements ReplicaPort {
 
   status(results: ReplicaStatusInit = {}): ReplicaStatus {
     const { state, revision } = this.#local
-    const own = { ...state, endpoints: this.#endpoints(), revision, guarding: isGuarding(state) }
+    const own = { ...state, endpoints: this.#endpoints(), revision, guarding: isGuardingFormerSource(state) }
     return ReplicaStatus.create({ ...own, ...this.#leader?.tasks.status(), ...results })
   }
 

@@ -26,7 +26,7 @@ export function hasSource(state: ReplicaState): boolean {
 }
 
 /** True if the cluster sends its revisions to a target. */
-export function isFeeding({ phase }: ReplicaState): boolean {
+export function isSendingToTarget({ phase }: ReplicaState): boolean {
   return phase === ReplicaPhase.FEEDING || phase === ReplicaPhase.DEMOTING
 }
 
@@ -36,7 +36,7 @@ export function isPaused({ phase }: ReplicaState): boolean {
 }
 
 /** True if the cluster has been promoted and keeps blocking writes on its former source. */
-export function isGuarding({ phase, endpoints }: ReplicaState): boolean {
+export function isGuardingFormerSource({ phase, endpoints }: ReplicaState): boolean {
   return phase === ReplicaPhase.PRIMARY && endpoints.length > 0
 }
 

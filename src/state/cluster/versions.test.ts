@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeVersion } from './protocol-level.ts'
-import { checkDowngrade, decideClusterVersion, isDowngraded, mayServe, parseVersion } from './versions.ts'
+import {
+  checkDowngrade,
+  decideClusterVersion,
+  isCompatibleWithCluster,
+  isDowngraded,
+  parseVersion,
+} from './versions.ts'
 
 const decisions = [
   { name: 'a new cluster uses the version of its oldest member', members: ['3.7.1', '3.6.4', '3.7.0'], want: '3.6.0' },
@@ -134,18 +140,18 @@ test('a downgrade is finished when every member runs the target version', () => 
 })
 
 test('a server must not be older than its cluster or have a different major version', () => {
-  assert.ok(mayServe({ server: '3.7.1', cluster: '3.7.0' }))
-  assert.ok(mayServe({ server: '3.7.1', cluster: '3.0.0' }))
-  assert.ok(!mayServe({ server: '3.6.9', cluster: '3.7.0' }))
-  assert.ok(!mayServe({ server: '4.0.0', cluster: '3.7.0' }))
-  assert.ok(!mayServe({ server: '3.7.1', cluster: 'not_decided' }))
+  assert.ok(isCompatibleWithCluster({ server: '3.7.1', cluster: '3.7.0' }))
+  assert.ok(isCompatibleWithCluster({ server: '3.7.1', cluster: '3.0.0' }))
+  assert.ok(!isCompatibleWithCluster({ server: '3.6.9', cluster: '3.7.0' }))
+  assert.ok(!isCompatibleWithCluster({ server: '4.0.0', cluster: '3.7.0' }))
+  assert.ok(!isCompatibleWithCluster({ server: '3.7.1', cluster: 'not_decided' }))
 })
 
 test("a server that does not support the cluster's protocol level cannot serve, including early 0.1 builds", () => {
   const cluster = encodeVersion('3.7.0', 2)
-  assert.ok(mayServe({ server: encodeVersion('3.7.1', 2), cluster }))
-  assert.ok(!mayServe({ server: encodeVersion('3.7.1', 1), cluster }))
-  assert.ok(!mayServe({ server: '3.7.1', cluster }))
+  assert.ok(isCompatibleWithCluster({ server: encodeVersion('3.7.1', 2), cluster }))
+  assert.ok(!isCompatibleWithCluster({ server: encodeVersion('3.7.1', 1), cluster }))
+  assert.ok(!isCompatibleWithCluster({ server: '3.7.1', cluster }))
   // Early 0.1 builds join any cluster whose version they can parse.
   assert.equal(parseVersion(cluster), undefined)
 })

@@ -106,7 +106,13 @@ export function checkDowngrade(
 }
 
 /** True if the server may be a member of the cluster. Both versions are encoded with their protocol levels. */
-export function mayServe({ server, cluster }: { readonly server: string; readonly cluster: string }): boolean {
+export function isCompatibleWithCluster({
+  server,
+  cluster,
+}: {
+  readonly server: string
+  readonly cluster: string
+}): boolean {
   if (decodeLevel(server) < decodeLevel(cluster)) return false
   const [own, wanted] = [parseVersion(stripLevel(server)), parseVersion(stripLevel(cluster))]
   return own !== undefined && wanted !== undefined && own.major === wanted.major && compare(own, wanted) >= 0

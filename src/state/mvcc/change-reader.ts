@@ -5,7 +5,7 @@
 import { defined } from '../../base/assert.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
 import { Change, changesPerYield } from './change.ts'
-import { none } from './key-index.ts'
+import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue, keyValueBytes } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
@@ -126,7 +126,7 @@ function changeSize({ kv, previous }: Change): number {
  * @param changes changes from one slice, in order
  * @returns the last revision covered, or undefined if all changes are covered
  */
-export async function addPrevious(state: StoreState, changes: readonly Change[]): Promise<number | undefined> {
+export async function loadPrevious(state: StoreState, changes: readonly Change[]): Promise<number | undefined> {
   /**
    * The latest key-value seen for each key in `changes`. It is usually the previous value of that key's next change.
    */
@@ -181,7 +181,7 @@ function previousRow({ index, compactRevision }: StoreState, { deleted, kv }: Ch
   const before = kv.modRevision - 1
   if (before < compactRevision || (!deleted && kv.createRevision === kv.modRevision)) return undefined
   const slot = index.find(kv.key)
-  const record = slot < 0 ? none : index.visibleRecordAt(slot, before)
-  if (record === none) return undefined
+  const record = slot < 0 ? notFound : index.visibleRecordAt(slot, before)
+  if (record === notFound) return undefined
   return { main: index.mainRevisionOf(slot, record), sub: index.subRevisionOf(slot, record) }
 }

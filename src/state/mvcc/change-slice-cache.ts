@@ -3,7 +3,7 @@
  * advance at the pace of their clients, so they reach the same slices at different times.
  */
 import type { Change } from './change.ts'
-import { addPrevious, type ChangeSlice, readChanges } from './change-reader.ts'
+import { type ChangeSlice, loadPrevious, readChanges } from './change-reader.ts'
 import type { StoreState } from './state.ts'
 
 const maxCachedSlices = 64
@@ -40,9 +40,9 @@ export class ChangeSliceCache {
    * Loads the missing previous values for some changes of a slice.
    * @returns the last revision covered, which is the end of the slice unless the values are large
    */
-  async addPrevious(slice: ChangeSlice, changes: readonly Change[]): Promise<number> {
+  async loadPrevious(slice: ChangeSlice, changes: readonly Change[]): Promise<number> {
     if (!changes.some(({ previousOnDisk }) => previousOnDisk)) return slice.upTo
-    const upTo = await addPrevious(this.#state, changes)
+    const upTo = await loadPrevious(this.#state, changes)
     this.#cached = this.#cached.filter((each) => each.slice !== slice)
     this.#keep(upTo === undefined ? [slice] : slice.splitAfter(upTo))
     return upTo ?? slice.upTo

@@ -10,7 +10,7 @@
  * revisions of the last scheduled and the last finished compaction. If a restart finds the scheduled marker ahead, the
  * compaction runs again.
  */
-import { type CompactionCursor, compactStart, type DroppedRows } from './key-index.ts'
+import { type CompactionCursor, type DroppedRows, initialCompactionCursor } from './key-index.ts'
 import { finishedCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
 import { storeClosedError } from './store-closed.ts'
@@ -95,7 +95,7 @@ export class Compactor {
     const nowMs = (): number => observer?.nowMs() ?? 0
     const startMs = nowMs()
     if (previous !== undefined) await onBegin(revision, previous)
-    let next: CompactionCursor | undefined = compactStart
+    let next: CompactionCursor | undefined = initialCompactionCursor
     let batch = 0
     while (next !== undefined) {
       await yieldToLoop()

@@ -5,7 +5,7 @@
  * A value compare on a missing key is false for every operator, because an empty value differs from no value.
  */
 import { keyRange } from '../../base/bytes.ts'
-import { newest, none } from './key-index.ts'
+import { newestRecord, notFound } from './key-index.ts'
 import { emptyValue } from './key-value.ts'
 import { type Compare, CompareResult, CompareTarget, type RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
@@ -20,8 +20,8 @@ export function tryEvaluateCompare(
 ): boolean | undefined {
   if (compare.rangeEnd !== '') return undefined
   const slot = state.index.find(compare.key)
-  const record = slot < 0 ? none : state.index.visibleRecordAt(slot, at)
-  if (record === none) return evaluateForMissingKey(compare)
+  const record = slot < 0 ? notFound : state.index.visibleRecordAt(slot, at)
+  if (record === notFound) return evaluateForMissingKey(compare)
   const verdict = evaluateForRecord(state, { slot, record }, compare, loaded)
   return typeof verdict === 'boolean' ? verdict : undefined
 }
@@ -33,7 +33,7 @@ export function* evaluateCompareInSteps(
   at: number,
 ): Steps<boolean> {
   const range = keyRange(compare.key, compare.rangeEnd)
-  const to = range.one ? `${compare.key}\0` : range.to
+  const to = range.isSingleKey ? `${compare.key}\0` : range.to
   let exists = false
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []
@@ -41,7 +41,7 @@ export function* evaluateCompareInSteps(
     const onDisk: RowRef[] = []
     for (const slot of slots) {
       const record = state.index.visibleRecordAt(slot, at)
-      if (record === none) continue
+      if (record === notFound) continue
       exists = true
       const verdict = evaluateForRecord(state, { slot, record }, compare, loaded)
       if (verdict === false) return false
@@ -77,7 +77,7 @@ function evaluateForRecord(
       return applyOperator(compare.result, index.mainRevisionOf(slot, record) - numberOperand(compare, 'modRevision'))
     case CompareTarget.Lease:
     case CompareTarget.Value: {
-      if (record === newest) {
+      if (record === newestRecord) {
         if (compare.target === CompareTarget.Lease) {
           return applyOperator(compare.result, order(index.slots.leaseOf(slot), leaseOperand(compare)))
         }

@@ -1,7 +1,7 @@
 /** Applies revisions that another cluster has produced, so that they get the same numbers and rows here. */
 import { defined } from '../../base/assert.ts'
 import { type Event, EventType, type KeyValue } from '../../generated/mvccpb/kv.ts'
-import { newest } from './key-index.ts'
+import { newestRecord } from './key-index.ts'
 import type { OperationContext } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
 import type { Writer } from './writer.ts'
@@ -66,8 +66,8 @@ function copyEvent({ state, loaded }: OperationContext, writer: Writer, event: E
     stats.deletes++
     return undefined
   }
-  const ownCreateRevision = isLive ? index.createRevisionOf(slot, newest) : modRevision
-  const ownVersion = isLive ? index.versionOf(slot, newest) + 1 : 1
+  const ownCreateRevision = isLive ? index.createRevisionOf(slot, newestRecord) : modRevision
+  const ownVersion = isLive ? index.versionOf(slot, newestRecord) + 1 : 1
   if (createRevision !== ownCreateRevision || version !== ownVersion) {
     return (
       `revision ${modRevision} writes version ${version} of a key created at revision ${createRevision}, but in the ` +

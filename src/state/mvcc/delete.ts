@@ -40,7 +40,7 @@ export function* deleteRange(
     if (context.budget.shouldYield()) yield yieldOnly
   }
   const range = keyRange(request.key, request.rangeEnd)
-  const to = range.one ? `${range.from}\0` : range.to
+  const to = range.isSingleKey ? `${range.from}\0` : range.to
   let deleted = 0
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []

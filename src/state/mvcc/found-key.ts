@@ -1,5 +1,5 @@
 /** A key that a range has found in the index. It serves as the result once its value is filled in. */
-import { type KeyIndex, newest } from './key-index.ts'
+import { type KeyIndex, newestRecord } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { RowReader } from './row.ts'
@@ -52,7 +52,8 @@ export class FoundKey implements KeyValue {
     const { slot } = this
     // The slot may belong to another key by now, but then it has another revision.
     const isNewest =
-      index.mainRevisionOf(slot, newest) === this.modRevision && index.subRevisionOf(slot, newest) === this.sub
+      index.mainRevisionOf(slot, newestRecord) === this.modRevision &&
+      index.subRevisionOf(slot, newestRecord) === this.sub
     const cached = isNewest ? state.cache.get(slot) : undefined
     if (cached !== undefined) {
       state.stats.cacheHits++

@@ -16,7 +16,7 @@ import { RequestError } from '../../base/errors.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
-import { KeyIndex, none } from './key-index.ts'
+import { KeyIndex, notFound } from './key-index.ts'
 import { restoreIndex } from './restore.ts'
 import { RowReader } from './row.ts'
 import type { StoreState } from './state.ts'
@@ -82,9 +82,9 @@ export async function hashRows(
         reader.read(value)
         if (referencesAny) {
           const slot = index.find(reader.key)
-          const record = slot < 0 ? none : index.visibleRecordAt(slot, revision)
+          const record = slot < 0 ? notFound : index.visibleRecordAt(slot, revision)
           if (
-            record === none ||
+            record === notFound ||
             index.mainRevisionOf(slot, record) !== main ||
             index.subRevisionOf(slot, record) !== sub
           )
@@ -110,7 +110,7 @@ async function isAnyRowReferenced(
     from = index.collect({ from, to: undefined }, 4096, slots)
     for (const slot of slots) {
       const record = index.recordAt(slot, revision)
-      if (record === none) continue
+      if (record === notFound) continue
       if (index.versionOf(slot, record) > 0 || (tombstones && index.mainRevisionOf(slot, record) === revision))
         return true
     }

@@ -26,7 +26,7 @@ import { openRocksDb } from '../../storage/engine/rocksdb.ts'
 import { StorageError } from '../../storage/engine/storage-error.ts'
 import { IndexCheckpointReader, writeIndex } from './index-checkpoint.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
-import { KeyIndex, newest as newestRecord } from './key-index.ts'
+import { KeyIndex, newestRecord } from './key-index.ts'
 import type { Outcome } from './requests.ts'
 import type { Store } from './store.ts'
 

@@ -24,8 +24,8 @@
  * A key equal to the previous key continues that key's revisions. All numbers except leases and heads are varints.
  */
 
-import { recordNumbers } from './key-history.ts'
-import { type KeyIndex, newest, none } from './key-index.ts'
+import { numbersPerRecord } from './key-history.ts'
+import { type KeyIndex, newestRecord, notFound } from './key-index.ts'
 import { KeyBytes } from './key-store.ts'
 import type { LeafPart } from './key-tree.ts'
 import { VarintReader, varintBytesMax, writeVarint } from './varint.ts'
@@ -117,11 +117,11 @@ export function* writeIndex({
 
 /** The number of revisions that a slot's key had at `revision`, or 0 for a free slot. */
 function countRevisionsAt(index: KeyIndex, slot: number, revision: number): number {
-  if (index.mainRevisionOf(slot, newest) === 0) return 0
+  if (index.mainRevisionOf(slot, newestRecord) === 0) return 0
   const last = index.recordAt(slot, revision)
-  if (last === none) return 0
-  const older = last === newest ? index.olderRecordsEnd(slot) : last
-  return older / recordNumbers + 1
+  if (last === notFound) return 0
+  const older = last === newestRecord ? index.olderRecordsEnd(slot) : last
+  return older / numbersPerRecord + 1
 }
 
 class BlockWriter {
@@ -173,15 +173,15 @@ class BlockWriter {
     slots.keys.locate(slot, key)
     const until = Math.min(count, from + this.#capacity - this.#written)
     this.#written += until - from
-    this.#reserve(key.length + (3 + (until - from) * recordNumbers) * varintBytesMax + leaseBytes)
+    this.#reserve(key.length + (3 + (until - from) * numbersPerRecord) * varintBytesMax + leaseBytes)
     this.#keySuffix(key, this.#previousKey)
     this.#key = this.#previousKey
     this.#previousKey = key
     // The revision that was newest when the checkpoint started may have moved into the history.
-    const older = this.#index.olderRecordsEnd(slot) / recordNumbers
+    const older = this.#index.olderRecordsEnd(slot) / numbersPerRecord
     const lease = until > older ? slots.leaseOf(slot) : 0n
     this.#number((until - from) * 2 + (lease === 0n ? 0 : 1))
-    for (let i = from; i < until; i++) this.#revision(slot, i < older ? i * recordNumbers : newest)
+    for (let i = from; i < until; i++) this.#revision(slot, i < older ? i * numbersPerRecord : newestRecord)
     if (lease !== 0n) this.#at = this.#buffer.writeBigInt64LE(lease, this.#at)
     return until
   }

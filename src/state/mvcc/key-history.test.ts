@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { KeyHistories, recordNumbers } from './key-history.ts'
-import { compactStart, KeyIndex } from './key-index.ts'
+import { KeyHistories, numbersPerRecord } from './key-history.ts'
+import { initialCompactionCursor, KeyIndex } from './key-index.ts'
 
 test('a long history supports reads, undo and compaction', () => {
   const index = new KeyIndex()
@@ -13,7 +13,7 @@ test('a long history supports reads, undo and compaction', () => {
 
   for (const revision of [2, 4_100, 4_101, 12_345, 19_990, last]) {
     const dropped = { mains: [], subs: [], tombstones: [] }
-    index.compact(compactStart, { keysMax: 1, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
+    index.compact(initialCompactionCursor, { keysMax: 1, rowsMax: Number.POSITIVE_INFINITY, revision }, dropped)
     assert.equal(dropped.mains.at(-1) ?? 1, revision - 1)
     for (let at = revision; at <= last; at++)
       assert.equal(index.versionOf(slot, index.visibleRecordAt(slot, at)), at - 1)
@@ -33,11 +33,11 @@ test('histories match plain arrays while they grow, shrink and move', () => {
       let next = 2 ** 52
       for (const [kind, slot, wanted] of changes) {
         const numbers = model.get(slot) as number[]
-        const count = kind === 'push' ? wanted : Math.min(wanted, numbers.length / recordNumbers)
-        if (kind === 'dropFirst') histories.dropFirst(slot, numbers.splice(0, count * recordNumbers).length)
+        const count = kind === 'push' ? wanted : Math.min(wanted, numbers.length / numbersPerRecord)
+        if (kind === 'dropFirst') histories.dropFirst(slot, numbers.splice(0, count * numbersPerRecord).length)
         for (let i = 0; i < count && kind === 'pop'; i++) {
           histories.pop(slot)
-          numbers.length -= recordNumbers
+          numbers.length -= numbersPerRecord
         }
         for (let i = 0; i < count && kind === 'push'; i++) {
           const record = [next++, next++, next++, next++, next++] as const
@@ -60,7 +60,8 @@ test('the memory estimate covers the unused capacity of short histories', () => 
   const keys = 100
   for (let revisions = 1; revisions <= 64; revisions++) {
     for (let slot = 0; slot < keys; slot++) histories.push(slot, revisions, 0, 1, revisions, 1)
-    const capacityBytes = keys * 2 ** Math.ceil(Math.log2(revisions)) * recordNumbers * Float64Array.BYTES_PER_ELEMENT
+    const capacityBytes =
+      keys * 2 ** Math.ceil(Math.log2(revisions)) * numbersPerRecord * Float64Array.BYTES_PER_ELEMENT
     assert.ok(histories.offHeapBytes >= capacityBytes, `${revisions} revisions`)
   }
 })

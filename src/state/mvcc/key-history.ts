@@ -8,11 +8,11 @@ import { numberBytes, PageArena } from './page-arena.ts'
 import { LazyPages, pageOffset, pageSlots } from './slot-page.ts'
 
 /** The numbers in one revision: main, sub, createRevision, version, rowBytes. */
-export const recordNumbers = 5
+export const numbersPerRecord = 5
 
 /** The capacity of the largest history in an arena. */
-const shortNumbersMax = 64 * recordNumbers
-const chunkNumbers = 128 * recordNumbers
+const shortNumbersMax = 64 * numbersPerRecord
+const chunkNumbers = 128 * numbersPerRecord
 /** The heap used by the objects of one chunk. */
 const chunkHeapBytes = 256
 /** Memory per byte of a short history's capacity, allowing for holes and free space in the arena. */
@@ -87,7 +87,7 @@ export class KeyHistories {
     const at = pageOffset(slot)
     const length = page.counts[at] as number
     const long = page.long?.[at] ?? (length === shortNumbersMax ? this.#makeLong(page, at) : undefined)
-    page.counts[at] = length + recordNumbers
+    page.counts[at] = length + numbersPerRecord
     if (long !== undefined) {
       this.#chunks -= long.chunks.length
       long.set(length, main)
@@ -98,7 +98,7 @@ export class KeyHistories {
       this.#chunks += long.chunks.length
       return
     }
-    if (length * numberBytes === page.lengths[at]) this.#resize(page, at, length + recordNumbers)
+    if (length * numberBytes === page.lengths[at]) this.#resize(page, at, length + numbersPerRecord)
     const { numbers } = page
     const end = (page.starts[at] as number) / numberBytes + length
     numbers[end] = main
@@ -110,7 +110,7 @@ export class KeyHistories {
 
   /** Removes the newest revision. */
   pop(slot: number): void {
-    this.#shrink(this.#pages.get(slot), pageOffset(slot), this.lengthOf(slot) - recordNumbers)
+    this.#shrink(this.#pages.get(slot), pageOffset(slot), this.lengthOf(slot) - numbersPerRecord)
   }
 
   /** Removes the first `count` numbers. */
@@ -168,5 +168,5 @@ export class KeyHistories {
 /** Rounds up to a number of revisions that is a power of two. */
 function capacityBytesFor(numbers: number): number {
   if (numbers === 0) return 0
-  return (recordNumbers * numberBytes) << (32 - Math.clz32(numbers / recordNumbers - 1))
+  return (numbersPerRecord * numberBytes) << (32 - Math.clz32(numbers / numbersPerRecord - 1))
 }

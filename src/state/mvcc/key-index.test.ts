@@ -2,7 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defined } from '../../base/assert.ts'
 import { hashKey } from './key-hash.ts'
-import { type CompactionCursor, compactStart, type DroppedRows, KeyIndex, newest, none } from './key-index.ts'
+import {
+  type CompactionCursor,
+  type DroppedRows,
+  initialCompactionCursor,
+  KeyIndex,
+  newestRecord,
+  notFound,
+} from './key-index.ts'
 import { KeySlots } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 
@@ -76,7 +83,7 @@ function collect(
     const next = down ? index.collectDescending({ from, to }, 100, slots) : index.collect({ from, to }, 100, slots)
     for (const slot of slots) {
       const record = index.visibleRecordAt(slot, revision)
-      if (record === none) continue
+      if (record === notFound) continue
       const [main, create] = [index.mainRevisionOf(slot, record), index.createRevisionOf(slot, record)]
       seen.push(`${index.slots.keyOf(slot)} ${main} ${create} ${index.versionOf(slot, record)}`)
     }
@@ -88,7 +95,7 @@ function collect(
 
 function compactAll(index: KeyIndex, revision: number): number {
   const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
-  let next: CompactionCursor | undefined = compactStart
+  let next: CompactionCursor | undefined = initialCompactionCursor
   while (next !== undefined) {
     next = index.compact(next, { keysMax: 300, rowsMax: dropped.mains.length + 7, revision }, dropped)
   }
@@ -168,7 +175,14 @@ test('a restored index matches one built by writes', () => {
   for (let main = 2; main < 4000; main++) {
     const key = `${draw(1500)}`
     const slot = written.put(key, main, 0)
-    restored.restore(key, main, 0, written.createRevisionOf(slot, newest), written.versionOf(slot, newest), 0n)
+    restored.restore(
+      key,
+      main,
+      0,
+      written.createRevisionOf(slot, newestRecord),
+      written.versionOf(slot, newestRecord),
+      0n,
+    )
   }
   restored.finishRestore()
   const all = { from: '', to: undefined }

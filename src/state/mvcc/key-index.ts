@@ -15,7 +15,7 @@
  */
 import { assert, verify } from '../../base/assert.ts'
 import { KeyHash } from './key-hash.ts'
-import { recordNumbers } from './key-history.ts'
+import { numbersPerRecord } from './key-history.ts'
 import { KeySlots } from './key-slots.ts'
 import { sortSlots } from './key-sort.ts'
 import type { KeyBytes } from './key-store.ts'
@@ -23,11 +23,11 @@ import { type KeySpan, KeyTree, type LeafPart } from './key-tree.ts'
 import { pageOffset } from './slot-page.ts'
 
 /**
- * A record is a number that locates one revision of a key: `newest` (in the columns), `none`, or an offset into the
- * history.
+ * A record is a number that locates one revision of a key: `newestRecord` (in the columns), `notFound`, or an offset
+ * into the history.
  */
-export const newest = -1
-export const none = -2
+export const newestRecord = -1
+export const notFound = -2
 
 /** Inserting one key costs about as much as sorting this many. */
 const sortedKeysPerInsert = 4
@@ -42,7 +42,7 @@ export interface CompactionCursor {
   readonly dropped: number
 }
 
-export const compactStart: CompactionCursor = { key: '', dropped: 0 }
+export const initialCompactionCursor: CompactionCursor = { key: '', dropped: 0 }
 
 /** The rows that compaction drops, as three parallel arrays, oldest first for each key. */
 export interface DroppedRows {
@@ -146,7 +146,7 @@ export class KeyIndex {
     const page = this.slots.page(slot)
     const at = pageOffset(slot)
     const wasLive = this.isLive(slot)
-    const record = this.olderRecordsEnd(slot) - recordNumbers
+    const record = this.olderRecordsEnd(slot) - numbersPerRecord
     this.#rowBytes -= page.rowBytes[at] as number
     if (record < 0) {
       this.#remove(slot)
@@ -164,25 +164,26 @@ export class KeyIndex {
 
   /**
    * Finds the revision of a key that is visible at `at`, which is the newest one not above it.
-   * @returns `newest`, an offset into the history, or `none` if there is no such revision or it is a tombstone
+   * @returns `newestRecord`, an offset into the history, or `notFound` if there is no such revision or it is a
+   * tombstone
    */
   visibleRecordAt(slot: number, at: number): number {
     const record = this.recordAt(slot, at)
-    return record === none || this.versionOf(slot, record) === 0 ? none : record
+    return record === notFound || this.versionOf(slot, record) === 0 ? notFound : record
   }
 
   /** Like `visibleRecordAt`, but also returns tombstones. */
   recordAt(slot: number, at: number): number {
-    if (this.mainRevisionOf(slot, newest) <= at) return newest
+    if (this.mainRevisionOf(slot, newestRecord) <= at) return newestRecord
     const { histories } = this.slots
     let low = 0
-    let high = histories.lengthOf(slot) / recordNumbers
+    let high = histories.lengthOf(slot) / numbersPerRecord
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (histories.numberAt(slot, middle * recordNumbers) <= at) low = middle + 1
+      if (histories.numberAt(slot, middle * numbersPerRecord) <= at) low = middle + 1
       else high = middle
     }
-    return low === 0 ? none : (low - 1) * recordNumbers
+    return low === 0 ? notFound : (low - 1) * numbersPerRecord
   }
 
   /** The offset after the last record in a key's history, or 0 if the key has only its newest revision. */
@@ -191,27 +192,27 @@ export class KeyIndex {
   }
 
   mainRevisionOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.page(slot).mains[pageOffset(slot)] as number
+    if (record === newestRecord) return this.slots.page(slot).mains[pageOffset(slot)] as number
     return this.#historyNumber(slot, record)
   }
 
   subRevisionOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.subRevisionOf(slot)
+    if (record === newestRecord) return this.slots.subRevisionOf(slot)
     return this.#historyNumber(slot, record + 1)
   }
 
   createRevisionOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.page(slot).creates[pageOffset(slot)] as number
+    if (record === newestRecord) return this.slots.page(slot).creates[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 2)
   }
 
   versionOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.page(slot).versions[pageOffset(slot)] as number
+    if (record === newestRecord) return this.slots.page(slot).versions[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 3)
   }
 
   rowBytesOf(slot: number, record: number): number {
-    if (record === newest) return this.slots.page(slot).rowBytes[pageOffset(slot)] as number
+    if (record === newestRecord) return this.slots.page(slot).rowBytes[pageOffset(slot)] as number
     return this.#historyNumber(slot, record + 4)
   }
 
@@ -244,7 +245,7 @@ export class KeyIndex {
    * Compacts a batch of keys at `revision`. For each key, the newest revision not above `revision` is kept if it is a
    * put, or a tombstone at exactly `revision`. Everything older is dropped. A key with no revisions left is removed
    * from the index.
-   * @param from `compactStart`, or the result of the previous call
+   * @param from `initialCompactionCursor`, or the result of the previous call
    * @param keysMax the approximate number of keys to inspect
    * @param rowsMax stop after dropping this many rows, even in the middle of a key
    * @returns where to resume, or undefined when all keys are done
@@ -273,7 +274,7 @@ export class KeyIndex {
     const slot = this.find(key)
     if (slot < 0) return false
     const record = this.recordAt(slot, revision)
-    if (record === none || this.mainRevisionOf(slot, record) !== main || this.subRevisionOf(slot, record) !== sub)
+    if (record === notFound || this.mainRevisionOf(slot, record) !== main || this.subRevisionOf(slot, record) !== sub)
       return false
     return main === revision || this.versionOf(slot, record) > 0
   }
@@ -417,15 +418,15 @@ export class KeyIndex {
     { revision, before, budget, dropped }: { revision: number; before: number; budget: number; dropped: DroppedRows },
   ): number | undefined {
     const record = this.recordAt(slot, revision)
-    if (record === none) return undefined
-    const older = record === newest ? this.olderRecordsEnd(slot) : record
-    const end = Math.min(older, (before + budget) * recordNumbers)
-    for (let at = before * recordNumbers; at < end; at += recordNumbers) this.#drop(slot, at, dropped)
+    if (record === notFound) return undefined
+    const older = record === newestRecord ? this.olderRecordsEnd(slot) : record
+    const end = Math.min(older, (before + budget) * numbersPerRecord)
+    for (let at = before * numbersPerRecord; at < end; at += numbersPerRecord) this.#drop(slot, at, dropped)
     if (end < older) return before + budget
     const isOldTombstone = this.versionOf(slot, record) === 0 && this.mainRevisionOf(slot, record) < revision
     if (isOldTombstone) this.#drop(slot, record, dropped)
-    if (isOldTombstone && record === newest) this.#remove(slot)
-    else this.slots.histories.dropFirst(slot, isOldTombstone ? record + recordNumbers : older)
+    if (isOldTombstone && record === newestRecord) this.#remove(slot)
+    else this.slots.histories.dropFirst(slot, isOldTombstone ? record + numbersPerRecord : older)
     return undefined
   }
 

@@ -8,7 +8,7 @@ import { type KeyRange, keyRange } from '../../base/bytes.ts'
 import { goSort } from '../../base/go-sort.ts'
 import { DeferredValues } from './deferred-values.ts'
 import { FoundKey, fillValues } from './found-key.ts'
-import { none } from './key-index.ts'
+import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import {
   type DeleteRangeRequest,
@@ -64,11 +64,11 @@ export class RangeExecution {
     const unfiltered = !hasFilter(request)
     const byKey = request.sortTarget === SortTarget.Key
     this.#descending = byKey && request.sortOrder === SortOrder.Descend && unfiltered
-    this.#collectMax = collectLimit(request)
+    this.#collectMax = maxKeysToCollect(request)
     this.#order = this.#descending ? undefined : getComparator(request)
     const isNow = at >= state.indexRevision
     this.#countsWhileWalking = counting && !isNow
-    if (counting && isNow && !this.#span.one) this.#count = state.index.countLive(this.#span)
+    if (counting && isNow && !this.#span.isSingleKey) this.#count = state.index.countLive(this.#span)
   }
 
   /** Returns the result if it takes one step and all values are in memory. Otherwise continue with `steps`. */
@@ -102,7 +102,7 @@ export class RangeExecution {
 
   /** Continues the index scan. Returns true when the scan is complete. */
   #collect(): boolean {
-    this.#collected ||= this.#span.one ? this.#collectOne() : this.#collectSlice()
+    this.#collected ||= this.#span.isSingleKey ? this.#collectOne() : this.#collectSlice()
     return this.#collected
   }
 
@@ -148,7 +148,7 @@ export class RangeExecution {
     const slot = this.#state.index.find(this.#span.from)
     if (slot < 0) return true
     const record = this.#state.index.visibleRecordAt(slot, this.at)
-    if (record === none) return true
+    if (record === notFound) return true
     this.#count = 1
     this.#take(slot, record)
     return true
@@ -165,7 +165,7 @@ export class RangeExecution {
       this.keysVisited += slots.length
       for (const slot of slots) {
         const record = index.visibleRecordAt(slot, this.at)
-        if (record === none) continue
+        if (record === notFound) continue
         if (this.#countsWhileWalking) this.#count++
         if (this.#found.length < this.#collectMax) this.#take(slot, record)
       }
@@ -199,7 +199,7 @@ export class RangeExecution {
 }
 
 /** The most keys that a range has to collect before it sorts and applies its limit. */
-export function collectLimit(request: RangeRequest): number {
+export function maxKeysToCollect(request: RangeRequest): number {
   const { limit, countOnly, sortTarget, sortOrder } = request
   // If the sort order is NONE, etcd truncates to limit + 1 in key order, even if it then sorts by another field.
   const limitsBeforeSort = !hasFilter(request) && (sortTarget === SortTarget.Key || sortOrder === SortOrder.None)

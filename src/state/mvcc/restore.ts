@@ -10,7 +10,7 @@ import type { CheckpointStorage } from '../../storage/engine/checkpoint-file.ts'
 import type { Engine, KeyRange, Row } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange, spaceRange } from '../../storage/engine/keyspace.ts'
 import { IndexCheckpointReader } from './index-checkpoint.ts'
-import { type CompactionCursor, compactStart, type DroppedRows, KeyIndex } from './key-index.ts'
+import { type CompactionCursor, type DroppedRows, initialCompactionCursor, KeyIndex } from './key-index.ts'
 import { countRevisionRows, withReadAhead } from './read-ahead.ts'
 import { RowReader } from './row.ts'
 import { finishedCompactionKey, scheduledCompactionKey } from './row-log.ts'
@@ -182,7 +182,7 @@ async function replayCompaction(
   yieldToLoop: StoreState['yieldToLoop'],
 ): Promise<number> {
   let count = 0
-  for (let next: CompactionCursor | undefined = compactStart; next !== undefined; ) {
+  for (let next: CompactionCursor | undefined = initialCompactionCursor; next !== undefined; ) {
     const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
     next = index.compact(
       next,

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { KeyValue as Codec } from '../../generated/mvccpb/kv.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
-import { openRow, sealPackedRow } from '../../storage/engine/row-envelope.ts'
+import { sealPackedRow, unsealRow } from '../../storage/engine/row-envelope.ts'
 import { decodeRow, encodeRow, encodeTombstone, packRow, packTombstone } from './row.ts'
 import { Slab } from './slab.ts'
 
@@ -50,13 +50,13 @@ test("rows packed for the storage engine contain the same bytes under their revi
     const packed = packRow(slab, key, createRevision, modRevision, sub, version, value, lease)
     const tombstone = packTombstone(slab, key, modRevision, sub)
     for (const each of [packed, tombstone]) {
-      assert.equal(openRow(each), undefined, 'not sealed yet')
+      assert.equal(unsealRow(each), undefined, 'not sealed yet')
       sealPackedRow(each)
     }
     const row = encodeRow(key, createRevision, modRevision, version, value, lease)
-    assert.deepEqual({ ...openRow(packed) }, { key: revisionKey(modRevision, sub), value: row })
+    assert.deepEqual({ ...unsealRow(packed) }, { key: revisionKey(modRevision, sub), value: row })
     assert.deepEqual(
-      { ...openRow(tombstone) },
+      { ...unsealRow(tombstone) },
       { key: revisionKey(modRevision, sub, true), value: encodeTombstone(key) },
     )
   })

@@ -2,7 +2,7 @@
 import { defined } from '../../base/assert.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
-import { type KeyIndex, newest } from './key-index.ts'
+import { type KeyIndex, newestRecord } from './key-index.ts'
 import type { KeyValue } from './key-value.ts'
 import { RecentMisses } from './recent-misses.ts'
 import type { RowRef } from './requests.ts'
@@ -126,7 +126,7 @@ export class StoreState {
     const { slots } = this.index
     for (let slot = 0; slot < slots.highWaterMark; slot++) {
       const lease = slots.leaseOf(slot)
-      if (lease === 0n || this.index.versionOf(slot, newest) === 0) continue
+      if (lease === 0n || this.index.versionOf(slot, newestRecord) === 0) continue
       if (this.leases.exists(lease)) this.leases.attach(lease, slots.keyOf(slot))
     }
   }
@@ -141,9 +141,9 @@ export class StoreState {
     const index = this.index
     return {
       key: index.slots.keyOf(slot),
-      createRevision: index.createRevisionOf(slot, newest),
-      modRevision: index.mainRevisionOf(slot, newest),
-      version: index.versionOf(slot, newest),
+      createRevision: index.createRevisionOf(slot, newestRecord),
+      modRevision: index.mainRevisionOf(slot, newestRecord),
+      version: index.versionOf(slot, newestRecord),
       value,
       lease: index.slots.leaseOf(slot),
     }
@@ -157,8 +157,8 @@ export class StoreState {
       return cached
     }
     const row = this.rowInMemory(
-      this.index.mainRevisionOf(slot, newest),
-      this.index.subRevisionOf(slot, newest),
+      this.index.mainRevisionOf(slot, newestRecord),
+      this.index.subRevisionOf(slot, newestRecord),
       loaded,
     )
     return row === undefined ? undefined : decodeRow(row).value
@@ -170,12 +170,13 @@ export class StoreState {
   }
 
   newestRef(slot: number): RowRef {
-    return { main: this.index.mainRevisionOf(slot, newest), sub: this.index.subRevisionOf(slot, newest) }
+    return { main: this.index.mainRevisionOf(slot, newestRecord), sub: this.index.subRevisionOf(slot, newestRecord) }
   }
 
   /**
    * Reads rows from the storage engine in batches. A key's newest revision is cached if the cache has room, or if the
-   * row was also read recently. The caller must hold a pin, so that compaction does not delete the rows in the meantime.
+   * row was also read recently. The caller must hold a pin, so that compaction does not delete the rows in the
+   * meantime.
    * @param isScan true if the values are unlikely to be read again soon, and so must not evict others
    */
   async load(refs: readonly RowRef[], into: LoadedRows, isScan = refs.length >= scanRowsMin): Promise<void> {
@@ -198,7 +199,10 @@ export class StoreState {
   #cacheIfNewest(ref: RowRef, kv: KeyValue): void {
     const slot = this.index.find(kv.key)
     if (slot < 0 || !this.index.isLive(slot)) return
-    if (this.index.mainRevisionOf(slot, newest) !== ref.main || this.index.subRevisionOf(slot, newest) !== ref.sub)
+    if (
+      this.index.mainRevisionOf(slot, newestRecord) !== ref.main ||
+      this.index.subRevisionOf(slot, newestRecord) !== ref.sub
+    )
       return
     this.cache.set(slot, kv.value)
   }

@@ -105,7 +105,7 @@ export class UnsyncedWatchers {
         slice.changes.length > changesPerYield
           ? await this.#planDeliveriesIncrementally(slice.changes, recipients)
           : this.#planDeliveries(slice.changes, needsSlice)
-      const upTo = await this.#slices.addPrevious(slice, findChangesNeedingPrevious(slice, revision, deliveries))
+      const upTo = await this.#slices.loadPrevious(slice, findChangesNeedingPrevious(slice, revision, deliveries))
       this.#resetBudget()
       const notified = new Set<Watcher>()
       for (const { watchers, changes } of deliveries) {

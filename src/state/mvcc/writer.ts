@@ -8,7 +8,7 @@
 import { assert, defined } from '../../base/assert.ts'
 import { trailerBytes } from '../../storage/engine/row-envelope.ts'
 import { Change } from './change.ts'
-import { newest, none } from './key-index.ts'
+import { newestRecord, notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
 import { decodeRow, packRow, packTombstone } from './row.ts'
 import type { LoadedRows, StoreState } from './state.ts'
@@ -86,8 +86,8 @@ export class Writer {
     else slot = index.putNew(key, this.#main, this.#sub)
     if (this.#undoable) this.#undo.push({ slot, known, value: oldValue, lease: oldLease })
     if (lease !== oldLease) this.#moveLease(slot, key, oldLease, lease)
-    const create = index.createRevisionOf(slot, newest)
-    const version = index.versionOf(slot, newest)
+    const create = index.createRevisionOf(slot, newestRecord)
+    const version = index.versionOf(slot, newestRecord)
     const packed = packRow(log.slab, key, create, this.#main, this.#sub, version, value, lease)
     log.add(this.#main, packed, false)
     index.setRowBytes(slot, packed.length - trailerBytes)
@@ -230,9 +230,9 @@ export class Writer {
     if (this.listener?.wantsPrevious !== true) return undefined
     const { index } = this.#state
     const record = index.visibleRecordAt(slot, this.#main - 1)
-    if (record === newest) return this.#state.newestKv(slot, loaded)
+    if (record === newestRecord) return this.#state.newestKv(slot, loaded)
     // This request has already changed the key once.
-    if (record === none) return undefined
+    if (record === notFound) return undefined
     const row = this.#state.rowInMemory(index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record), loaded)
     return row === undefined ? undefined : decodeRow(row)
   }

@@ -10,7 +10,7 @@ import {
   encodeApplied,
   RowCounter,
   readApplied,
-  stateTooOld,
+  stateTooOldError,
   verifyRowCounts,
 } from './applied.ts'
 import { idKey, replicatedSpaces, revisionKey, spaceKey } from './keyspace.ts'
@@ -83,7 +83,7 @@ test('a count cannot go below zero, and only replicated key spaces have one', ()
 })
 
 test('the error for a state older than the log names the missing entries', () => {
-  const error = stateTooOld({ appliedIndex: 10, firstLogIndex: 20, directory: '/state' })
+  const error = stateTooOldError({ appliedIndex: 10, firstLogIndex: 20, directory: '/state' })
   assert.equal(error.failure, 'TooOld')
   assert.match(error.message, /ends at entry 10, but the log begins at entry 20/)
 })

@@ -209,7 +209,7 @@ export async function countRows(engine: Engine): Promise<RowCounter> {
 }
 
 /** The error for a state that is intact but ends before the log begins, so the entries in between are lost. */
-export function stateTooOld(at: {
+export function stateTooOldError(at: {
   readonly appliedIndex: number
   readonly firstLogIndex: number
   readonly directory: string

@@ -22,7 +22,7 @@ import {
 import { readDump, writeDump } from './memory-dump.ts'
 import { getPackedKey, getPackedValue } from './row-envelope.ts'
 import { getFromSnapshot, iterateSnapshot, type RowsSnapshot, type SortedRows } from './sorted-rows.ts'
-import { StorageError, writeFailed } from './storage-error.ts'
+import { StorageError, writeFailedError } from './storage-error.ts'
 
 const maxChunkEntries = 1000
 /** The size limit of a chunk. Values are copied into it, and a thousand of them could be gigabytes. */
@@ -134,7 +134,7 @@ class MemoryEngine implements Engine {
       await writeDump(this.#files, this.directory, this.#rows.takeSnapshot())
     } catch (error) {
       const reason = errorMessage(error)
-      this.#failure = writeFailed(this.directory, reason, error)
+      this.#failure = writeFailedError(this.directory, reason, error)
       throw this.#failure
     }
     this.#dumpedChanges = changes

@@ -52,7 +52,7 @@ export interface IteratorOptions {
 type Done = (error: Error | null) => void
 
 /** Rows are returned in reverse order, as value, key, value, key, and so on. `last` is true if no rows follow. */
-export type NextDone = (error: Error | null, backwards?: unknown[], last?: boolean) => void
+export type NextDone = (error: Error | null, reversedRows?: unknown[], last?: boolean) => void
 
 export interface RocksDbBinding {
   db_init(): DatabaseContext

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../platform/io/files.ts'
-import { rebuildAdvice, StorageError, writeFailed } from './storage-error.ts'
+import { rebuildAdvice, StorageError, writeFailedError } from './storage-error.ts'
 
 const corruptionPattern = /^Corruption|No such file or directory/
 const lockedPattern = /While lock file|lock hold by current process/
@@ -12,30 +12,30 @@ const notWritablePattern =
 export function translateOpenError(error: Error, directory: string): StorageError {
   const { message } = error
   if (lockedPattern.test(message)) return lockedBy(findLockHolder(join(directory, 'LOCK')), directory, error)
-  if (notWritablePattern.test(message)) return notWritable(directory, error)
-  if (corruptionPattern.test(message)) return damaged(directory, message, error)
+  if (notWritablePattern.test(message)) return notWritableError(directory, error)
+  if (corruptionPattern.test(message)) return corruptionError(directory, message, error)
   return new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)
 }
 
 export function translateReadError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
-  if (corruptionPattern.test(error.message)) return damaged(directory, error.message, error)
+  if (corruptionPattern.test(error.message)) return corruptionError(directory, error.message, error)
   return new StorageError('ReadFailed', directory, `cannot read from ${directory}: ${error.message}`, error)
 }
 
 export function translateWriteError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
-  return writeFailed(directory, error.message, error)
+  return writeFailedError(directory, error.message, error)
 }
 
-export function notWritable(directory: string, cause: Error): StorageError {
+export function notWritableError(directory: string, cause: Error): StorageError {
   const text =
     `cannot write to ${directory} (${cause.message}): ` +
     `it must be owned by the user running this process (uid ${process.getuid?.() ?? 'unknown'}) and have free space`
   return new StorageError('NotWritable', directory, text, cause)
 }
 
-export function damaged(directory: string, what: string, cause?: unknown): StorageError {
+export function corruptionError(directory: string, what: string, cause?: unknown): StorageError {
   return new StorageError(
     'Damaged',
     directory,

@@ -28,7 +28,7 @@ const opsPerYield = 4096
  * The result of one cursor step, in reverse order: value, key, value, key, and so on. `last` is true if no rows follow.
  */
 export interface CursorStep {
-  readonly backwards: readonly unknown[]
+  readonly reversedRows: readonly unknown[]
   readonly last: boolean
 }
 
@@ -274,8 +274,8 @@ class NativeCursor implements Cursor {
       // The promise defers the next step, which is required: the native module breaks if a step starts inside the
       // previous step's callback.
       return await this.#owner.run<CursorStep>((resolve, reject) => {
-        this.#binding.iterator_next(this.#iterator, (error, backwards = [], last = true) =>
-          error ? reject(error) : resolve({ backwards, last }),
+        this.#binding.iterator_next(this.#iterator, (error, reversedRows = [], last = true) =>
+          error ? reject(error) : resolve({ reversedRows, last }),
         )
       })
     } finally {

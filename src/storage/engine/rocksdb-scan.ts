@@ -1,9 +1,9 @@
 /** Turns a RocksDB cursor into ordered chunks of checksum-verified rows. */
 import { assert } from '../../base/assert.ts'
 import type { EngineView, KeyRange, Row, ViewScan } from './engine.ts'
-import { damaged, translateReadError } from './rocksdb-errors.ts'
+import { corruptionError, translateReadError } from './rocksdb-errors.ts'
 import type { Cursor, CursorStep } from './rocksdb-handle.ts'
-import { getRowNote, openRow } from './row-envelope.ts'
+import { getRowNote, unsealRow } from './row-envelope.ts'
 
 /**
  * The size limit of a chunk. Small chunks stay in the CPU cache between the pool thread and the main thread: 64 KiB
@@ -34,7 +34,7 @@ export async function countAll(cursor: Cursor, directory: string): Promise<numbe
   try {
     for (let last = false; !last; ) {
       const step = await cursor.step()
-      count += step.backwards.length / 2
+      count += step.reversedRows.length / 2
       last = step.last
     }
     return count
@@ -94,7 +94,7 @@ export class RocksDbView implements EngineView {
       const step = await this.#cursor.step().catch((error: unknown) => {
         throw translateReadError(error, this.#directory)
       })
-      const sealed = step.backwards.at(-2)
+      const sealed = step.reversedRows.at(-2)
       const found = decodeStepRows(step, false, undefined, this.#directory)[0]
       if (!found?.key.equals(key) || !Buffer.isBuffer(sealed)) return undefined
       return { value: found.value, note: getRowNote(sealed) }
@@ -154,14 +154,14 @@ function start(cursor: Cursor): Promise<CursorStep> {
 }
 
 function decodeStepRows(
-  { backwards }: CursorStep,
+  { reversedRows }: CursorStep,
   keysOnly: boolean,
   before: Buffer | undefined,
   directory: string,
 ): readonly Row[] {
   const rows: Row[] = []
-  for (let i = backwards.length - 1; i > 0; i -= 2) {
-    const column = backwards[keysOnly ? i : i - 1]
+  for (let i = reversedRows.length - 1; i > 0; i -= 2) {
+    const column = reversedRows[keysOnly ? i : i - 1]
     assert(Buffer.isBuffer(column), 'the native module returns Buffers')
     rows.push(keysOnly ? { key: column, value: noValue } : verifyRow(column, rows.at(-1)?.key ?? before, directory))
   }
@@ -169,11 +169,11 @@ function decodeStepRows(
 }
 
 function verifyRow(sealed: Buffer, before: Buffer | undefined, directory: string): Row {
-  const row = openRow(sealed)
+  const row = unsealRow(sealed)
   if (row !== undefined) return row
   // The key was not fetched separately, and the copy inside the corrupt row cannot be trusted.
   const location = before === undefined ? 'the first row of a scan' : `the row after the key ${before.toString('hex')}`
-  throw damaged(directory, `${location} (${sealed.length} bytes) fails its checksum`)
+  throw corruptionError(directory, `${location} (${sealed.length} bytes) fails its checksum`)
 }
 
 function* slices(rows: readonly Row[], chunkEntries = rows.length): Generator<readonly Row[], void, undefined> {

@@ -10,7 +10,7 @@
 import { join } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { toError } from '../../base/error-message.ts'
-import { fileShares } from '../../platform/io/file-limit.ts'
+import { openFileBudget } from '../../platform/io/file-limit.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { CheckpointFile, type CheckpointStorage } from './checkpoint-file.ts'
 import {
@@ -27,15 +27,21 @@ import {
 import { spaceKey } from './keyspace.ts'
 import { ReadBatcher } from './read-batcher.ts'
 import type { OpenOptions } from './rocksdb-binding.ts'
-import { damaged, notWritable, translateOpenError, translateReadError, translateWriteError } from './rocksdb-errors.ts'
+import {
+  corruptionError,
+  notWritableError,
+  translateOpenError,
+  translateReadError,
+  translateWriteError,
+} from './rocksdb-errors.ts'
 import { findDatabaseFile } from './rocksdb-files.ts'
 import { type Cursor, RocksDbHandle } from './rocksdb-handle.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
 import { findHole, truncateAtHole } from './rocksdb-log.ts'
 import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
-import { getPackedKey, getRowNote, openValue, RowSealer } from './row-envelope.ts'
-import { StorageError, writeFailed } from './storage-error.ts'
+import { getPackedKey, getRowNote, RowSealer, unsealValue } from './row-envelope.ts'
+import { StorageError, writeFailedError } from './storage-error.ts'
 
 const MiB = 1 << 20
 const failureCheckMs = 500
@@ -64,7 +70,7 @@ const defaultTuning: RocksDbTuning = {
   writeBufferBytes: 16 * MiB,
   blockBytes: 4 << 10,
   compression: 'snappy',
-  openFilesMax: fileShares.storage,
+  openFilesMax: openFileBudget.storage,
   infoLogLevel: 'none',
 }
 
@@ -110,7 +116,8 @@ async function prepareDirectory(directory: string): Promise<void> {
   const names = await makeAndList(directory)
   // RocksDB treats a directory without CURRENT as new, and would create an empty database among the old files.
   const old = findDatabaseFile(names)
-  if (old !== undefined && !names.includes('CURRENT')) throw damaged(directory, `${old} exists, but CURRENT is missing`)
+  if (old !== undefined && !names.includes('CURRENT'))
+    throw corruptionError(directory, `${old} exists, but CURRENT is missing`)
 }
 
 async function makeAndList(directory: string): Promise<readonly string[]> {
@@ -118,7 +125,7 @@ async function makeAndList(directory: string): Promise<readonly string[]> {
     await realFiles.makeDirectory(directory)
     return await realFiles.list(directory)
   } catch (error) {
-    throw error instanceof Error ? notWritable(directory, error) : error
+    throw error instanceof Error ? notWritableError(directory, error) : error
   }
 }
 
@@ -158,7 +165,7 @@ class RocksDbEngine implements Engine {
     this.directory = directory
     this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
-      onSyncFailed: (error) => this.#fail(writeFailed(directory, error.message, error)),
+      onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
     })
     this.#reads = new ReadBatcher((keys) => handle.getMany(keys))
   }
@@ -174,7 +181,7 @@ class RocksDbEngine implements Engine {
 
   #checkBackgroundErrors(): void {
     if (this.#failure !== undefined || !this.#handle.isOpen || this.#handle.property('background-errors') === 0) return
-    this.#fail(writeFailed(this.directory, 'a RocksDB background flush or compaction failed'))
+    this.#fail(writeFailedError(this.directory, 'a RocksDB background flush or compaction failed'))
   }
 
   write(ops: readonly EngineWrite[], options: { readonly sync?: boolean } = {}): Promise<void> {
@@ -210,9 +217,9 @@ class RocksDbEngine implements Engine {
   /** Returns the value of a sealed row, or undefined if there is no row. */
   #verify(key: Buffer, sealed: Buffer | undefined): Buffer | undefined {
     if (sealed === undefined) return undefined
-    const value = openValue(key, sealed)
+    const value = unsealValue(key, sealed)
     if (value !== undefined) return value
-    throw damaged(this.directory, `the row with key ${key.toString('hex')} fails its checksum`)
+    throw corruptionError(this.directory, `the row with key ${key.toString('hex')} fails its checksum`)
   }
 
   scan(options: ScanOptions): AsyncIterable<readonly Row[]> {

@@ -5,11 +5,11 @@ import {
   finishPackedRow,
   getRowNote,
   maxKeyBytes,
-  openRow,
-  openValue,
   RowSealer,
   sealWithNote,
   trailerBytes,
+  unsealRow,
+  unsealValue,
 } from './row-envelope.ts'
 
 const bytes = (maxLength: number, minLength = 0) =>
@@ -20,9 +20,9 @@ test('a row round-trips', () => {
   fc.assert(
     fc.property(bytes(40, 1), bytes(400), (key, value) => {
       const sealed = sealer.seal(key, value)
-      assert.deepEqual({ ...openRow(sealed) }, { key, value })
-      assert.deepEqual(openValue(key, sealed), value)
-      assert.equal(openValue(Buffer.concat([key, key]), sealed), undefined, 'a row of another key')
+      assert.deepEqual({ ...unsealRow(sealed) }, { key, value })
+      assert.deepEqual(unsealValue(key, sealed), value)
+      assert.equal(unsealValue(Buffer.concat([key, key]), sealed), undefined, 'a row of another key')
     }),
   )
 })
@@ -31,7 +31,7 @@ test('a row larger than the scratch buffer, with the longest key, round-trips', 
   const sealer = new RowSealer()
   const key = Buffer.alloc(maxKeyBytes, 'k')
   const value = Buffer.alloc(1 << 20, 'v')
-  assert.deepEqual({ ...openRow(sealer.seal(key, value)) }, { key, value })
+  assert.deepEqual({ ...unsealRow(sealer.seal(key, value)) }, { key, value })
   assert.throws(() => sealer.seal(Buffer.alloc(maxKeyBytes + 1), value), /a key fits into its row/)
 })
 
@@ -42,7 +42,7 @@ test('adding a note leaves the key and value unchanged', () => {
       const packed = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
       finishPackedRow(packed, key.length)
       const sealed = sealWithNote(packed, note)
-      assert.deepEqual({ ...openRow(sealed) }, { key, value })
+      assert.deepEqual({ ...unsealRow(sealed) }, { key, value })
       assert.deepEqual(getRowNote(sealed), note)
       assert.equal(getRowNote(sealer.seal(key, value)), undefined)
     }),
@@ -54,7 +54,7 @@ test('every bit flip and truncation is detected', () => {
   for (let bit = 0; bit < sealed.length * 8; bit++) {
     const damaged = Buffer.from(sealed)
     damaged[bit >> 3] = (damaged[bit >> 3] ?? 0) ^ (1 << (bit & 7))
-    assert.equal(openRow(damaged), undefined, `bit ${bit}`)
+    assert.equal(unsealRow(damaged), undefined, `bit ${bit}`)
   }
-  for (let length = 0; length < sealed.length; length++) assert.equal(openRow(sealed.subarray(0, length)), undefined)
+  for (let length = 0; length < sealed.length; length++) assert.equal(unsealRow(sealed.subarray(0, length)), undefined)
 })

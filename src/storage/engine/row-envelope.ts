@@ -104,7 +104,7 @@ class OpenedRow implements Row {
 }
 
 /** Verifies a sealed row and returns views of its key and value, or undefined if it is corrupt. */
-export function openRow(sealed: Buffer): Row | undefined {
+export function unsealRow(sealed: Buffer): Row | undefined {
   const crcAt = sealed.length - 4
   if (crcAt < 2 || sealed.readUInt32LE(crcAt) !== crc32c(sealed, 0, 0, crcAt)) return undefined
   let keyEnd = crcAt - 2
@@ -118,7 +118,7 @@ export function openRow(sealed: Buffer): Row | undefined {
   return new OpenedRow(sealed.subarray(keyAt, keyEnd), sealed.subarray(0, keyAt))
 }
 
-/** Returns a view of the note in a row that `openRow` accepts, or undefined if it has none. */
+/** Returns a view of the note in a row that `unsealRow` accepts, or undefined if it has none. */
 export function getRowNote(sealed: Buffer): Buffer | undefined {
   if (sealed.readUInt16LE(sealed.length - trailerBytes) !== hasNoteMarker) return undefined
   return sealed.subarray(noteOffset(sealed), sealed.length - trailerBytes - 4)
@@ -130,7 +130,7 @@ function noteOffset(sealed: Buffer): number {
 }
 
 /** Returns the value if `sealed` is an intact row with the given key. */
-export function openValue(key: Buffer, sealed: Buffer): Buffer | undefined {
-  const row = openRow(sealed)
+export function unsealValue(key: Buffer, sealed: Buffer): Buffer | undefined {
+  const row = unsealRow(sealed)
   return row?.key.equals(key) ? row.value : undefined
 }

@@ -35,7 +35,7 @@ export class StorageError extends Error {
 }
 
 /** The error that permanently fails an engine. See `Engine.failure`. */
-export function writeFailed(directory: string, reason: string, cause?: unknown): StorageError {
+export function writeFailedError(directory: string, reason: string, cause?: unknown): StorageError {
   const text = `cannot write to ${directory}: ${reason}. All writes will fail until a restart.`
   return new StorageError('WriteFailed', directory, text, cause)
 }

@@ -110,11 +110,11 @@ test('batches are merged up to the op limit and are never split', async () => {
 
 test('a small write is delayed until more ops arrive or a caller waits for it', async () => {
   const pauses: (() => void)[] = []
-  const afterPause = (go: () => void) => {
+  const scheduleWrite = (go: () => void) => {
     pauses.push(go)
     return { cancel: () => undefined }
   }
-  const { engine, writer, push } = start({ afterPause, maxPendingBytes: 1000 })
+  const { engine, writer, push } = start({ scheduleWrite, maxPendingBytes: 1000 })
   const settle = () => new Promise((resolve) => setImmediate(resolve))
   push(1, put('a', '1'))
   push(2, put('b', '1'))
@@ -256,7 +256,7 @@ test('merging batches gives the same result as writing them one by one', async (
 })
 
 test('a few large rows are written without delay', async () => {
-  const { engine, push } = start({ afterPause: () => ({ cancel: () => undefined }) })
+  const { engine, push } = start({ scheduleWrite: () => ({ cancel: () => undefined }) })
   for (const index of [1, 2]) {
     push(index, put('a', 'a'.repeat(600_000)))
     await new Promise((resolve) => setImmediate(resolve))

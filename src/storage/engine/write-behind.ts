@@ -57,7 +57,7 @@ export interface WriteBehindOptions {
    * earlier if enough ops accumulate, the buffer is full, or a caller is waiting for it. By default writes are not
    * delayed.
    */
-  readonly afterPause?: (start: () => void) => { cancel(): void }
+  readonly scheduleWrite?: (start: () => void) => { cancel(): void }
 }
 
 /** A write with this many ops or bytes starts without delay. */
@@ -218,9 +218,9 @@ export class WriteBehind implements AsyncDisposable {
     return isSmall && this.#waiters.length === 0 && !this.full
   }
 
-  async #pause(afterPause: NonNullable<WriteBehindOptions['afterPause']>): Promise<void> {
+  async #pause(scheduleWrite: NonNullable<WriteBehindOptions['scheduleWrite']>): Promise<void> {
     await new Promise<void>((resolve) => {
-      const timer = afterPause(resolve)
+      const timer = scheduleWrite(resolve)
       this.#endPause = () => {
         timer.cancel()
         resolve()
@@ -230,9 +230,9 @@ export class WriteBehind implements AsyncDisposable {
   }
 
   async #writeAll(): Promise<void> {
-    const { afterPause, yieldToLoop } = this.#options
+    const { scheduleWrite, yieldToLoop } = this.#options
     while (this.#queue.length > 0) {
-      if (afterPause !== undefined && this.#mayWait) await this.#pause(afterPause)
+      if (scheduleWrite !== undefined && this.#mayWait) await this.#pause(scheduleWrite)
       else if (yieldToLoop !== undefined) await yieldToLoop()
       const batches = this.#take()
       try {

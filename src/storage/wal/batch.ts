@@ -6,7 +6,7 @@
  * known only when the flush starts.
  */
 import type { HardState, LogEntry, LogSlot, LogWrite, SnapshotMarker } from './entry.ts'
-import { flushAlignment, flushMarkerBytes, putFlushMarker } from './flush-mark.ts'
+import { flushAlignment, flushMarkerBytes, putFlushMarker } from './flush-marker.ts'
 import { alignUp, entryBytes, putEntry, putHardState, putSlot, putSnapshot, recordBytes } from './record.ts'
 import { type LogState, stateAfterEntry, stateAfterReceivedSnapshot } from './replay.ts'
 

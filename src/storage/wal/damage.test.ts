@@ -10,7 +10,7 @@ import { SimulatedDisk } from '../../../test/support/simulated/disk.ts'
 import { SeededEntropy } from '../../../test/support/simulated/entropy.ts'
 import type { LogEntry } from './entry.ts'
 import { WalCorruptError } from './errors.ts'
-import { sectorBytes } from './flush-mark.ts'
+import { sectorBytes } from './flush-marker.ts'
 import { type OpenedWal, Wal } from './wal.ts'
 
 const directory = '/data/wal'

@@ -10,7 +10,8 @@
  * 2. Read each flush, verify its marker and CRC chain, and replay its records.
  *
  * A torn last flush was never acknowledged, so it is skipped and reported for truncation. Any other inconsistency
- * throws `WalCorruptError`. flush-mark.ts and docs/internals/log-format.md explain how the two cases are distinguished.
+ * throws `WalCorruptError`. flush-marker.ts and docs/internals/log-format.md explain how the two cases are
+ * distinguished.
  */
 import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
@@ -25,7 +26,7 @@ import {
   isMarkerTorn,
   isTorn,
   tryReadFlushMarker,
-} from './flush-mark.ts'
+} from './flush-marker.ts'
 import { isZero, type RawRecord, tryParseRecord, tryReadRecord } from './record.ts'
 import { type LogState, Replay } from './replay.ts'
 import {

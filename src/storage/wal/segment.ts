@@ -7,7 +7,7 @@
  */
 import { crc32c } from '../../base/crc32c.ts'
 import type { HardState, SnapshotMarker } from './entry.ts'
-import { flushAlignment } from './flush-mark.ts'
+import { flushAlignment } from './flush-marker.ts'
 import {
   alignUp,
   getSafeInteger,

@@ -3,7 +3,7 @@
  *
  * Appends are encoded immediately and collected in a batch while the previous batch is being written. The whole batch
  * is then persisted in one durable write (group commit). Only one write is in flight at a time, so after a crash every
- * flush except the last is known to be complete. flush-mark.ts relies on this.
+ * flush except the last is known to be complete. flush-marker.ts relies on this.
  *
  * The first failed write or sync fails the log permanently: all pending and later calls are rejected with
  * `WalWriteError`.

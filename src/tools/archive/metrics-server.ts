@@ -3,13 +3,13 @@ import { createServer } from 'node:http'
 import { everyInterface, formatHostPort, type HostPort } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { listen } from '../../platform/io/listen.ts'
-import { archiveTable } from '../../platform/telemetry/archive-table.ts'
+import { archiveMetricTable } from '../../platform/telemetry/archive-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { createMetricSet, metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Archiver } from './archiver.ts'
 
 export async function serveMetrics(archiver: Archiver, { host, port }: HostPort, logger: Logger): Promise<Disposable> {
-  const { cells, render } = createMetricSet(archiveTable)
+  const { cells, render } = createMetricSet(archiveMetricTable)
   const server = createServer((request, response) => {
     if (request.url?.split('?')[0] !== '/metrics') return void response.writeHead(404).end('404 page not found\n')
     cells.lag.value = Math.max(0, Date.now() - archiver.completeUntilMs) / 1000

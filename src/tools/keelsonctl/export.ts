@@ -1,5 +1,5 @@
 /** `export`: writes keys and values in the console's file format. */
-import { bytesKey, openEnd, prefixEnd } from '../../base/bytes.ts'
+import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
@@ -43,7 +43,7 @@ async function* readPages(session: Session, prefix: string, revision: number): A
   let request = { key: prefix || openEnd, rangeEnd: prefixEnd(prefix), revision, limit: pageKeys }
   for (;;) {
     const { header, kvs, more }: RangeResponse = await client.call(KvService.methods.range, request)
-    yield kvs.map(({ key, value }) => ({ key, value: bytesKey(value) }))
+    yield kvs.map(({ key, value }) => ({ key, value: keyFromBytes(value) }))
     if (!more) return
     request = { ...request, key: `${kvs.at(-1)?.key}\0`, revision: request.revision || (header?.revision ?? 0) }
   }

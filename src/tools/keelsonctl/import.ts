@@ -1,6 +1,6 @@
 /** `import`: writes the keys of a JSON or YAML file, as the console's import does. */
 import { readFile } from 'node:fs/promises'
-import { keyBytes } from '../../base/bytes.ts'
+import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
 import { ExitCode, Failure } from '../command-line/failure.ts'
@@ -41,7 +41,7 @@ file is validated before anything is written. Existing keys are overwritten and 
     }))
     const edits = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes).map((batch) => ({
       case: 'import' as const,
-      value: { entries: batch.map(({ key, value }) => ({ key, value: keyBytes(value) })) },
+      value: { entries: batch.map(({ key, value }) => ({ key, value: keyToBytes(value) })) },
     }))
     const previews: EditResponse[] = []
     for (const edit of edits) previews.push(await callExplorer(session, ExplorerService.methods.preview, { edit }))

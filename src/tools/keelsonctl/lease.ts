@@ -1,5 +1,5 @@
 /** The `lease` commands. */
-import { keyBytes } from '../../base/bytes.ts'
+import { keyToBytes } from '../../base/bytes.ts'
 import { type Renewal, RequestError } from '../../client/index.ts'
 import {
   LeaseGrantResponse,
@@ -118,7 +118,7 @@ const timeToLive = command({
     const request = { id: readLeaseId(given), keys: flags.keys }
     const response = await (await session.client()).call(methods.leaseTimeToLive, request).catch(failAsBadConnection)
     const { header, id, ttl, grantedTtl } = response
-    const keys = response.keys.map(keyBytes)
+    const keys = response.keys.map(keyToBytes)
     await session.print({
       simple: () => formatTimeToLive(response, keys, flags.keys),
       json: () => ({

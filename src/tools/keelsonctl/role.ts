@@ -1,5 +1,5 @@
 /** The `role` commands. Each makes a single RPC. */
-import { keyBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
+import { keyToBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { permissionTypes } from '../../client/auth.ts'
 import { wireRange } from '../../client/keys.ts'
 import { type Permission, PermissionType, PermissionTypeName } from '../../generated/authpb/auth.ts'
@@ -55,7 +55,7 @@ const get = command({
     const { perm } = response
     const report = messageReport(methods.roleGet, response, formatPermissions(role, perm), {
       perm: perm.map(({ permType, key, rangeEnd }) => {
-        return omitZeroValues({ permType, key: keyBytes(key), range_end: keyBytes(rangeEnd) })
+        return omitZeroValues({ permType, key: keyToBytes(key), range_end: keyToBytes(rangeEnd) })
       }),
     })
     await session.print({
@@ -113,7 +113,7 @@ const revokePermission = command({
       throw badArguments('role revoke-permission command requires role name and key [endkey] as its argument')
     }
     const range = wireRange(key, parseRangeFlags(flags, rangeEnd))
-    const end = range.rangeEnd === openEnd ? '<open ended>' : `${keyBytes(range.rangeEnd)})`
+    const end = range.rangeEnd === openEnd ? '<open ended>' : `${keyToBytes(range.rangeEnd)})`
     const what = range.rangeEnd === '' ? `key ${key}` : `range [${key}, ${end}`
     await callAndPrint(
       session,
@@ -140,8 +140,8 @@ function permissionFields({ permType, key, rangeEnd }: Permission): string {
   return [
     // The two spaces match etcdctl's output, which scripts depend on.
     `"PermType" :  ${PermissionTypeName[permType] ?? permType}\n`,
-    field('Key', { bare: quote(keyBytes(key)) }),
-    field('RangeEnd', { bare: quote(keyBytes(rangeEnd)) }),
+    field('Key', { bare: quote(keyToBytes(key)) }),
+    field('RangeEnd', { bare: quote(keyToBytes(rangeEnd)) }),
   ].join('')
 }
 
@@ -155,8 +155,8 @@ export function formatPermissions(role: string, permissions: readonly Permission
 }
 
 function formatRange(key: string, rangeEnd: string): OutputChunk[] {
-  if (rangeEnd === '') return [keyBytes(key)]
-  if (rangeEnd === openEnd) return ['[', keyBytes(key), ', <open ended>']
-  const range = ['[', keyBytes(key), ', ', keyBytes(rangeEnd), ')']
-  return prefixEnd(key) === rangeEnd ? [...range, ' (prefix ', keyBytes(key), ')'] : range
+  if (rangeEnd === '') return [keyToBytes(key)]
+  if (rangeEnd === openEnd) return ['[', keyToBytes(key), ', <open ended>']
+  const range = ['[', keyToBytes(key), ', ', keyToBytes(rangeEnd), ')']
+  return prefixEnd(key) === rangeEnd ? [...range, ' (prefix ', keyToBytes(key), ')'] : range
 }

@@ -1,5 +1,5 @@
 /** `search`: searches keys and values for text on the server. */
-import { keyBytes } from '../../base/bytes.ts'
+import { keyToBytes } from '../../base/bytes.ts'
 import { ExplorerService, type SearchMatch, SearchTarget } from '../../generated/keelson/explorer.ts'
 import { bool, integer, text } from '../command-line/flags.ts'
 import { escapeForTerminal } from '../command-line/go-text.ts'
@@ -59,7 +59,7 @@ function matchReport(session: Session, found: SearchMatch): Report {
     simple: () => [`${formatKeyOrValue(session, key)}${detail}\n`],
     json: () =>
       omitZeroValues({
-        key: keyBytes(key),
+        key: keyToBytes(key),
         mod_revision: modRevision,
         deleted,
         in_key: inKey,

@@ -1,5 +1,5 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
-import { keyBytes } from '../../base/bytes.ts'
+import { keyToBytes } from '../../base/bytes.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
@@ -72,5 +72,5 @@ function formatRow(cells: readonly string[]): string {
 }
 
 function weightJson({ prefix, keys, bytes, historyBytes, writes }: Weight): Json {
-  return { prefix: keyBytes(prefix), keys, bytes, history_bytes: historyBytes, writes }
+  return { prefix: keyToBytes(prefix), keys, bytes, history_bytes: historyBytes, writes }
 }

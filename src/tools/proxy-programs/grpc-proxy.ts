@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { everyInterface, formatHostPort, localhost } from '../../base/address.ts'
-import { bytesKey } from '../../base/bytes.ts'
+import { keyFromBytes } from '../../base/bytes.ts'
 import { Client } from '../../client/client.ts'
 import type { TlsOptions } from '../../client/endpoint.ts'
 import { Transport } from '../../client/transport.ts'
@@ -69,7 +69,7 @@ export const grpcProxy = proxyCommand({
       transport,
       timers,
       observer,
-      namespace: bytesKey(Buffer.from(flags.namespace)),
+      namespace: keyFromBytes(Buffer.from(flags.namespace)),
       orderedReads: flags['experimental-serializable-ordering'],
       proxies: self.address === '' ? undefined : () => (registry?.proxies.length ? registry.proxies : [self]),
     })

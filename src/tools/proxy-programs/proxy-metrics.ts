@@ -4,7 +4,7 @@ import { codeNames } from '../../base/errors.ts'
 import { services } from '../../generated/services.ts'
 import { GrpcMethodCells, streamType } from '../../platform/telemetry/grpc-metrics.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { proxyTable } from '../../platform/telemetry/metric-table.ts'
+import { proxyMetricTable } from '../../platform/telemetry/metric-table.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import type { Observer } from '../../protocols/api/service.ts'
 import type { WatchedRanges } from '../proxy/watch/watched-ranges.ts'
@@ -16,7 +16,7 @@ export interface ProxyMetrics {
 
 /** @param log receives one line per call (`--experimental-enable-grpc-logging`) */
 export function createProxyMetrics(log: Logger | undefined): ProxyMetrics {
-  const { cells, render } = createMetricSet(proxyTable)
+  const { cells, render } = createMetricSet(proxyMetricTable)
   const methods = new Map<string, GrpcMethodCells>()
   for (const service of Object.values(services)) {
     for (const { name, path, requestStream, responseStream } of Object.values(service.methods)) {

@@ -94,8 +94,8 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     patches: [
       patch(
         'server/replica/follow/fence.ts',
-        'if (isGuarding(local.state))',
-        'if (!BROKEN && isGuarding(local.state))',
+        'if (isGuardingFormerSource(local.state))',
+        'if (!BROKEN && isGuardingFormerSource(local.state))',
       ),
     ],
     scenario: 'disarm',

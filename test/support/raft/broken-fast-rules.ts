@@ -9,7 +9,7 @@ import { FastCommitter } from '../../../src/consensus/raft/fast/committer.ts'
 import { FastPath } from '../../../src/consensus/raft/fast/fast-path.ts'
 import { FastRecovery } from '../../../src/consensus/raft/fast/recovery.ts'
 import { Slots } from '../../../src/consensus/raft/fast/slots.ts'
-import { TermStartEntries } from '../../../src/consensus/raft/fast/starts.ts'
+import { TermStartEntries } from '../../../src/consensus/raft/fast/term-start-entries.ts'
 import { FastVoter } from '../../../src/consensus/raft/fast/voter.ts'
 
 export type Replace = <T, Name extends keyof T>(prototype: T, name: Name, method: T[Name]) => void
@@ -25,10 +25,10 @@ export const brokenFastRules = {
   },
   'fast-any-term': (replace) => replace(FastPath.prototype, 'isCurrent', () => true),
   'fast-vote-twice': (replace) => replace(FastVoter.prototype, 'earlierVote', () => undefined),
-  'fast-vote-without-start': (replace) => replace(FastVoter.prototype, 'hasLeadersStart', () => true),
+  'fast-vote-without-start': (replace) => replace(FastVoter.prototype, 'hasTermStartEntries', () => true),
   'fast-volatile-slots': (replace) => replace(Slots.prototype, 'takeUnwritten', () => []),
   'fast-split-start': (replace) => {
-    replace(TermStartEntries.prototype, 'complete', unchanged)
+    replace(TermStartEntries.prototype, 'extendToEndOfStart', unchanged)
     const { admit } = TermStartEntries.prototype
     replace(TermStartEntries.prototype, 'admit', function (this: TermStartEntries, entries) {
       admit.call(this, entries)
@@ -37,14 +37,14 @@ export const brokenFastRules = {
   },
   'fast-commit-inside-start': (replace) => replace(TermStartEntries.prototype, 'committable', unchanged),
   'fast-acknowledge-zero': (replace) => replace(TermStartEntries.prototype, 'hasUncommitted', () => false),
-  'fast-forget-truncated': (replace) => replace(Slots.prototype, 'keepReplaced', () => 0),
+  'fast-forget-truncated': (replace) => replace(Slots.prototype, 'saveReplacedEntries', () => 0),
   'fast-no-recovery': (replace) => replace(FastRecovery.prototype, 'recover', () => []),
   'fast-open-during-change': (replace) => {
     replace(FastPathAdmission.prototype, 'safetyReason', () => undefined)
     replace(FastCommitter.prototype, 'knowsConfiguration', () => true)
   },
   'fast-uninformed-votes': (replace) => replace(FastCommitter.prototype, 'knowsConfiguration', () => true),
-  'fast-recover-in-old-config': (replace) => replace(FastRecovery.prototype, 'missesConfChange', () => false),
+  'fast-recover-in-old-config': (replace) => replace(FastRecovery.prototype, 'lacksCommittedConfChange', () => false),
 } as const satisfies Record<string, (replace: Replace) => void>
 
 export type BrokenFastRule = keyof typeof brokenFastRules

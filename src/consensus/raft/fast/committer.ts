@@ -89,7 +89,7 @@ export class FastCommitter {
 
   /**
    * A vote counts only if the voter's commit index covers the latest config change. A future candidate then learns
-   * from that index that the change is committed; see `missesConfChange` in `recovery.ts`.
+   * from that index that the change is committed; see `lacksCommittedConfChange` in `recovery.ts`.
    */
   knowsConfiguration({ commit }: Ballot): boolean {
     return commit >= this.#leading.pendingConfIndex

@@ -5,8 +5,8 @@
  *   slots, for larger groups:         proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer
  *
  * `Proposer`, `FastVoter`, `FastCommitter` and `OfferSender` exist only if the fast path is enabled. `Slots`,
- * `TermStartEntries` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do nothing
- * if there are no slots and no marked entries.
+ * `TermStartEntries` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do
+ * nothing if there are no slots and no marked entries.
  */
 import type { Core, LeaderState } from '../core.ts'
 import { isPairMajority } from '../early-commit.ts'
@@ -26,7 +26,7 @@ import {
 import { Proposer } from './proposer.ts'
 import { FastRecovery } from './recovery.ts'
 import { Slots } from './slots.ts'
-import { TermStartEntries } from './starts.ts'
+import { TermStartEntries } from './term-start-entries.ts'
 import { FastVoter } from './voter.ts'
 
 export class FastPath {
@@ -118,7 +118,7 @@ export class FastPath {
     const { log } = this.#core
     const admitted = this.starts.admit(entries)
     if (previous.index < log.lastIndex && log.matches(previous)) {
-      this.#counters.evidenceKept += this.slots.keepReplaced(admitted)
+      this.#counters.evidenceKept += this.slots.saveReplacedEntries(admitted)
     }
     return admitted
   }

@@ -4,7 +4,7 @@
  * Let T be the term of the last entry in the new leader's log. Only fast commits of term T can be missing:
  *
  * - The leader of T recovered the commits of earlier terms when it was elected. Those entries are replicated atomically
- *   (see `starts.ts`), so a log with any entry of term T has them all.
+ *   (see `term-start-entries.ts`), so a log with any entry of term T has them all.
  * - A leader of a later term cannot have committed anything, or this member would not have won.
  */
 import type { Core } from '../core.ts'
@@ -50,7 +50,7 @@ export class FastRecovery {
    * votes must be counted in the configuration in which they were cast, so the candidate applies the change and
    * campaigns again.
    */
-  missesConfChange({ commit }: Message): boolean {
+  lacksCommittedConfChange({ commit }: Message): boolean {
     const { log } = this.#core
     return log.some({ from: log.committed + 1, to: Math.min(commit, log.lastIndex) + 1 }, isConfChange)
   }

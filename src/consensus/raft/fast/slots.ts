@@ -50,7 +50,7 @@ export class Slots {
    * leader fails before it commits `entries`, the next leader needs these slots to recover the truncated entries.
    * @returns the number of entries saved
    */
-  keepReplaced(entries: readonly Entry[]): number {
+  saveReplacedEntries(entries: readonly Entry[]): number {
     const log = this.#log
     const conflict = entries.find((entry) => !log.matches(entry))
     if (conflict === undefined) return 0

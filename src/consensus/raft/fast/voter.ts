@@ -42,14 +42,14 @@ export class FastVoter {
   mayVote(index: Index): boolean {
     const { log, leader, promotable } = this.#core
     const inWindow = index > log.lastIndex && index <= log.committed + this.#options.window
-    return inWindow && leader !== noMember && promotable && this.hasLeadersStart()
+    return inWindow && leader !== noMember && promotable && this.hasTermStartEntries()
   }
 
   /**
    * True if the log contains the entries that start the current leader's term. The log then holds everything that
    * earlier terms committed, so a new vote beyond the log cannot overwrite an old vote that recovery still needs.
    */
-  hasLeadersStart(): boolean {
+  hasTermStartEntries(): boolean {
     return this.#core.log.lastId.term === this.#core.term
   }
 

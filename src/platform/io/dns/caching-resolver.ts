@@ -45,8 +45,8 @@ export class CachingResolver implements NameService {
    * Records that a connection from `host` came from `address`. This hint is dialed only until DNS first returns a
    * result for `host`.
    */
-  hint(host: string, address: string): void {
-    this.#addresses.hint(host, address)
+  addHint(host: string, address: string): void {
+    this.#addresses.addHint(host, address)
   }
 }
 
@@ -90,7 +90,7 @@ class LastKnownResults {
     })
   }
 
-  hint(key: string, value: string): void {
+  addHint(key: string, value: string): void {
     const source = this.#results.get(key)?.source ?? 'hint'
     if (source === 'hint') this.#store(key, { values: [value], source })
   }

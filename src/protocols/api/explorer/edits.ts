@@ -1,9 +1,9 @@
 /** Plans the per-key changes of a revert, copy, rename or import. */
-import { keyBytes } from '../../../base/bytes.ts'
+import { keyToBytes } from '../../../base/bytes.ts'
 import { Code, RequestError } from '../../../base/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
 import { type KeyspaceReader, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { none } from '../../../state/mvcc/key-index.ts'
+import { notFound } from '../../../state/mvcc/key-index.ts'
 import type { KeySpan } from '../../../state/mvcc/key-tree.ts'
 import { type Failure, failure } from '../service.ts'
 import type { EditPlan } from './plan.ts'
@@ -19,7 +19,8 @@ export async function planEdit(
   { edit, namespaceBytes }: EditRequest,
   plan: EditPlan,
 ): Promise<void> {
-  const showKey: ShowKey = (key) => JSON.stringify(keyBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
+  const showKey: ShowKey = (key) =>
+    JSON.stringify(keyToBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
   switch (edit?.case) {
     case 'revert':
       return planRevert(reader, edit.value, plan)
@@ -57,7 +58,7 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
     for (const slot of slots) {
       const record = index.visibleRecordAt(slot, reader.revision)
       if (record !== index.visibleRecordAt(slot, revision)) written.push(index.slots.keyOf(slot))
-      else if (record !== none) plan.unchanged++
+      else if (record !== notFound) plan.unchanged++
     }
     for await (const [key, now, old] of readInGroups(reader, written, read)) {
       plan.restore(key, now, old, {
@@ -84,7 +85,7 @@ async function planMove(
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(targetOf(key))])
   for await (const slots of reader.slices(span)) {
     const keys = slots
-      .filter((slot) => index.visibleRecordAt(slot, reader.revision) !== none)
+      .filter((slot) => index.visibleRecordAt(slot, reader.revision) !== notFound)
       .map((slot) => index.slots.keyOf(slot))
     for await (const [key, source, target] of readInGroups(reader, keys, read)) {
       if (kind === 'copy') plan.writeIfChanged(targetOf(key), target, source)

@@ -1,7 +1,7 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
 import { hexId } from '../../../base/bytes.ts'
 import { type Reason, throwIfFailed } from '../../../base/errors.ts'
-import { hasShareOfLog } from '../../../consensus/raft/guard.ts'
+import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
 import { checkPeerUrls } from '../../../state/cluster/conf-changes.ts'
 import type { Access } from '../access/access.ts'
@@ -94,7 +94,7 @@ export class ClusterMembers implements ClusterPort {
 
   #isCaughtUp(id: bigint): boolean {
     const { progress, lastIndex } = this.#parts.consensus.fullStatus()
-    return hasShareOfLog(progress.get(id)?.match ?? 0, lastIndex)
+    return hasLogForPromotion(progress.get(id)?.match ?? 0, lastIndex)
   }
 
   /** Returns undefined if this member is not the leader. */

@@ -1,4 +1,4 @@
-/** A leader's view of the members, as input for the quorum guard (`consensus/raft/guard.ts`). */
+/** A leader's view of the members, as input for the quorum guard (`consensus/raft/quorum-guard.ts`). */
 
 import {
   checkLearnerAddition,
@@ -7,16 +7,16 @@ import {
   checkVoterRemoval,
   getVoterActivity,
   type LeaderLog,
-  type ReplicaStatus,
+  type MemberProgress,
   type VoterActivity,
-} from '../../../consensus/raft/guard.ts'
+} from '../../../consensus/raft/quorum-guard.ts'
 import type { Reconfiguration } from '../../../state/cluster/conf-changes.ts'
 import type { MemberParts } from '../member-parts.ts'
 
 export interface LeaderView extends LeaderLog {
   readonly voters: VoterActivity
   /** Covers every member, including the leader. */
-  readonly standing: ReadonlyMap<bigint, ReplicaStatus>
+  readonly standing: ReadonlyMap<bigint, MemberProgress>
 }
 
 /** Returns undefined if this member is not the leader. */
@@ -25,7 +25,7 @@ export function leaderView({ consensus, machine, peers }: MemberParts): LeaderVi
   if (role !== 'leader') return undefined
   const members = machine.membership.members()
   const standing = new Map(
-    members.map(({ id }): [bigint, ReplicaStatus] => {
+    members.map(({ id }): [bigint, MemberProgress] => {
       if (id === own) return [id, { steady: true, match: lastIndex }]
       return [id, { steady: peers.connectivity.isStablyConnected(id), match: progress.get(id)?.match ?? 0 }]
     }),

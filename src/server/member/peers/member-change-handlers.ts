@@ -27,7 +27,7 @@ export function memberChangeHandlers(
     memberChange: { from: 'members', handle: async (_from, body) => leader().cluster.changes.handlePeerRequest(body) },
     memberAdd: {
       from: 'anyone',
-      proven: true,
+      requiresProof: true,
       handle: async (_from, body, signal) => {
         // A caller with access to this port may only join as a learner. It cannot vote until it is promoted.
         const { peerUrls } = MemberAddRequest.decode(body)

@@ -227,7 +227,7 @@ export class Peers implements PeerLink {
         span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
         return this.transport.sendSnapshot(snapshot.to, {
           meta: peerCodec.encode(snapshot),
-          pieces: span === undefined ? chunks : countChunks(chunks, span),
+          chunks: span === undefined ? chunks : countChunks(chunks, span),
         })
       })
       .then(

@@ -21,7 +21,7 @@ import {
   encodeApplied,
   RowCounter,
   readApplied,
-  stateTooOld,
+  stateTooOldError,
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
@@ -128,7 +128,7 @@ export async function loadStorage(engine: Engine, log: OpenedLog): Promise<Memor
   const applied = await readApplied(engine)
   const lastIndex = log.entries.at(-1)?.index ?? log.snapshot.index
   if (applied === undefined || applied.index < log.snapshot.index) {
-    throw stateTooOld({
+    throw stateTooOldError({
       appliedIndex: applied?.index ?? 0,
       firstLogIndex: log.snapshot.index + 1,
       directory: engine.directory,

@@ -6,9 +6,9 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../base/canonical-url.ts'
+import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
-import { PeerAuthenticator } from '../../../consensus/peer/proof.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { MemberAddRequest, MemberAddResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
@@ -16,7 +16,7 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { resolveUrlHosts } from '../../../platform/io/resolved-urls.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { Membership, type NewMember } from '../../../state/cluster/membership.ts'
-import { mayServe, parseVersion } from '../../../state/cluster/versions.ts'
+import { isCompatibleWithCluster, parseVersion } from '../../../state/cluster/versions.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { encodeConfState } from '../state/conf-state-record.ts'
@@ -111,7 +111,9 @@ async function checkClusterVersion(
     name === '' || name === config.name ? [] : peerUrls.slice(0, 1),
   )
   const versions = await Promise.all(urls.map((url) => fetchClusterVersion(client, url, logger)))
-  const at = versions.findIndex((cluster) => cluster !== '' && !mayServe({ server: config.serverVersion, cluster }))
+  const at = versions.findIndex(
+    (cluster) => cluster !== '' && !isCompatibleWithCluster({ server: config.serverVersion, cluster }),
+  )
   if (at < 0) return
   const details = `the member at ${urls[at]} reports cluster version ${versions[at]}, but this member runs ${config.serverVersion}`
   throw new StartupError('incompatibleVersion', `incompatible with current running cluster: ${details}`)

@@ -5,7 +5,7 @@
 
 import { LogRolledBack } from '../../../consensus/raft/follower.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
-import { mayServe } from '../../../state/cluster/versions.ts'
+import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 
 export const startupExitCodes = {
@@ -38,7 +38,8 @@ export function rejectOlderServer(
   server: string,
   { encodedVersion: cluster }: { readonly encodedVersion: string | undefined },
 ): void {
-  if (cluster === undefined || mayServe({ server: encodeVersion(server, supportedLevel), cluster })) return
+  if (cluster === undefined || isCompatibleWithCluster({ server: encodeVersion(server, supportedLevel), cluster }))
+    return
   const text = `invalid downgrade; server version is lower than determined cluster version: server ${server}, cluster ${cluster}`
   throw new StartupError('incompatibleVersion', text)
 }

@@ -14,7 +14,7 @@ import {
   acceptsWrites,
   hasSource,
   isCopying,
-  isFeeding,
+  isSendingToTarget,
   unknownTtlSeconds,
 } from '../../../state/cluster/replica-state.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
@@ -39,7 +39,7 @@ export function checkReplicaPhase(state: ReplicaState, request: CommandRequest):
   if (isDataWrite(request)) return acceptsWrites(state) ? undefined : 'NotPrimary'
   if (request.case === 'downgradeInfoSet') return request.value.enabled ? 'DowngradeWithRemote' : undefined
   if (!request.case.startsWith('auth') || request.case === 'authenticate') return undefined
-  if (isFeeding(state)) return state.remoteClusterId === 0n ? undefined : 'AuthChangeWhileFeeding'
+  if (isSendingToTarget(state)) return state.remoteClusterId === 0n ? undefined : 'AuthChangeWhileFeeding'
   return acceptsWrites(state) ? undefined : 'AuthChangeOnReplica'
 }
 

@@ -8,7 +8,7 @@
 import { keyRange } from '../../../base/bytes.ts'
 import type { KeyIndex } from '../../../state/mvcc/key-index.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
-import { collectLimit } from '../../../state/mvcc/range.ts'
+import { maxKeysToCollect } from '../../../state/mvcc/range.ts'
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
 
 const foundKeyHeapBytes = 120
@@ -34,7 +34,7 @@ export function createKeyCounter(index: KeyIndex): CountKeys {
 export function rangeHeapBytes(request: RangeRequest, count: CountKeys, keyBytes: number): number {
   const { key, rangeEnd, revision, keysOnly, limit } = request
   if (rangeEnd === '') return 0
-  const found = Math.min(collectLimit(request), count(key, rangeEnd, revision > 0))
+  const found = Math.min(maxKeysToCollect(request), count(key, rangeEnd, revision > 0))
   const returned = keysOnly ? 0 : limit > 0 ? Math.min(limit, found) : found
   return found * (foundKeyHeapBytes + keyBytes) + returned * foundValueHeapBytes
 }

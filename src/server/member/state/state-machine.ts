@@ -54,7 +54,7 @@ export interface StateMachineOptions {
   readonly watcherBytesMax?: number
   readonly nowMs: () => number
   /** See `WriteBehindOptions`. */
-  readonly afterPause?: WriteBehindOptions['afterPause']
+  readonly scheduleWrite?: WriteBehindOptions['scheduleWrite']
   readonly hooks: StateMachineHooks
 }
 
@@ -159,7 +159,7 @@ export class StateMachine {
       maxPendingBytes: options.writeBehindBytes,
       now: options.nowMs,
       yieldToLoop: options.store.yieldToLoop,
-      ...(options.afterPause === undefined ? {} : { afterPause: options.afterPause }),
+      ...(options.scheduleWrite === undefined ? {} : { scheduleWrite: options.scheduleWrite }),
       onFlushed: (index, flush) => {
         this.store.flushed(index)
         options.hooks.spans?.onFlushed(index, flush)

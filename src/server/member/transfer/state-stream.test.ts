@@ -8,7 +8,7 @@ import { revisionKey, spaceKey, spaceOf } from '../../../storage/engine/keyspace
 import { openEngine } from '../../../storage/engine/open.ts'
 import { openStateStream, readStateStream, SnapshotStreamError } from './state-stream.ts'
 
-const { pieceBytesMax } = peerLimitsDefault
+const { chunkBytesMax } = peerLimitsDefault
 
 const openEmpty = (): Promise<Engine> =>
   openEngine({ kind: 'memory', directory: '/state', files: new SimulatedDisk(1).start() })
@@ -57,27 +57,27 @@ test('the receiving engine ends up with the rows that were sent', async () => {
 test('rows of any size arrive in chunks of bounded size', async () => {
   const sizes = [
     1000,
-    pieceBytesMax + 1000,
+    chunkBytesMax + 1000,
     10,
     200_000,
-    pieceBytesMax - 1000,
-    3 * pieceBytesMax,
+    chunkBytesMax - 1000,
+    3 * chunkBytesMax,
     0,
-    pieceBytesMax - 10,
+    chunkBytesMax - 10,
   ]
   const large = sizes.map((size, i) => ({ key: revisionKey(i + 2, 0), value: Buffer.alloc(size, `${i}`) }))
   await using engine = await engineWith(large)
   const chunks = await piecesOf(engine)
-  assert.ok(chunks.every((piece) => piece.length <= pieceBytesMax))
+  assert.ok(chunks.every((piece) => piece.length <= chunkBytesMax))
   const arrived = await installed(given(chunks))
   assert.ok(arrived.every(({ key, value }, i) => large[i]?.key.equals(key) && large[i]?.value.equals(value)))
   assert.equal(arrived.length, large.length)
-  const cutAt = 1 + chunks.findLastIndex((piece) => piece.length === pieceBytesMax)
+  const cutAt = 1 + chunks.findLastIndex((piece) => piece.length === chunkBytesMax)
   await assert.rejects(installed(given(chunks.slice(0, cutAt))), /ends in the middle of a row/)
 })
 
 test('a row that fits in a chunk is never split, because release 0.1 cannot reassemble rows', async () => {
-  const sizes = [200_000, pieceBytesMax - 100, 200_000, pieceBytesMax / 2, pieceBytesMax / 2, 10]
+  const sizes = [200_000, chunkBytesMax - 100, 200_000, chunkBytesMax / 2, chunkBytesMax / 2, 10]
   await using engine = await engineWith(
     sizes.map((size, i) => ({ key: revisionKey(i + 2, 0), value: Buffer.alloc(size) })),
   )

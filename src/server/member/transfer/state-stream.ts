@@ -25,7 +25,7 @@ import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/en
 import { embedProposalTable } from '../state/conf-state-record.ts'
 
 const lengthBytes = 4
-const { pieceBytesMax } = peerLimitsDefault
+const { chunkBytesMax } = peerLimitsDefault
 /**
  * Bounds the memory that a peer can make this member allocate. No request writes this much, but a role's row grows with
  * each permission.
@@ -62,7 +62,7 @@ function* encodeChunks(rows: readonly Row[]): Generator<Buffer> {
   let bytes = 0
   for (const [i, row] of rows.entries()) {
     const size = encodedRowSize(row)
-    if (i > first && bytes + size > pieceBytesMax) {
+    if (i > first && bytes + size > chunkBytesMax) {
       yield* splitChunk(join(rows.slice(first, i), bytes))
       first = i
       bytes = 0
@@ -96,8 +96,8 @@ function join(rows: readonly Row[], bytes: number): Buffer {
 
 /** Splits an oversized chunk, which always consists of a single row. */
 function* splitChunk(chunk: Buffer): Generator<Buffer> {
-  if (chunk.length <= pieceBytesMax) yield chunk
-  else for (let at = 0; at < chunk.length; at += pieceBytesMax) yield chunk.subarray(at, at + pieceBytesMax)
+  if (chunk.length <= chunkBytesMax) yield chunk
+  else for (let at = 0; at < chunk.length; at += chunkBytesMax) yield chunk.subarray(at, at + chunkBytesMax)
 }
 
 /** The stream is not valid output of `openStateStream`. */

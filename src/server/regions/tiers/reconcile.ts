@@ -4,7 +4,7 @@
  */
 import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
 import { type MemberId, noData, noMember } from '../../../consensus/raft/entry.ts'
-import { hasShareOfLog } from '../../../consensus/raft/guard.ts'
+import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { Status } from '../../../consensus/raft/ready.ts'
 import type { DesiredRole } from './ports.ts'
@@ -26,7 +26,7 @@ function nextChange(
   for (const { id, role } of staying) {
     const peer = progress.get(id)
     if (peer === undefined) return { type: 'addLearnerNode', nodeId: id }
-    const caughtUp = peer.state === 'replicate' && peer.recentActive && hasShareOfLog(peer.match, commit)
+    const caughtUp = peer.state === 'replicate' && peer.recentActive && hasLogForPromotion(peer.match, commit)
     if (role === 'voter' && peer.learner && caughtUp) return { type: 'addNode', nodeId: id }
   }
   const toRemove = [...progress.keys()].filter((id) => !staying.some((each) => each.id === id))
@@ -43,7 +43,10 @@ export function replicatingVoters(leader: RawNode): MemberId[] {
     .map(([id]) => id)
 }
 
-/** Transfers leadership to the first of `successors`, unless a transfer is in progress. Returns false if there is no successor. */
+/**
+ * Transfers leadership to the first of `successors`, unless a transfer is in progress. Returns false if there is no
+ * successor.
+ */
 export function transferToFirstSuccessor(leader: RawNode, [successor]: readonly MemberId[]): boolean {
   if (leader.basicStatus().leadTransferee !== noMember) return true
   if (successor !== undefined) leader.transferLeader(successor)

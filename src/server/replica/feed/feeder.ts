@@ -6,7 +6,7 @@ import {
   ReplicaPhase,
   type ReplicaState,
 } from '../../../generated/keelson/replica.ts'
-import { isFeeding } from '../../../state/cluster/replica-state.ts'
+import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import { HistoryMismatch, ReplicaError } from '../errors.ts'
 import { describeAlarm, newFenceId } from '../follow/fence.ts'
 import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
@@ -174,6 +174,6 @@ export class Feeder {
   async #stop(reason: string): Promise<void> {
     const { local } = this.#context
     const stopReason = `the feed stopped: ${reason}. To start again, ${restoreAdvice}`
-    if (isFeeding(local.state)) await local.changeState(local.state, { ...detachRemoteChange, stopReason })
+    if (isSendingToTarget(local.state)) await local.changeState(local.state, { ...detachRemoteChange, stopReason })
   }
 }

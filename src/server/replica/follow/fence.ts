@@ -14,7 +14,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { type AlarmMember, AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, type ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
-import { isCopying, isGuarding } from '../../../state/cluster/replica-state.ts'
+import { isCopying, isGuardingFormerSource } from '../../../state/cluster/replica-state.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { remotePollIntervalMs } from '../progress.ts'
 import type { RemoteMember } from '../remote/remote-member.ts'
@@ -80,7 +80,7 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
       // Refresh the state first: a deposed leader may not know that the source should no longer be fenced.
       await local.linearize()
       signal.throwIfAborted()
-      if (isGuarding(local.state)) await source.setFence(fenceId, true)
+      if (isGuardingFormerSource(local.state)) await source.setFence(fenceId, true)
       logger.warn('the former source had no fence; raised it', { endpoint: source.endpoint })
     }
     const revision = await source.readRevision()

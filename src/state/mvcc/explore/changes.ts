@@ -1,5 +1,5 @@
 /** Lists the most recent revisions that changed a key under a prefix. It reads only the key index. */
-import { none } from '../key-index.ts'
+import { notFound } from '../key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
 export interface ChangesQuery {
@@ -34,7 +34,7 @@ export async function listChanges(
   let floor = after
   for await (const slots of reader.slices(prefixSpan(prefix))) {
     for (const slot of slots) {
-      for (let record = reader.recordAt(slot, newest); record !== none; ) {
+      for (let record = reader.recordAt(slot, newest); record !== notFound; ) {
         const revision = index.mainRevisionOf(slot, record)
         if (revision <= floor) break
         const change = found.get(revision) ?? { revision, keys: [], count: 0 }

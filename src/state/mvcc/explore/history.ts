@@ -1,5 +1,5 @@
 /** Lists the uncompacted revisions of one key, newest first. A deletion has version 0. */
-import { none } from '../key-index.ts'
+import { notFound } from '../key-index.ts'
 import { emptyValue, type KeyValue } from '../key-value.ts'
 import { type KeyspaceReader, listBytesMax } from './keyspace-reader.ts'
 
@@ -18,8 +18,8 @@ export async function readKeyHistory(
   let bytes = 0
   for (let at = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision; ; ) {
     const slot = reader.index.find(key)
-    const record = slot < 0 ? none : reader.recordAt(slot, at)
-    if (record === none) return { revisions, more: false }
+    const record = slot < 0 ? notFound : reader.recordAt(slot, at)
+    if (record === notFound) return { revisions, more: false }
     if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
     const modRevision = reader.index.mainRevisionOf(slot, record)
     const kv = await reader.get(key, at)

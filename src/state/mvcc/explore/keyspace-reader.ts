@@ -10,7 +10,7 @@
 import { keyRange, openEnd, prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
-import { type KeyIndex, none } from '../key-index.ts'
+import { type KeyIndex, notFound } from '../key-index.ts'
 import type { KeySpan } from '../key-tree.ts'
 import type { KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
@@ -144,9 +144,9 @@ export class KeyspaceReader {
   recordAt(slot: number, at: number): number {
     const { index } = this
     const { compactRevision } = this.state
-    const record = at < compactRevision ? none : index.recordAt(slot, at)
-    if (record === none || index.versionOf(slot, record) > 0) return record
-    return index.mainRevisionOf(slot, record) < Math.max(1, compactRevision) ? none : record
+    const record = at < compactRevision ? notFound : index.recordAt(slot, at)
+    if (record === notFound || index.versionOf(slot, record) > 0) return record
+    return index.mainRevisionOf(slot, record) < Math.max(1, compactRevision) ? notFound : record
   }
 
   /**
@@ -156,8 +156,8 @@ export class KeyspaceReader {
   async get(key: string, at: number = this.revision): Promise<KeyValue | undefined> {
     const { index, engine, log } = this.state
     const slot = index.find(key)
-    const record = slot < 0 ? none : index.visibleRecordAt(slot, at)
-    if (record === none) return undefined
+    const record = slot < 0 ? notFound : index.visibleRecordAt(slot, at)
+    if (record === notFound) return undefined
     const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
     const row = main > log.flushedRevision ? log.unflushed.get(main, sub) : await engine.get(revisionKey(main, sub))
     this.throwIfCancelledOrCompacted()

@@ -2,7 +2,7 @@
  * Finds locks and elections created by etcd's recipes. Each claim is a key `NAME/LEASE` attached to that lease, and the
  * oldest claim holds the lock.
  */
-import { none } from '../key-index.ts'
+import { notFound } from '../key-index.ts'
 import type { KeyValue } from '../key-value.ts'
 import { excerpt, type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
@@ -58,14 +58,14 @@ async function findAcquisition(reader: KeyspaceReader, name: string, created: nu
       // A session reuses its key for later claims, so the key's latest deletion may not be the right one. Walk back to
       // a claim older than the holder's, and take the deletion that ended it.
       let deleted = 0
-      for (let record = reader.recordAt(slot, reader.revision); record !== none; ) {
+      for (let record = reader.recordAt(slot, reader.revision); record !== notFound; ) {
         const revision = index.mainRevisionOf(slot, record)
         if (index.versionOf(slot, record) === 0) deleted = revision
         else if (index.createRevisionOf(slot, record) < created) {
           acquired = Math.max(acquired, deleted)
           break
         }
-        record = revision > created ? reader.recordAt(slot, revision - 1) : none
+        record = revision > created ? reader.recordAt(slot, revision - 1) : notFound
       }
     }
   }

@@ -1,5 +1,5 @@
 /** Computes bytes, keys and writes per prefix from the key index alone, without reading any value. */
-import { none } from '../key-index.ts'
+import { notFound } from '../key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
 
 const measures = ['bytes', 'keys', 'writes', 'historyBytes'] as const
@@ -29,7 +29,7 @@ export async function measurePrefixUsage(reader: KeyspaceReader, query: PrefixUs
   let steps = 0
   for await (const slots of reader.slices(prefixSpan(query.prefix))) {
     for (const slot of slots) {
-      if (reader.recordAt(slot, revision) === none) continue
+      if (reader.recordAt(slot, revision) === notFound) continue
       const usage = groups.of(index.slots.keyOf(slot))
       for (let at = revision; at > 0; ) {
         at = addRevision(reader, slot, at, usage, query.sinceRevision)
@@ -54,7 +54,7 @@ function addRevision(
 ): number {
   const { index } = reader
   const record = reader.recordAt(slot, at)
-  if (record === none) return 0
+  if (record === notFound) return 0
   const main = index.mainRevisionOf(slot, record)
   if (at === reader.revision && index.versionOf(slot, record) > 0) {
     usage.keys++

@@ -5,7 +5,7 @@
  */
 import type { Row } from '../../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
-import { newest, none } from '../key-index.ts'
+import { newestRecord, notFound } from '../key-index.ts'
 import { emptyValue, type KeyValue } from '../key-value.ts'
 import { decodeRow } from '../row.ts'
 import { KeyValueBatch } from './batch.ts'
@@ -79,7 +79,7 @@ class Scan {
     const reader = this.#reader
     const { index } = reader
     const record = reader.recordAt(slot, reader.revision)
-    if (record === none) return
+    if (record === notFound) return
     const deleted = index.versionOf(slot, record) === 0
     if (deleted && !this.#query.deleted) return
     const value = !deleted && this.#query.values ? valueInMemory(reader, slot, record) : emptyValue
@@ -97,7 +97,7 @@ class Scan {
 }
 
 function valueInMemory({ index, state }: KeyspaceReader, slot: number, record: number): Buffer | undefined {
-  const cached = record === newest ? state.cache.peek(slot) : undefined
+  const cached = record === newestRecord ? state.cache.peek(slot) : undefined
   const main = index.mainRevisionOf(slot, record)
   if (cached !== undefined || main <= state.log.flushedRevision) return cached
   const row = state.log.unflushed.get(main, index.subRevisionOf(slot, record))

@@ -2,7 +2,7 @@
  * Lists one level of the key space, split at `/`. A directory is counted using the index and then skipped, so its size
  * hardly affects the cost.
  */
-import { newest, none } from '../key-index.ts'
+import { newestRecord, notFound } from '../key-index.ts'
 import type { KeySpan } from '../key-tree.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
@@ -74,7 +74,7 @@ function entryOf(reader: KeyspaceReader, query: TreeQuery, slot: number): TreeEn
   const { index } = reader
   const at = query.revision > 0 ? query.revision : reader.revision
   const record = reader.recordAt(slot, at)
-  if (record === none) return undefined
+  if (record === notFound) return undefined
   const deleted = index.versionOf(slot, record) === 0
   if (deleted && !query.deleted) return undefined
   const key = index.slots.keyOf(slot)
@@ -83,7 +83,7 @@ function entryOf(reader: KeyspaceReader, query: TreeQuery, slot: number): TreeEn
     const folder = key.slice(0, slash + 1)
     return { key: folder, folder: true, keys: at === reader.revision ? reader.count(prefixSpan(folder)) : 0 }
   }
-  const lease = record === newest ? index.slots.leaseOf(slot) : 0n
+  const lease = record === newestRecord ? index.slots.leaseOf(slot) : 0n
   const bytes = deleted ? 0 : index.rowBytesOf(slot, record)
   return { key, folder: false, bytes, modRevision: index.mainRevisionOf(slot, record), deleted, lease }
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { keyBytes, keyRange, prefixEnd } from '../../../base/bytes.ts'
+import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
 import type { Archive } from '../../archive/archive.ts'
 import type { Point } from '../../archive/replay.ts'
@@ -47,7 +47,7 @@ ${archiveHelp}`,
       json: () => ({
         from_revision: before.revision,
         to_revision: after.revision,
-        changes: changes.map(({ action, key }) => ({ action, key: keyBytes(key) })),
+        changes: changes.map(({ action, key }) => ({ action, key: keyToBytes(key) })),
       }),
     })
   },

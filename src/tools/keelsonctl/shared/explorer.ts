@@ -1,6 +1,6 @@
 /** Helpers for the commands that use the Explorer service, which only Keelson members provide. */
 import { isUtf8 } from 'node:buffer'
-import { bytesKey, keyBytes } from '../../../base/bytes.ts'
+import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { ChangeAction, type KeyChange } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
@@ -25,12 +25,12 @@ export function rethrowExplorerError(error: unknown): never {
 }
 
 export function parseKeyArgument(argument: string): string {
-  return bytesKey(Buffer.from(argument))
+  return keyFromBytes(Buffer.from(argument))
 }
 
 /** Formats a key or value for a single terminal line. */
 export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buffer): string {
-  const bytes = typeof keyOrValue === 'string' ? keyBytes(keyOrValue) : keyOrValue
+  const bytes = typeof keyOrValue === 'string' ? keyToBytes(keyOrValue) : keyOrValue
   if (globals.hex) return escapedHex(bytes)
   return isUtf8(bytes) ? escapeForTerminal(bytes.toString()) : quote(bytes)
 }
@@ -43,5 +43,5 @@ export function formatChanges(session: Session, changes: readonly KeyChange[]): 
 }
 
 export function changesJson(changes: readonly KeyChange[]) {
-  return changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyBytes(key) }))
+  return changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyToBytes(key) }))
 }

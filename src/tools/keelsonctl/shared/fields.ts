@@ -1,5 +1,5 @@
 /** The `fields` output format: one `"Name" : value` per line. */
-import { hexId, keyBytes } from '../../../base/bytes.ts'
+import { hexId, keyToBytes } from '../../../base/bytes.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { formatLeaseId, quote } from '../../command-line/go-text.ts'
@@ -37,7 +37,7 @@ const noHeader: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raf
 /** @param prefix `Prev` for a previous key-value */
 export function kvFields(kv: KeyValue, hex: boolean, prefix: '' | 'Prev' = ''): string {
   return [
-    field(`${prefix}Key`, { bare: quote(keyBytes(kv.key)) }),
+    field(`${prefix}Key`, { bare: quote(keyToBytes(kv.key)) }),
     field(`${prefix}CreateRevision`, kv.createRevision),
     field(`${prefix}ModRevision`, kv.modRevision),
     field(`${prefix}Version`, kv.version),

@@ -1,5 +1,5 @@
 /** Output formats for KV responses, standalone and inside a transaction. */
-import { keyBytes } from '../../../base/bytes.ts'
+import { keyToBytes } from '../../../base/bytes.ts'
 import {
   DeleteRangeResponse,
   PutResponse,
@@ -27,7 +27,7 @@ interface KvReport extends Report {
 /** Formats a key-value as two lines, or only its value as one. */
 export function formatKeyValue(kv: KeyValue, { hex, valueOnly = false }: KvFormatOptions): OutputChunk[] {
   const shown = (bytes: Buffer): OutputChunk => (hex ? escapedHex(bytes) : bytes)
-  return [...(valueOnly ? [] : [shown(keyBytes(kv.key)), '\n']), shown(kv.value), '\n']
+  return [...(valueOnly ? [] : [shown(keyToBytes(kv.key)), '\n']), shown(kv.value), '\n']
 }
 
 export function rangeReport(response: RangeResponse, options: KvFormatOptions): KvReport {

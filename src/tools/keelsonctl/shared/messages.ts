@@ -1,5 +1,5 @@
 /** etcdctl's JSON for messages that several commands print. It uses the protocol's field names and unquoted numbers. */
-import { bytesKey, keyBytes } from '../../../base/bytes.ts'
+import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
 import type { KeyValue as ClientKeyValue } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
@@ -27,12 +27,12 @@ export function inlineHeaderJson(header: ResponseHeader | undefined): { readonly
 
 /** Converts a client key-value back to its wire message. */
 export function wireKv(kv: ClientKeyValue): KeyValue {
-  return { ...kv, key: bytesKey(kv.key), lease: kv.leaseId }
+  return { ...kv, key: keyFromBytes(kv.key), lease: kv.leaseId }
 }
 
 export function kvJson(kv: KeyValue): Json {
   return omitZeroValues({
-    key: keyBytes(kv.key),
+    key: keyToBytes(kv.key),
     create_revision: kv.createRevision,
     mod_revision: kv.modRevision,
     version: kv.version,

@@ -10,7 +10,7 @@
  */
 
 import { assert } from '../../../base/assert.ts'
-import { keyBytes } from '../../../base/bytes.ts'
+import { keyToBytes } from '../../../base/bytes.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { WatchCanceled } from '../../../client/errors.ts'
 import type { Header } from '../../../client/header.ts'
@@ -164,8 +164,8 @@ export class SharedWatch {
 
   async #follow({ token }: Watcher): Promise<void> {
     const { key, rangeEnd, prevKv, requireLeader } = this.range
-    const watch = new Watch(this.#ports.transport, keyBytes(key), {
-      ...(rangeEnd === '' ? {} : { rangeEnd: keyBytes(rangeEnd) }),
+    const watch = new Watch(this.#ports.transport, keyToBytes(key), {
+      ...(rangeEnd === '' ? {} : { rangeEnd: keyToBytes(rangeEnd) }),
       startRevision: this.#next,
       prevKv,
       requireLeader,

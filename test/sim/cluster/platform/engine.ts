@@ -21,7 +21,7 @@ import type {
 } from '../../../../src/storage/engine/engine.ts'
 import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
-import { type StorageError, writeFailed } from '../../../../src/storage/engine/storage-error.ts'
+import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import { EngineJournal } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
@@ -175,7 +175,7 @@ class JournaledEngine implements Engine {
   }
 
   #fail(error: unknown): StorageError {
-    this.failure ??= writeFailed(this.directory, String(error), error)
+    this.failure ??= writeFailedError(this.directory, String(error), error)
     return this.failure
   }
 

@@ -1,11 +1,11 @@
-import { setVerifying } from '../../../../src/base/assert.ts'
+import { setExpensiveChecks } from '../../../../src/base/assert.ts'
 import type { Outcome } from '../run.ts'
 
 /** Makes this process a worker, which executes runs one at a time and exits when its parent disconnects. */
 export function serveRuns<Request extends { readonly mutant?: string | undefined }>(
   run: (request: Request) => Promise<Pick<Outcome, 'violation'>>,
 ): void {
-  setVerifying(true)
+  setExpensiveChecks(true)
   Buffer.poolSize = 64 * 1024
   process.on('message', async (request: Request) => {
     Object.assign(globalThis, { simulatedMutant: request.mutant ?? '' })

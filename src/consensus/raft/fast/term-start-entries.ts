@@ -20,7 +20,7 @@ export class TermStartEntries {
   }
 
   /** If `entries` end inside a start, extends them to the end of that start, ignoring the message size limit. */
-  complete(entries: readonly Entry[]): readonly Entry[] {
+  extendToEndOfStart(entries: readonly Entry[]): readonly Entry[] {
     let last = entries.at(-1)
     if (last?.mark !== 'recovered') return entries
     const whole = [...entries]

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { majoritySize } from './quorum/majority.ts'
 import {
   checkLearnerCaughtUp,
   checkPromotionQuorum,
@@ -8,8 +9,7 @@ import {
   checkVoterRemoval,
   isActive,
   type VoterActivity,
-} from './guard.ts'
-import { majoritySize } from './quorum/majority.ts'
+} from './quorum-guard.ts'
 
 /** `A` is an active voter and `d` a voter that is down. Ids start at 1. */
 function draw(picture: string): VoterActivity {

@@ -69,20 +69,20 @@ function checkCurrentQuorum({ voters, active }: VoterActivity): string | undefin
 }
 
 /** The leader's view of one member. */
-export interface ReplicaStatus {
+export interface MemberProgress {
   /** True if the member has been connected for more than a few seconds. */
   readonly steady: boolean
   readonly match: number
 }
 
-export function isActive({ steady, match }: ReplicaStatus, commit: number): boolean {
+export function isActive({ steady, match }: MemberProgress, commit: number): boolean {
   return steady && match + activeLagEntries >= commit
 }
 
 /** Determines the voters and the active voters from the leader's view. */
 export function getVoterActivity(known: {
   readonly members: readonly { readonly id: MemberId; readonly isLearner: boolean }[]
-  readonly standing: ReadonlyMap<MemberId, ReplicaStatus>
+  readonly standing: ReadonlyMap<MemberId, MemberProgress>
   readonly commit: number
   readonly leader: MemberId
 }): VoterActivity {
@@ -104,20 +104,20 @@ export interface LeaderLog {
  * promotion is appended after the last entry and the new voter cannot contribute to the quorum until it has reached
  * that point.
  */
-export function hasShareOfLog(match: number, leaderLastIndex: number): boolean {
+export function hasLogForPromotion(match: number, leaderLastIndex: number): boolean {
   return match >= promotionShare * leaderLastIndex
 }
 
 /** Returns the reason why a learner is not ready for promotion, or undefined if it has caught up. */
 export function checkLearnerCaughtUp(
-  standing: ReplicaStatus | undefined,
+  standing: MemberProgress | undefined,
   { commit, lastIndex }: LeaderLog,
 ): string | undefined {
   if (standing?.steady !== true) return 'the leader has not been connected to it for five seconds'
   const { match } = standing
   // Compare with the commit index, because under load every follower is more than `promotionLagEntries` behind the last
   // index.
-  if (match + promotionLagEntries >= commit && hasShareOfLog(match, lastIndex)) return undefined
+  if (match + promotionLagEntries >= commit && hasLogForPromotion(match, lastIndex)) return undefined
   return `it is ${lastIndex - match} entries behind`
 }
 
