@@ -14,8 +14,8 @@ import {
   hostService,
   type UnaryCall,
 } from '../../src/protocols/api/service.ts'
-import { allowanceMicros, costs, refillMicrosPerMs } from '../../src/protocols/rpc/http2/flood-limiter.ts'
-import { ErrorCode, Flag, FrameType, max31, preface, Setting } from '../../src/protocols/rpc/http2/frames.ts'
+import { allowanceMicros, floodCostMicros, refillMicrosPerMs } from '../../src/protocols/rpc/http2/flood-limiter.ts'
+import { ErrorCode, Flag, FrameType, preface, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'
 import {
   callFields,
@@ -105,37 +105,37 @@ const floodAttacks: readonly {
 }[] = [
   {
     name: 'rapid reset (CVE-2023-44487): requests canceled immediately',
-    costMicros: costs.droppedRequest,
+    costMicros: floodCostMicros.droppedRequest,
     next: (raw, id) => [raw.callHead(id, putPath), messageFrame(id, putMessage), resetFrame(id)],
   },
   {
     name: 'made-you-reset (CVE-2025-8671): requests that make the server reset them',
-    costMicros: costs.droppedRequest + costs.noOpFrame,
+    costMicros: floodCostMicros.droppedRequest + floodCostMicros.noOpFrame,
     next: (raw, id) => [raw.callHead(id, putPath), frame(FrameType.WindowUpdate, 0, id, uint32(0))],
   },
   {
     name: 'SETTINGS flood (CVE-2019-9515)',
-    costMicros: costs.noOpFrame + costs.settingsPerStream,
+    costMicros: floodCostMicros.noOpFrame + floodCostMicros.settingsPerStream,
     ...thousand(settingsFrame([[Setting.InitialWindowSize, 9]])),
   },
   {
     name: 'empty DATA flood (CVE-2019-9518)',
-    costMicros: costs.noOpFrame,
+    costMicros: floodCostMicros.noOpFrame,
     ...thousand(frame(FrameType.Data, 0, 1)),
   },
   {
     name: 'PRIORITY flood (CVE-2019-9513)',
-    costMicros: costs.noOpFrame,
+    costMicros: floodCostMicros.noOpFrame,
     ...thousand(frame(FrameType.Priority, 0, 1, Buffer.alloc(5))),
   },
   {
     name: 'data dribble (CVE-2019-9511): one-byte window updates',
-    costMicros: costs.noOpFrame,
+    costMicros: floodCostMicros.noOpFrame,
     ...thousand(frame(FrameType.WindowUpdate, 0, 0, uint32(1))),
   },
   {
     name: 'unknown frame flood',
-    costMicros: costs.noOpFrame,
+    costMicros: floodCostMicros.noOpFrame,
     ...thousand(frame(0xfa, 0, 0, Buffer.alloc(8))),
   },
 ]
@@ -224,7 +224,7 @@ attack('PING flood (CVE-2019-9512): the third strike closes the connection', () 
 attack('any number of pings between responses is allowed, because busy clients use them to measure the link', () => {
   const open: UnaryCall<PutResponseInit>[] = []
   const raw = new RawConnection(services(open)).sendPreface()
-  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535)))
+  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535)))
   const times = repeat(raw, 100_000, (i) => {
     open.pop()?.reply({})
     return [
@@ -249,16 +249,16 @@ attack('tiny windows: many unread responses delay later ones, and no request is 
   const raw = new RawConnection(services([], 100_000), { waitingBytesMax }).sendPreface([
     [Setting.InitialWindowSize, 1],
   ])
-  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535)))
+  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535)))
   sendRanges(raw, 400)
   const { sender } = raw.connection
   assert.ok(sender.waitingBytes > waitingBytesMax && sender.waitingBytes < waitingBytesMax + 200_000)
-  assert.equal(raw.allWaiting.bytes, sender.waitingBytes)
-  raw.send(settingsFrame([[Setting.InitialWindowSize, max31]]))
+  assert.equal(raw.totalWaiting.bytes, sender.waitingBytes)
+  raw.send(settingsFrame([[Setting.InitialWindowSize, uint31Max]]))
   const sent = raw.take()
   const ends = sent.filter(({ type, flags }) => type === FrameType.Headers && flags & Flag.EndStream)
   assert.deepEqual([resetsOf(sent).size, ends.length], [0, 400])
-  assert.deepEqual([raw.connection.streamCount, sender.waitingBytes, raw.allWaiting.bytes], [0, 0, 0])
+  assert.deepEqual([raw.connection.streamCount, sender.waitingBytes, raw.totalWaiting.bytes], [0, 0, 0])
 })
 
 attack('tiny windows: a stream blocked on its own window costs nothing when the connection window grows', () => {
@@ -274,16 +274,16 @@ attack('tiny windows: a stream blocked on its own window costs nothing when the 
   )
   raw.send(settingsFrame([[Setting.InitialWindowSize, 1_000]]))
   assert.ok(sender.readyCount > 9_000, 'now they wait for the connection')
-  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535)))
+  raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535)))
   assert.deepEqual([raw.connection.streamCount, sender.readyCount, sender.waitingBytes], [0, 0, 0])
 })
 
 attack('tiny windows on many connections: when the total backlog is large, each connection may queue little', () => {
-  const allWaitingBytesMax = 8 * megabyte
-  const raw = new RawConnection(services([], 100_000), { allWaitingBytesMax }).sendPreface([
+  const totalWaitingBytesMax = 8 * megabyte
+  const raw = new RawConnection(services([], 100_000), { totalWaitingBytesMax }).sendPreface([
     [Setting.InitialWindowSize, 1],
   ])
-  raw.allWaiting.bytes = allWaitingBytesMax
+  raw.totalWaiting.bytes = totalWaitingBytesMax
   sendRanges(raw, 400)
   const { waitingBytes } = raw.connection.sender
   assert.ok(waitingBytes > megabyte && waitingBytes < megabyte + 200_000, String(waitingBytes))
@@ -345,7 +345,7 @@ attack(
     assert.deepEqual([refused.length, ...new Set(refused)], [100, ErrorCode.RefusedStream])
     let more = 0
     for (; !raw.isReadPaused; more++) raw.send(raw.callHead(2 * (more + 1_100) + 1, putPath))
-    assert.equal(more, allowanceMicros / costs.droppedRequest - 100)
+    assert.equal(more, allowanceMicros / floodCostMicros.droppedRequest - 100)
     assert.equal(raw.ended, false)
   },
 )
@@ -401,7 +401,7 @@ attack('almost complete messages on many connections: each connection holds at m
     return blocks.filter((block) => raw.decode(block)['grpc-status'] === '8').length
   }
   assert.equal(hold(1, 3_001), 0, 'one connection may hold more while others do not')
-  raw.allUnfinished.bytes += 512 * megabyte
+  raw.totalUploadBytes.bytes += 512 * megabyte
   assert.equal(hold(3_001, 3_401), 200)
   assert.equal(raw.ended, false)
 })

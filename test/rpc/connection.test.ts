@@ -19,7 +19,7 @@ import {
   type ResponseStream,
   type UnaryCall,
 } from '../../src/protocols/api/service.ts'
-import { ErrorCode, Flag, FrameType, max31, readUint31, Setting } from '../../src/protocols/rpc/http2/frames.ts'
+import { ErrorCode, Flag, FrameType, readUint31, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import type { HeaderField } from '../../src/protocols/rpc/http2/header-field.ts'
 import { HeaderReader } from '../../src/protocols/rpc/http2/header-reader.ts'
 import { HpackDecoder } from '../../src/protocols/rpc/http2/hpack-decoder.ts'
@@ -210,7 +210,7 @@ test('a body never exceeds the flow control windows, and arrives completely once
         messageFrame(1, RangeRequest.encode({ key: 'k', serializable: true, limit: bytes })),
       )
       look()
-      for (const step of [...steps, { all: max31 - 10_000_000 }, { one: 400_000 }, { one: 400_000 }]) {
+      for (const step of [...steps, { all: uint31Max - 10_000_000 }, { one: 400_000 }, { one: 400_000 }]) {
         if ('all' in step) {
           connectionWindow += step.all
           raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(step.all)))
@@ -253,14 +253,14 @@ test('large messages on many concurrent streams are all accepted as capacity bec
       upload.window -= length
       sent++
     }
-    mostBytes = Math.max(mostBytes, raw.allUnfinished.bytes)
+    mostBytes = Math.max(mostBytes, raw.totalUploadBytes.bytes)
     for (const { type, id, payload } of raw.take()) {
       const upload = uploads.get(id)
       if (type === FrameType.WindowUpdate && upload !== undefined) upload.window += readUint31(payload, 0)
       else assert.ok(type === FrameType.WindowUpdate, `a frame of type ${type}`)
     }
   }
-  assert.deepEqual([open.puts.length, raw.allUnfinished.bytes], [100, 0])
+  assert.deepEqual([open.puts.length, raw.totalUploadBytes.bytes], [100, 0])
   assert.ok(mostBytes > 40_000_000 && mostBytes < 75_000_000, `${mostBytes} bytes at once`)
 })
 
@@ -313,7 +313,7 @@ test('a client with many unread watches can still read keys', () => {
   }
   const kv = kvHandlers(fakeMemberPort({ range }))
   const raw = new RawConnection([hostService(KvService, kv, openGate), hostService(WatchService, watch, openGate)])
-  raw.sendPreface().send(frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535)))
+  raw.sendPreface().send(frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535)))
   const watches = (2 * limits.waitingBytesMax) / 1024 / 1024
   for (let i = 0; i < watches; i++) raw.send(raw.callHead(2 * i + 1, watchPath))
   raw.take()
@@ -353,9 +353,9 @@ function busy(wait: 'for the window' | 'for the network'): {
   watch: ResponseStream<WatchResponseInit>
 } {
   const open: Open = { puts: [], watches: [] }
-  const raw = new RawConnection(services(open)).sendPreface([[Setting.InitialWindowSize, max31]])
+  const raw = new RawConnection(services(open)).sendPreface([[Setting.InitialWindowSize, uint31Max]])
   raw.slow = wait === 'for the network'
-  if (raw.slow) raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535)))
+  if (raw.slow) raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535)))
   raw.send(raw.callHead(1, watchPath))
   for (const id of [3, 5, 7]) {
     const range = RangeRequest.encode({ key: 'k', serializable: true, limit: 1024 * 1024 })
@@ -388,7 +388,7 @@ test('draining finishes active calls, accepts new ones until the client has seen
   raw.send(raw.callHead(1, putPath), messageFrame(1, putMessage))
   raw.connection.drain()
   const [goAway, ping] = raw.take()
-  assert.deepEqual([goAway?.type, goAway?.payload.readUInt32BE(0)], [FrameType.GoAway, max31])
+  assert.deepEqual([goAway?.type, goAway?.payload.readUInt32BE(0)], [FrameType.GoAway, uint31Max])
   assert.equal(ping?.type, FrameType.Ping)
   raw.send(raw.callHead(3, putPath), messageFrame(3, putMessage))
   assert.equal(open.puts.length, 2)

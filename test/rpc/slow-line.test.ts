@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { KvService, PutRequest, type PutResponseInit, RangeRequest } from '../../src/generated/etcdserverpb/kv.ts'
 import { kvHandlers } from '../../src/protocols/api/kv.ts'
 import { hostService, type UnaryCall } from '../../src/protocols/api/service.ts'
-import { FrameType, max31, preface, Setting } from '../../src/protocols/rpc/http2/frames.ts'
+import { FrameType, preface, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import { HpackEncoder } from '../../src/protocols/rpc/http2/hpack-encoder.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'
 import { startNativeHost } from '../support/rpc/native-server.ts'
@@ -49,8 +49,8 @@ test('requests are still read from a slow client with many large responses pendi
   const socket = new SlowSocket()
   host.accept(socket)
   const encoder = new HpackEncoder()
-  const wide = frame(FrameType.WindowUpdate, 0, 0, uint32(max31 - 65_535))
-  socket.push(Buffer.concat([preface, settingsFrame([[Setting.InitialWindowSize, max31]]), wide]))
+  const wide = frame(FrameType.WindowUpdate, 0, 0, uint32(uint31Max - 65_535))
+  socket.push(Buffer.concat([preface, settingsFrame([[Setting.InitialWindowSize, uint31Max]]), wide]))
   for (let id = 1; id < 20; id += 2) {
     socket.push(callHead(encoder, id, range.path))
     socket.push(messageFrame(id, RangeRequest.encode({ key: 'k' })))

@@ -9,7 +9,7 @@ import { SnapshotFile } from '../../src/server/member/etcd-files/snapshot-file.t
 import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
 import { Archive } from '../../src/tools/archive/archive.ts'
 import { Archiver, type ArchiverOptions } from '../../src/tools/archive/archiver.ts'
-import { type Point, Replay } from '../../src/tools/archive/replay.ts'
+import { Replay, type RestorePoint } from '../../src/tools/archive/replay.ts'
 import { buildSnapshot } from '../../src/tools/archive/restore.ts'
 import { defaultStoreFlags } from '../../src/tools/backup/snapshot-store.ts'
 import { eventually } from './eventually.ts'
@@ -20,7 +20,7 @@ export const openArchive = (location: string): Promise<Archive> => Archive.open(
 export function startArchiver(archive: Archive, endpoints: readonly string[], options: Partial<ArchiverOptions> = {}) {
   const client = options.client ?? new Client({ endpoints })
   const controller = new AbortController()
-  const defaults = { everyMs: 20, baseEveryMs: 86_400_000, retention: {}, logger: silentLogger }
+  const defaults = { segmentIntervalMs: 20, baseIntervalMs: 86_400_000, retention: {}, logger: silentLogger }
   const archiver = new Archiver({ archive, client, ...defaults, signal: controller.signal, ...options })
   const finished = archiver.run().finally(() => client.close())
   const until = (what: string, check: () => boolean) =>
@@ -65,7 +65,7 @@ export async function fingerprintCluster(client: Client): Promise<Fingerprint> {
   return { revision, hash, compactRevision, leases: leases.sort(), users: await client.auth.users() }
 }
 
-export async function fingerprintArchive(archive: Archive, point: Point): Promise<Fingerprint> {
+export async function fingerprintArchive(archive: Archive, point: RestorePoint): Promise<Fingerprint> {
   await using directory = await temporaryDirectory()
   await using replay = await Replay.open(archive, point)
   const path = `${directory.path}/restored.snap`

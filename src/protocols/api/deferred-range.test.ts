@@ -5,7 +5,7 @@ import { FakeCall, fakeMemberPort } from '../../../test/support/fakes/api.ts'
 import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
 import { defined } from '../../base/assert.ts'
 import { RangeRequest, type RangeRequestInit, RangeResponse } from '../../generated/etcdserverpb/kv.ts'
-import { LargeResponses } from './large-responses.ts'
+import { LargeResponseSender } from './large-responses.ts'
 import type { ChunkedResponse } from './service.ts'
 
 const keys = 300
@@ -41,7 +41,7 @@ async function startResponse({ store }: TestStore, asked: RangeRequestInit = {},
   const read = await store.range(request, true)
   assert.ok(read.deferred !== undefined)
   const rangeStream = (request: RangeRequest) => store.rangeStream(request, { targetBytes: 200_000 })
-  const responses = new LargeResponses(fakeMemberPort({ rangeStream }), reservedBytesMax)
+  const responses = new LargeResponseSender(fakeMemberPort({ rangeStream }), reservedBytesMax)
   const call = new ChunkedCall()
   responses.sendRange(call, request, read, { kvs: read.kvs, more: read.more, count: read.count })
   return { chunks: defined(call.chunks, 'it is sent in chunks'), want: RangeResponse.encode({ kvs, more, count }) }

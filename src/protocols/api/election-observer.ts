@@ -43,7 +43,7 @@ export class ElectionObserver {
 
   async #run(): Promise<void> {
     while (!this.#stream.ended) {
-      const oldest = await this.#queue.oldest(this.#name, this.#stream)
+      const oldest = await this.#queue.readOldest(this.#name, this.#stream)
       if (this.#stream.ended) return
       let key = oldest.kv?.key
       let revision = oldest.revision

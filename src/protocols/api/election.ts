@@ -34,7 +34,7 @@ export function electionHandlers(backend: MemberPort, queue: LockQueue): Handler
 
     leader({ name }, call) {
       respondAsync(call, async (): Promise<LeaderResponseInit> => {
-        const { header, kv } = await queue.oldest(name, call)
+        const { header, kv } = await queue.readOldest(name, call)
         if (kv === undefined) throw failure(Code.Unknown, 'election: no leader')
         return { header, kv }
       })

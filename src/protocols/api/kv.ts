@@ -30,7 +30,7 @@ import {
   isSerializable,
 } from './kv-check.ts'
 import { LargeReadPacer } from './large-read-pacer.ts'
-import { LargeResponses, mayDeferValues } from './large-responses.ts'
+import { LargeResponseSender, mayDeferValues } from './large-responses.ts'
 import { estimateRangeSize, estimateTxnSize, estimateWriteSize } from './response-size.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
@@ -39,7 +39,7 @@ import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 export function kvHandlers(
   backend: MemberPort,
   largeReads = new LargeReadPacer(),
-  largeResponses = new LargeResponses(backend),
+  largeResponses = new LargeResponseSender(backend),
 ): Handlers<typeof KvService> {
   const controls = { reads: largeReads, largeResponses }
   return {
@@ -118,7 +118,7 @@ function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, read: () => 
 /** Keeps large responses from delaying other requests. */
 interface LargeResponseControls {
   readonly reads: LargeReadPacer
-  readonly largeResponses: LargeResponses
+  readonly largeResponses: LargeResponseSender
 }
 
 function serveRange(
@@ -140,7 +140,7 @@ function serveReadTxn(
   backend: MemberPort,
   request: TxnRequest,
   call: UnaryCall<TxnResponseInit>,
-  largeResponses: LargeResponses,
+  largeResponses: LargeResponseSender,
 ): void {
   const respond = (read: TxnResult): void => largeResponses.sendTxn(call, read, txnResponse(backend, read))
   const result = backend.keys.readTxn(request, call)
@@ -152,7 +152,7 @@ function proposeTxn(
   backend: MemberPort,
   request: TxnRequest,
   call: UnaryCall<TxnResponseInit>,
-  largeResponses: LargeResponses,
+  largeResponses: LargeResponseSender,
 ): void {
   backend.propose({ case: 'txn', value: request }, call, (error, result) => {
     if (result === undefined) call.fail(error)

@@ -12,19 +12,19 @@ import {
 } from '../../generated/etcdserverpb/kv.ts'
 import type { Codec } from '../../generated/runtime/codec.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import { LargeResponses } from './large-responses.ts'
+import { LargeResponseSender } from './large-responses.ts'
 import { SizeClass } from './response-size.ts'
 import type { ChunkedResponse } from './service.ts'
 
 const valueBytes = 50_000
 const keys = 60
 
-/** Opens a 3 MB store and a `LargeResponses` that reads from it. */
-async function opened(reservedBytesMax: number): Promise<{ store: TestStore['store']; answers: LargeResponses }> {
+/** Opens a 3 MB store and a `LargeResponseSender` that reads from it. */
+async function opened(reservedBytesMax: number): Promise<{ store: TestStore['store']; answers: LargeResponseSender }> {
   const { store } = await TestStore.open({ valueCacheBytes: 2 * keys * valueBytes })
   for (let i = 0; i < keys; i++) put(store, i, 'before')
   const rangeStream = (request: RangeRequest) => store.rangeStream(request, { targetBytes: 4 * valueBytes })
-  return { store, answers: new LargeResponses(fakeMemberPort({ rangeStream }), reservedBytesMax) }
+  return { store, answers: new LargeResponseSender(fakeMemberPort({ rangeStream }), reservedBytesMax) }
 }
 
 function put(store: TestStore['store'], i: number, text: string): void {

@@ -28,7 +28,7 @@ import type { MemberPort } from '../../server/member/member-port.ts'
 import type { DeleteRangeResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { ChunkedRangeResponse, findChunkEnd, responseChunkBytes } from './chunked-range.ts'
 import { MemoryBudget } from './memory-budget.ts'
-import { isResumableRange, SizeClass, sumKvBytes, txnBytes } from './response-size.ts'
+import { isResumableRange, SizeClass, sumKvBytes, sumTxnResultBytes } from './response-size.ts'
 import { type CallContext, type ChunkedResponse, type ResponseStream, runOrFail, type UnaryCall } from './service.ts'
 
 /** Responses with at least this many bytes of keys and values are sent in chunks. */
@@ -36,7 +36,7 @@ const chunkingThresholdBytes = 1024 * 1024
 /** Approximate memory held by a streamed range: one unsent chunk plus the next. */
 const streamedBytes = 2 * 1024 * 1024
 
-export class LargeResponses {
+export class LargeResponseSender {
   readonly #backend: Pick<MemberPort, 'keys'>
   readonly #reservedBytesMax: number
   /** Responses that can be evicted and reread, oldest first. */
@@ -125,7 +125,7 @@ export class LargeResponses {
 
   /** Sends a transaction response, in chunks if it is large. The result of a single operation is never split. */
   sendTxn(call: UnaryCall<TxnResponseInit>, result: TxnResult, response: TxnResponseInit): void {
-    if (txnBytes(result) < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
+    if (sumTxnResultBytes(result) < chunkingThresholdBytes || call.replyInChunks === undefined) call.reply(response)
     else {
       const { responses = [] } = response
       const parts = splitIntoChunks(

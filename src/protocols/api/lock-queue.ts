@@ -180,7 +180,7 @@ export class LockQueue {
   }
 
   /** Reads the key at the head of the queue. */
-  oldest(name: string, caller: CallContext): Promise<KeyReadResult> {
+  readOldest(name: string, caller: CallContext): Promise<KeyReadResult> {
     return this.#read(oldestKeyRequest(name), caller)
   }
 

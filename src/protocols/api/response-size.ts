@@ -70,7 +70,7 @@ export function sumKvBytes(kvs: readonly KeyValue[]): number {
   return bytes
 }
 
-export function txnBytes({ responses }: TxnResult): number {
+export function sumTxnResultBytes({ responses }: TxnResult): number {
   let bytes = 0
   for (const response of responses) bytes += opBytes(response)
   return bytes
@@ -85,6 +85,6 @@ function opBytes(result: OpResult): number {
     case 'responseDeleteRange':
       return sumKvBytes(result.value.prevKvs)
     case 'responseTxn':
-      return txnBytes(result.value)
+      return sumTxnResultBytes(result.value)
   }
 }

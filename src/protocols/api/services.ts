@@ -23,7 +23,7 @@ import type { RevisionTimes } from './explorer/revision-times.ts'
 import { Health } from './health.ts'
 import { kvHandlers } from './kv.ts'
 import { LargeReadPacer } from './large-read-pacer.ts'
-import { LargeResponses } from './large-responses.ts'
+import { LargeResponseSender } from './large-responses.ts'
 import { leaseHandlers } from './lease.ts'
 import { lockHandlers } from './lock.ts'
 import { LockQueue } from './lock-queue.ts'
@@ -37,7 +37,7 @@ export interface ServicePorts {
   readonly timers: Timers
   readonly observer: Pick<Observer, 'onClientRequest' | 'onWatchSent'>
   /** Creates the additional services that only some members have. */
-  readonly more?: ((interceptor: CallInterceptor) => readonly HostedService[]) | undefined
+  readonly extraServices?: ((interceptor: CallInterceptor) => readonly HostedService[]) | undefined
   /** Set only when tracing is enabled. */
   readonly startSpan?: StartSpan | undefined
   /** Lets the Explorer service estimate when a revision was written. */
@@ -47,7 +47,7 @@ export interface ServicePorts {
 export interface Services {
   readonly hosted: readonly HostedService[]
   readonly explorerCalls: Readonly<ExplorerCallCounts>
-  readonly largeResponses: Pick<LargeResponses, 'reservedBytes'>
+  readonly largeResponses: Pick<LargeResponseSender, 'reservedBytes'>
   /** Sets the grpc.health.v1 status. False means that the member is up but should not receive requests. */
   setServing(serving: boolean): void
   /**
@@ -68,12 +68,12 @@ export interface Services {
 
 export function createServices(
   backend: MemberPort,
-  { timers, observer, startSpan, times, more }: ServicePorts,
+  { timers, observer, startSpan, times, extraServices }: ServicePorts,
 ): Services {
   const admission = new CallAdmission(backend, timers, observer)
   const health = new Health()
   const explorerCalls = { surveys: 0, searches: 0 }
-  const largeResponses = new LargeResponses(backend)
+  const largeResponses = new LargeResponseSender(backend)
   const kv = kvHandlers(backend, new LargeReadPacer(), largeResponses)
   const lease = leaseHandlers(backend)
   const lockQueue = new LockQueue(backend, kv, lease)
@@ -90,7 +90,7 @@ export function createServices(
     hostService(LockService, lockHandlers(kv, lockQueue), admission),
     hostService(ElectionService, electionHandlers(backend, lockQueue), admission),
     hostService(ExplorerService, explorerHandlers({ backend, timers, times }, explorerCalls), admission),
-    ...(more?.(admission) ?? []),
+    ...(extraServices?.(admission) ?? []),
     hostService(HealthService, health.handlers, admission),
     hostService(ServerReflectionService, reflection, admission),
     hostService(legacyReflectionService, reflection, admission),

@@ -18,7 +18,7 @@ import type { RevisionTimes } from '../api/explorer/revision-times.ts'
 import { snapshotMessages } from '../api/maintenance.ts'
 import { failure } from '../api/service.ts'
 import { createGateway, type Gateway, type GatewayOptions } from '../http/gateway.ts'
-import { PlainContext } from '../http/plain-context.ts'
+import { HttpCallContext } from '../http/http-call-context.ts'
 import { sendJson, sendMethodNotAllowed } from '../http/reply.ts'
 import { ClusterFeed } from './cluster-feed.ts'
 import { readStringFields } from './json-body.ts'
@@ -93,11 +93,11 @@ export class ConsoleApi {
 
   /** Closes the response when the session expires or is revoked, even if the response is an idle stream. */
   #closeWithSession(response: ServerResponse, session: UserSession): void {
-    session.open.add(response)
+    session.openResponses.add(response)
     const timer = this.#options.clock.every(updateMs, () => void this.#sessions.find(response.req))
     response.once('close', () => {
       timer.cancel()
-      session.open.delete(response)
+      session.openResponses.delete(response)
     })
   }
 
@@ -106,7 +106,7 @@ export class ConsoleApi {
     session: UserSession | undefined,
     need: RequiredPermission,
   ): Promise<Reason | undefined> {
-    const call = new PlainContext(response.req, response, session?.token)
+    const call = new HttpCallContext(response.req, response, session?.token)
     return (await this.#options.host.auth.authorize(call, need))?.reason
   }
 
@@ -117,7 +117,7 @@ export class ConsoleApi {
 
   async #logIn(response: ServerResponse): Promise<UserSession> {
     const { name, password } = await readStringFields(response.req, 'name', 'password')
-    const call = new PlainContext(response.req, response, undefined)
+    const call = new HttpCallContext(response.req, response, undefined)
     const { host } = this.#options
     const token = await host.auth.authenticate(name, password, call)
     return this.#sessions.begin(name, token, host.auth.findIdentity(name))

@@ -16,7 +16,7 @@ export interface UserSession {
   readonly identity: Identity | undefined
   readonly expiresAtMs: number
   /** Streams and calls in progress. They are closed when the session closes. */
-  readonly open: Set<ServerResponse>
+  readonly openResponses: Set<ServerResponse>
 }
 
 const lifetimeMs = 12 * 3_600_000
@@ -55,7 +55,14 @@ export class Sessions {
     const own = [...this.#byId.values()].filter((session) => session.user === user)
     if (own.length >= sessionsPerUserMax) this.end(own[0])
     const id = randomBytes(32).toString('base64url')
-    const session: UserSession = { id, user, token, identity, expiresAtMs: this.#nowMs() + lifetimeMs, open: new Set() }
+    const session: UserSession = {
+      id,
+      user,
+      token,
+      identity,
+      expiresAtMs: this.#nowMs() + lifetimeMs,
+      openResponses: new Set(),
+    }
     this.#byId.set(id, session)
     return session
   }
@@ -63,7 +70,7 @@ export class Sessions {
   end(session: UserSession | undefined): void {
     if (session === undefined) return
     this.#byId.delete(session.id)
-    for (const response of session.open) response.destroy()
+    for (const response of session.openResponses) response.destroy()
   }
 
   /** Sets no `Path`, so the browser sends the cookie only to `/ui/api`, even if a proxy serves that under a prefix. */

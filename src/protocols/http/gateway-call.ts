@@ -63,11 +63,11 @@ class GatewayCall {
         this.onDeadline()
       })
     } else this.deadlineMs = undefined
-    transport.onGone(() => {
+    transport.onDisconnect(() => {
       if (this.#finished) return
       this.#canceled = true
       this.finish(Code.Canceled)
-      this.onGone()
+      this.onDisconnect()
     })
   }
 
@@ -115,7 +115,7 @@ class GatewayCall {
   protected onDeadline(): void {}
 
   /** Called when the client disconnects. */
-  protected onGone(): void {}
+  protected onDisconnect(): void {}
 }
 
 export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> {
@@ -147,7 +147,7 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
       return
     }
     this.finish(Code.OK)
-    this.transport.onGone(() => chunked.close())
+    this.transport.onDisconnect(() => chunked.close())
     this.transport.respond(200, this.options.toChunkedText(chunked))
   }
 
@@ -160,10 +160,10 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
 
   protected override onDeadline(): void {
     this.fail(deadlineExceeded)
-    this.onGone()
+    this.onDisconnect()
   }
 
-  protected override onGone(): void {
+  protected override onDisconnect(): void {
     for (const listener of this.#cancelListeners.splice(0)) listener()
   }
 }
@@ -235,7 +235,7 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
     this.end(deadlineExceeded)
   }
 
-  protected override onGone(): void {
+  protected override onDisconnect(): void {
     this.#notifyEnd()
   }
 

@@ -75,7 +75,7 @@ class WebSocketTransport implements GatewayTransport {
     this.#request = request
     this.#socket = socket
     this.#texts = new TextQueue({
-      write: (piece, last) => this.#send(piece, last),
+      write: (fragment, last) => this.#send(fragment, last),
       abort: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         socket.close(internalError)
@@ -131,7 +131,7 @@ class WebSocketTransport implements GatewayTransport {
     this.#finish(line)
   }
 
-  onGone(listener: () => void): void {
+  onDisconnect(listener: () => void): void {
     this.#socket.once('close', listener)
   }
 
@@ -140,8 +140,8 @@ class WebSocketTransport implements GatewayTransport {
     this.#texts.finish(() => this.#socket.close(normalClosure))
   }
 
-  #send(piece: string, last: boolean): boolean {
-    this.#socket.send(piece, { fin: last }, () => {
+  #send(fragment: string, last: boolean): boolean {
+    this.#socket.send(fragment, { fin: last }, () => {
       if (!this.#isFull || this.#socket.bufferedAmount >= highWaterMarkBytes) return
       this.#isFull = false
       this.#texts.onDrain()

@@ -30,7 +30,7 @@ export interface GatewayTransport {
   /** Ends a streamed response. `status` applies only if no line has been sent. */
   end(status: number, line: string | undefined): void
   /** The listener is called once, when the client disconnects or the response ends. */
-  onGone(listener: () => void): void
+  onDisconnect(listener: () => void): void
 }
 
 export const responseAbortedMessage = 'a large response was aborted'
@@ -44,8 +44,8 @@ export class HttpTransport implements GatewayTransport {
   readonly #texts: TextQueue
   /** True if the response is a stream of lines. */
   #isStream = false
-  /** The pieces of a long line that is not complete yet. */
-  #linePieces: Buffer[] = []
+  /** The fragments of a long line that is not complete yet. */
+  #lineFragments: Buffer[] = []
 
   constructor(request: IncomingMessage, response: ServerResponse, log: Log) {
     this.connection = getUnderlyingConnection(request.socket)
@@ -53,7 +53,7 @@ export class HttpTransport implements GatewayTransport {
     this.#request = request
     this.#response = response
     this.#texts = new TextQueue({
-      write: (piece, last) => (this.#isStream ? this.#writeLinePiece(piece, last) : response.write(piece)),
+      write: (fragment, last) => (this.#isStream ? this.#writeLineFragment(fragment, last) : response.write(fragment)),
       abort: (error) => {
         log.warn(responseAbortedMessage, { error: String(error) })
         response.destroy()
@@ -111,16 +111,16 @@ export class HttpTransport implements GatewayTransport {
     this.#texts.finish(() => this.#response.end())
   }
 
-  onGone(listener: () => void): void {
+  onDisconnect(listener: () => void): void {
     this.#response.once('close', listener)
   }
 
   /** Sends each line as one HTTP chunk, as etcd does, because clients such as etcd3gw parse a stream chunk by chunk. */
-  #writeLinePiece(piece: string, last: boolean): boolean {
-    const text = last ? `${piece}\n` : piece
-    if (last && this.#linePieces.length === 0) return this.#response.write(text)
-    this.#linePieces.push(Buffer.from(text))
-    return !last || this.#response.write(Buffer.concat(this.#linePieces.splice(0)))
+  #writeLineFragment(fragment: string, last: boolean): boolean {
+    const text = last ? `${fragment}\n` : fragment
+    if (last && this.#lineFragments.length === 0) return this.#response.write(text)
+    this.#lineFragments.push(Buffer.from(text))
+    return !last || this.#response.write(Buffer.concat(this.#lineFragments.splice(0)))
   }
 
   #start(status: number): void {

@@ -21,7 +21,7 @@ import {
 import { WebSocketUpgrader } from './gateway-socket.ts'
 import { type GatewayTransport, HttpTransport } from './gateway-transport.ts'
 import { JsonSplitter, JsonStreamError, JsonTooLongError } from './json-splitter.ts'
-import { chunkedJson, jsonPieces } from './json-text.ts'
+import { chunkedJson, jsonFragments } from './json-text.ts'
 
 export interface GatewayOptions {
   readonly services: readonly HostedService[]
@@ -108,7 +108,7 @@ function serve(
       const isLarge = bytes > largeResponseBytes
       const json = definition.response.toJson(message, isLarge ? lazyLists : eagerLists)
       const shaped = shape === 'result' ? { result: json } : json
-      return isLarge ? jsonPieces(shaped) : JSON.stringify(shaped)
+      return isLarge ? jsonFragments(shaped) : JSON.stringify(shaped)
     },
     toChunkedText: (chunked) => {
       observer.onMessage(definition.path, 'sent', chunked.bytes)
@@ -186,7 +186,7 @@ function readFirstMessage(
     (chunk) => {
       if (done || text !== undefined) return
       attempt(failAndStop, () => {
-        text = splitter.first(chunk)
+        text = splitter.pushUntilFirstObject(chunk)
         if (text !== undefined && transport.hasMessageFraming) finish()
       })
     },

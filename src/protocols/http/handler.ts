@@ -14,7 +14,7 @@ import type { OriginRules } from './cross-origin.ts'
 import type { Gateway } from './gateway.ts'
 import { wantsWebSocket } from './gateway-socket.ts'
 import { type HealthPort, serveHealth, serveProbe } from './health.ts'
-import { type Profiles, profilesPath } from './profiles.ts'
+import { type ProfileHandler, profilesPath } from './profiles.ts'
 import { sendJson, sendMethodNotAllowed, sendNotFound, sendText } from './reply.ts'
 
 /** An HTTP key-value API of another store, mounted on the paths that etcd does not use. */
@@ -58,7 +58,7 @@ export interface HttpHandlerOptions {
   /** Whether the name in a client certificate identifies the user. Defaults to false. */
   readonly usesCertificateAuth?: () => boolean
   /** The profiling endpoints. Disabled if absent. */
-  readonly profiles?: Profiles
+  readonly profiles?: ProfileHandler
   /** The JSON gateway. Disabled if absent. */
   readonly gateway?: Gateway
   /** The plain HTTP key API, served on every path that no other route uses. Disabled if absent. */
@@ -117,7 +117,7 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
 }
 
 /** Creates the handler for a port that serves only the plain HTTP key API, where every path may be a key. */
-export function createPlainHandler(options: HttpHandlerOptions): RequestListener {
+export function createPlainApiHandler(options: HttpHandlerOptions): RequestListener {
   const servePlain = plainListener(options)
   return (request, response) => {
     toOriginForm(request)

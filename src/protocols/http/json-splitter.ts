@@ -59,7 +59,7 @@ export class JsonSplitter {
    * Consumes a chunk up to the end of the first object, and returns that object once it is complete.
    * @throws JsonStreamError, JsonTooLongError
    */
-  first(chunk: Buffer): string | undefined {
+  pushUntilFirstObject(chunk: Buffer): string | undefined {
     for (let at = 0; at < chunk.length; at++) {
       if (this.#step(chunk[at] ?? 0)) return this.#take(chunk.subarray(0, at + 1))
     }

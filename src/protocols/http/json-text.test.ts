@@ -3,7 +3,7 @@ import test from 'node:test'
 import fc from 'fast-check'
 import { RangeResponse, TxnResponse, type TxnResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import { lazyLists } from '../../generated/runtime/codec.ts'
-import { chunkedJson, jsonPieces } from './json-text.ts'
+import { chunkedJson, jsonFragments } from './json-text.ts'
 
 type Response = NonNullable<NonNullable<TxnResponseInit['responses']>[number]['response']>
 
@@ -18,8 +18,8 @@ const txn: fc.Memo<TxnResponseInit> = fc.memo((levels) => {
 test('a response serialized in pieces equals the one serialized at once', () => {
   fc.assert(
     fc.property(txn(3), (answer) => {
-      const pieces = [...jsonPieces({ result: TxnResponse.toJson(answer, lazyLists) })]
-      assert.equal(pieces.join(''), JSON.stringify({ result: TxnResponse.toJson(answer) }))
+      const fragments = [...jsonFragments({ result: TxnResponse.toJson(answer, lazyLists) })]
+      assert.equal(fragments.join(''), JSON.stringify({ result: TxnResponse.toJson(answer) }))
     }),
   )
 })
@@ -41,8 +41,8 @@ test('a chunked response with asynchronous chunks equals the one serialized at o
       }
       const answer = { bytes: RangeResponse.size(whole), next, close: () => undefined }
       let text = ''
-      for (const piece of chunkedJson(answer, (part) => RangeResponse.toJson(part, lazyLists)))
-        text += (await piece) ?? ''
+      for (const fragment of chunkedJson(answer, (part) => RangeResponse.toJson(part, lazyLists)))
+        text += (await fragment) ?? ''
       assert.equal(text, JSON.stringify(RangeResponse.toJson(whole)))
     }),
   )
@@ -53,10 +53,10 @@ test('a list is converted to JSON lazily, as its pieces are requested', () => {
   const kv = { key: 'k', value: Buffer.alloc(100_000) }
   const counting = Object.defineProperty({ ...kv }, 'version', { get: () => ++reached })
   const answer = RangeResponse.toJson({ kvs: Array.from({ length: 100 }, () => counting) }, lazyLists)
-  const pieces = jsonPieces(answer)
+  const fragments = jsonFragments(answer)
   assert.equal(reached, 0)
-  pieces.next()
+  fragments.next()
   const atFirst = reached
-  assert.ok(atFirst > 0 && pieces.next().done === false)
+  assert.ok(atFirst > 0 && fragments.next().done === false)
   assert.ok(reached < 2 * atFirst + 1, `${reached} reads after the second piece, ${atFirst} after the first`)
 })

@@ -1,24 +1,24 @@
 /**
- * Serializes large JSON in pieces, because V8 strings are limited to 512 MiB and a large response should be produced no
- * faster than the client reads it.
+ * Serializes large JSON in fragments, because V8 strings are limited to 512 MiB and a large response should be produced
+ * no faster than the client reads it.
  */
 
 import { type JsonObject, type JsonValue, LazyList } from '../../generated/runtime/codec.ts'
 import type { ChunkedResponse } from '../api/service.ts'
 
 /**
- * Short JSON is a string, and long JSON is an iterator that produces pieces on demand. If the iterator yields a
- * promise, data is still being read: wait for the promise before requesting the next piece.
+ * Short JSON is a string, and long JSON is an iterator that produces fragments on demand. If the iterator yields a
+ * promise, data is still being read: wait for the promise before requesting the next fragment.
  */
-export type JsonText = string | Iterator<JsonPiece, void>
-export type JsonPiece = string | Promise<void>
+export type JsonText = string | Iterator<JsonFragment, void>
+export type JsonFragment = string | Promise<void>
 
-/** The approximate length of a piece. A single value is never split. */
-const pieceCharacters = 256 * 1024
+/** The approximate length of a fragment. A single value is never split. */
+const fragmentCharacters = 256 * 1024
 
-/** Each `LazyList` is converted to JSON only as its pieces are requested. */
-export function jsonPieces(value: JsonValue): Generator<JsonPiece, void> {
-  return coalescePieces(serializeValue(value))
+/** Each `LazyList` is converted to JSON only as its fragments are requested. */
+export function jsonFragments(value: JsonValue): Generator<JsonFragment, void> {
+  return coalesceFragments(serializeValue(value))
 }
 
 /**
@@ -28,27 +28,27 @@ export function jsonPieces(value: JsonValue): Generator<JsonPiece, void> {
 export function chunkedJson<T>(
   response: ChunkedResponse<T>,
   toJson: (part: T) => JsonObject,
-): Generator<JsonPiece, void> {
-  return coalescePieces(serializeChunks(response, toJson))
+): Generator<JsonFragment, void> {
+  return coalesceFragments(serializeChunks(response, toJson))
 }
 
-/** Coalesces small strings into pieces of about `pieceCharacters`. */
-export function* coalescePieces(parts: Iterable<JsonPiece>): Generator<JsonPiece, void> {
-  let piece = ''
+/** Coalesces small strings into fragments of about `fragmentCharacters`. */
+export function* coalesceFragments(parts: Iterable<JsonFragment>): Generator<JsonFragment, void> {
+  let fragment = ''
   for (const part of parts) {
     if (typeof part !== 'string') {
       yield part
       continue
     }
-    piece += part
-    if (piece.length < pieceCharacters) continue
-    yield piece
-    piece = ''
+    fragment += part
+    if (fragment.length < fragmentCharacters) continue
+    yield fragment
+    fragment = ''
   }
-  if (piece !== '') yield piece
+  if (fragment !== '') yield fragment
 }
 
-function* serializeChunks<T>(response: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<JsonPiece> {
+function* serializeChunks<T>(response: ChunkedResponse<T>, toJson: (part: T) => JsonObject): Generator<JsonFragment> {
   const first = yield* readNextChunk(response)
   let separator = '{'
   for (const [name, field] of Object.entries(first === undefined ? {} : toJson(first))) {
@@ -64,7 +64,7 @@ function* serializeChunkedList<T>(
   first: LazyList,
   response: ChunkedResponse<T>,
   listOf: (part: T) => JsonValue | undefined,
-): Generator<JsonPiece> {
+): Generator<JsonFragment> {
   let separator = '['
   let list: JsonValue | undefined = first
   for (;;) {
@@ -80,7 +80,7 @@ function* serializeChunkedList<T>(
   yield ']'
 }
 
-function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonPiece, T | undefined> {
+function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonFragment, T | undefined> {
   const next = response.next()
   if (!(next instanceof Promise)) return next
   let part: T | undefined

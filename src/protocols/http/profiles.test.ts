@@ -4,11 +4,11 @@ import { createServer, type IncomingMessage, request as sendRequest } from 'node
 import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
 import { FakeTimers } from '../../../test/support/fakes/api.ts'
-import { Profiles } from './profiles.ts'
+import { ProfileHandler } from './profiles.ts'
 
 async function serving(t: TestContext) {
   const timers = new FakeTimers()
-  const profiles = new Profiles(timers, async (token) => token !== 'of nobody')
+  const profiles = new ProfileHandler(timers, async (token) => token !== 'of nobody')
   let onBegun: () => void = () => undefined
   const failed: unknown[] = []
   const server = createServer((request, response) => {

@@ -61,7 +61,7 @@ const profiles: Readonly<Record<string, Profile>> = {
 /** True if the token from the `authorization` header grants access to everything in the process. */
 export type MayProfile = (token: string | undefined) => Promise<boolean>
 
-export class Profiles {
+export class ProfileHandler {
   readonly #timers: Timers
   readonly #mayProfile: MayProfile
   #runningProfile: string | undefined

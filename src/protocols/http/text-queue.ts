@@ -1,5 +1,5 @@
 /**
- * An ordered queue of messages to one client. A large message is produced in pieces as the client reads, and later
+ * An ordered queue of messages to one client. A large message is produced in fragments as the client reads, and later
  * messages wait until it is sent.
  */
 import { BrokenInvariant } from '../../base/assert.ts'
@@ -7,10 +7,10 @@ import type { JsonText } from './json-text.ts'
 
 export interface TextSink {
   /**
-   * `last` marks the final piece of a message. Returns false under backpressure, which lasts until the queue's
+   * `last` marks the final fragment of a message. Returns false under backpressure, which lasts until the queue's
    * `onDrain` is called.
    */
-  write(piece: string, last: boolean): boolean
+  write(fragment: string, last: boolean): boolean
   /** Aborts a partly sent message so that the client does not mistake it for a complete one. */
   abort(error: unknown): void
 }
@@ -18,10 +18,10 @@ export interface TextSink {
 export class TextQueue {
   readonly #sink: TextSink
   readonly #texts: JsonText[] = []
-  /** One piece of lookahead for the current large message, needed to tell whether a piece is the last. */
+  /** One fragment of lookahead for the current large message, needed to tell whether a fragment is the last. */
   #lookahead: string | undefined
   #scheduled = false
-  /** True while the next piece is being read. */
+  /** True while the next fragment is being read. */
   #reading = false
   #onWritable: (() => void) | undefined
   #onDone: (() => void) | undefined
@@ -60,7 +60,7 @@ export class TextQueue {
     this.#lookahead = undefined
   }
 
-  /** Writes one piece per event loop iteration, so that a fast reader cannot starve other clients. */
+  /** Writes one fragment per event loop iteration, so that a fast reader cannot starve other clients. */
   #schedule(): void {
     if (this.#scheduled || this.#reading) return
     this.#scheduled = true
@@ -69,7 +69,7 @@ export class TextQueue {
       if (this.#texts.length === 0) return
       let hasRoom: boolean
       try {
-        hasRoom = this.#writePiece()
+        hasRoom = this.#writeFragment()
       } catch (error) {
         this.#abort(error)
         return
@@ -81,7 +81,7 @@ export class TextQueue {
     })
   }
 
-  #writePiece(): boolean {
+  #writeFragment(): boolean {
     const text = this.#texts[0] ?? ''
     if (typeof text === 'string') {
       this.#texts.shift()
@@ -93,13 +93,13 @@ export class TextQueue {
         this.#await(next)
         return false
       }
-      const piece = this.#lookahead
+      const fragment = this.#lookahead
       this.#lookahead = next
       if (next === undefined) {
         this.#texts.shift()
-        return this.#sink.write(piece ?? '', true)
+        return this.#sink.write(fragment ?? '', true)
       }
-      if (piece !== undefined) return this.#sink.write(piece, false)
+      if (fragment !== undefined) return this.#sink.write(fragment, false)
     }
   }
 

@@ -153,7 +153,7 @@ test('closing after a partial request leaks no connection', async (t) => {
 })
 
 test('a silent client is disconnected after a timeout', async (t) => {
-  const { clientPort, port } = await listening(t, { firstBytesMs: 20 })
+  const { clientPort, port } = await listening(t, { firstBytesTimeoutMs: 20 })
   const silent = readAll(await dial(port))
   const slow = await dial(port)
   const slowEnd = readAll(slow)
@@ -164,7 +164,7 @@ test('a silent client is disconnected after a timeout', async (t) => {
 
 test('a partial request gets a 408 after a timeout', async (t) => {
   // Long enough for the partial request to be read first, even on a busy machine.
-  const { clientPort, port } = await listening(t, { firstBytesMs: 1_000 })
+  const { clientPort, port } = await listening(t, { firstBytesTimeoutMs: 1_000 })
   const half = await dial(port)
   const answer = readAll(half)
   half.write('GET / HTTP/1.1\r\nHost')

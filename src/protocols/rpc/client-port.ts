@@ -51,7 +51,7 @@ export interface ClientPortOptions {
    */
   readonly reusePort?: boolean
   /** Timeout for a connection's first bytes, and for the headers of an HTTP/1 request. */
-  readonly firstBytesMs?: number
+  readonly firstBytesTimeoutMs?: number
 }
 
 /** The TLS settings of a listener. */
@@ -91,7 +91,7 @@ export function canReusePort(version = process.versions.node): boolean {
 export class ClientPort {
   readonly #options: ClientPortOptions
   readonly #http: HttpServer
-  readonly #firstBytesMs: number
+  readonly #firstBytesTimeoutMs: number
   readonly #listeners = new Set<Server>()
   /** Plaintext listeners, keyed by address. */
   readonly #plaintextListeners = new Map<string, PlaintextListener>()
@@ -101,12 +101,12 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.#options = options
-    this.#firstBytesMs = options.firstBytesMs ?? defaultFirstBytesMs
+    this.#firstBytesTimeoutMs = options.firstBytesTimeoutMs ?? defaultFirstBytesMs
     this.#http = createHttpServer(
       {
         ...httpServerOptions,
-        headersTimeout: this.#firstBytesMs,
-        connectionsCheckingInterval: Math.min(this.#firstBytesMs, checkIntervalMs),
+        headersTimeout: this.#firstBytesTimeoutMs,
+        connectionsCheckingInterval: Math.min(this.#firstBytesTimeoutMs, checkIntervalMs),
       },
       (request, response) => {
         if (this.#draining) response.setHeader('connection', 'close')
@@ -202,7 +202,7 @@ export class ClientPort {
       ...keepAlive,
       noDelay: true,
       ALPNProtocols: protocols,
-      handshakeTimeout: this.#firstBytesMs,
+      handshakeTimeout: this.#firstBytesTimeoutMs,
     })
     const onRejected = (socket: TLSSocket, reason: string): void =>
       this.#options.log.warn(rejectedMessage, rejectedConnectionFields(socket, reason))
@@ -240,7 +240,7 @@ export class ClientPort {
 
   /** Reads until the protocol is known, pushes the bytes back and dispatches the connection. */
   #detectProtocol(socket: Socket, plaintext?: PlaintextListener): void {
-    socket.setTimeout(this.#firstBytesMs, () => socket.destroy())
+    socket.setTimeout(this.#firstBytesTimeoutMs, () => socket.destroy())
     const onEnd = (): void => {
       socket.destroy()
     }
@@ -281,7 +281,7 @@ export class ClientPort {
   }
 
   #toHttp(socket: Socket): void {
-    this.#http.emit('connection', new Http1Connection(socket, this.#firstBytesMs))
+    this.#http.emit('connection', new Http1Connection(socket, this.#firstBytesTimeoutMs))
   }
 
   /** Lets the connection's next request start once this response is sent. */

@@ -16,8 +16,8 @@ const echo: RequestListener = (request, response) => {
   request.on('end', () => setImmediate(() => response.end(`<${request.url} ${request.headers['x'] ?? ''}${body}>`)))
 }
 
-async function dial(t: TestContext, http = echo, firstBytesMs = 60_000): Promise<Socket> {
-  const clientPort = new ClientPort({ grpc: undefined, http, log: silentLog, firstBytesMs })
+async function dial(t: TestContext, http = echo, firstBytesTimeoutMs = 60_000): Promise<Socket> {
+  const clientPort = new ClientPort({ grpc: undefined, http, log: silentLog, firstBytesTimeoutMs })
   const bound = await clientPort.listen({ host: '127.0.0.1', port: 0 })
   assert.ok('port' in bound)
   const socket = connect(bound.port, '127.0.0.1').setEncoding('latin1')

@@ -33,7 +33,7 @@ const fixedLimits = {
   streamWindowBytes: 64 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
   waitingBytesMax: 64 * 1024 * 1024,
-  allWaitingBytesMax: 512 * 1024 * 1024,
+  totalWaitingBytesMax: 512 * 1024 * 1024,
   waitingBytesMin: 1024 * 1024,
   headersTimeoutMs: 10_000,
 }
@@ -46,7 +46,7 @@ export class NativeHost {
   readonly #tickMs: number
   readonly #connections = new Map<Connection, SocketTransport>()
   readonly #deadlines: Deadlines
-  readonly #allWaiting: SharedByteCount = { bytes: 0 }
+  readonly #totalWaiting: SharedByteCount = { bytes: 0 }
   #httpBridge: Http1Bridge | undefined
   #dirty: Connection[] = []
   /** The cached time of the current burst, or undefined if it has not been read yet. */
@@ -77,7 +77,7 @@ export class NativeHost {
       warnUnaryMs: options.warnUnaryMs ?? Number.POSITIVE_INFINITY,
       nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
-      allUnfinished: { bytes: 0 },
+      totalUploadBytes: { bytes: 0 },
     }
     const shortest = Math.min(keepaliveTimeMs || tickMsMax, keepaliveTimeoutMs || tickMsMax, tickMsMax * 4)
     this.#tickMs = Math.max(10, shortest / 4)
@@ -99,7 +99,7 @@ export class NativeHost {
       transport,
       nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
-      allWaiting: this.#allWaiting,
+      totalWaiting: this.#totalWaiting,
       onDirty: (dirty) => {
         this.#dirty.push(dirty)
         this.#scheduleBurstEnd()

@@ -12,12 +12,12 @@ import { createServices, type Services } from '../../protocols/api/services.ts'
 import { createGateway, type GatewayOptions } from '../../protocols/http/gateway.ts'
 import {
   createHttpHandler,
-  createPlainHandler,
+  createPlainApiHandler,
   createUpgradeHandler,
   type HttpHandlerOptions,
   type PlainApi,
 } from '../../protocols/http/handler.ts'
-import { Profiles } from '../../protocols/http/profiles.ts'
+import { ProfileHandler } from '../../protocols/http/profiles.ts'
 import { receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { ServicePorts } from '../../protocols/stores/http/request-context.ts'
@@ -60,7 +60,7 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     times,
     timers,
     observer,
-    more: (interceptor) => [
+    extraServices: (interceptor) => [
       hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
       ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
     ],
@@ -87,7 +87,7 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     console: webConsole,
     metrics: createHttpHandler({ ...monitoring, console: webConsole.route('metrics'), mount: 'metrics' }),
     client: { http: createHttpHandler(plainAlone ? routes : withPlain), upgrade: createUpgradeHandler(routes) },
-    plain: createPlainHandler(withPlain),
+    plain: createPlainApiHandler(withPlain),
   }
 }
 
@@ -146,7 +146,7 @@ function clientRoutes(
     hostWhitelist: config.hostWhitelist,
     usesCertificateAuth: () => access.clientCertAuth && config.enableGrpcGateway && host.running?.auth.enabled === true,
     ...(config.enableGrpcGateway ? { gateway: createGateway(gateway) } : {}),
-    ...(config.enablePprof ? { profiles: new Profiles(timers, (token) => isAdmin(host, token)) } : {}),
+    ...(config.enablePprof ? { profiles: new ProfileHandler(timers, (token) => isAdmin(host, token)) } : {}),
   }
 }
 

@@ -4,7 +4,12 @@ import { parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../tools/archive/archive.ts'
 import { Replay } from '../../tools/archive/replay.ts'
 import { buildSnapshot } from '../../tools/archive/restore.ts'
-import { defaultStoreFlags, type LocalCopy, localCopy, writeTemporaryCopy } from '../../tools/backup/snapshot-store.ts'
+import {
+  defaultStoreFlags,
+  type LocalCopy,
+  openLocalCopy,
+  writeTemporaryCopy,
+} from '../../tools/backup/snapshot-store.ts'
 import { type BackupState, openSnapshotCopy } from '../member/start/import-backup.ts'
 
 /**
@@ -14,7 +19,7 @@ import { type BackupState, openSnapshotCopy } from '../member/start/import-backu
  */
 export async function openBackup(name: string, toTime = ''): Promise<BackupState> {
   const copy =
-    toTime === '' ? await localCopy(name, defaultStoreFlags, process.env) : await restoreArchive(name, toTime)
+    toTime === '' ? await openLocalCopy(name, defaultStoreFlags, process.env) : await restoreArchive(name, toTime)
   return openSnapshotCopy(copy)
 }
 

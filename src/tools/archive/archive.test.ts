@@ -92,7 +92,7 @@ describe('an archive', { concurrency: true }, () => {
     await using server = await TestServer.start()
     const client = server.client()
     const archive = await openArchive(testDirectory(t))
-    const running = startArchiver(archive, server.endpoints, { baseEveryMs: 1, retention: { generations: 2 } })
+    const running = startArchiver(archive, server.endpoints, { baseIntervalMs: 1, retention: { generations: 2 } })
     while (running.archiver.totals.bases < 4) await client.kv.put('key', 'value')
     await running.stop()
     const { extents, damage } = await verifyArchive(archive)

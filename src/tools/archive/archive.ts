@@ -21,7 +21,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import {
   isS3,
   type LocalCopy,
-  localCopy,
+  openLocalCopy,
   openSnapshotStore,
   type SnapshotStore,
   type StoreFlags,
@@ -141,25 +141,25 @@ export class Archive {
   ): Promise<Segment> {
     const name = segmentName(generation.id, number)
     if (generation.segments[number] !== number && !generation.segments.includes(number))
-      throw this.damaged(name, 'is missing')
+      throw this.damageError(name, 'is missing')
     const bytes = await read(name)
     let segment: Segment
     try {
       segment = decodeSegment(bytes)
     } catch (cause) {
-      throw this.damaged(name, errorMessage(cause), cause)
+      throw this.damageError(name, errorMessage(cause), cause)
     }
     const original = segmentName(segment.header.generation, segment.header.number)
-    if (original !== name) throw this.damaged(name, `is a duplicate of ${original}`)
+    if (original !== name) throw this.damageError(name, `is a duplicate of ${original}`)
     return segment
   }
 
   /** Returns a base as a local file, downloading it if necessary. */
   fetchBase(name: string, signal?: AbortSignal): Promise<LocalCopy> {
-    return localCopy(this.location + name, this.#flags, this.#environment, signal)
+    return openLocalCopy(this.location + name, this.#flags, this.#environment, signal)
   }
 
-  damaged(name: string, problem: string, cause?: unknown): ArchiveDamaged {
+  damageError(name: string, problem: string, cause?: unknown): ArchiveDamaged {
     return new ArchiveDamaged(`${this.location}${name} ${problem}`, { cause })
   }
 }

@@ -12,7 +12,7 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { saveBase } from './base.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
-import { Follower, HistoryBroken } from './follower.ts'
+import { ChangeFollower, HistoryBroken } from './follower.ts'
 import { applyRetention, type Retention } from './retention.ts'
 import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'
 import { readStatus } from './source.ts'
@@ -20,9 +20,9 @@ import { readStatus } from './source.ts'
 export interface ArchiverOptions {
   readonly archive: Archive
   readonly client: Client
-  readonly everyMs: number
+  readonly segmentIntervalMs: number
   /** A new base is saved when the current base is this old. */
-  readonly baseEveryMs: number
+  readonly baseIntervalMs: number
   readonly retention: Retention
   readonly logger: Logger
   /** Stops the archiver, which first stores what it has received. */
@@ -76,7 +76,7 @@ export class Archiver {
         const nextBase = await this.#follow(current)
         await deletion
         const { writer } = current
-        writer.cut({ sealed: true })
+        writer.cutSegment({ sealed: true })
         await this.#flush(writer, signal)
         const id = writer.stored.generation + 1
         const base = nextBase ?? (await this.#retry('save a base', signal, () => saveBase(archive, client, id, signal)))
@@ -101,7 +101,7 @@ export class Archiver {
     try {
       const first = await archive.readSegment(generation, 0)
       const last = await archive.readSegment(generation, generation.segments.length - 1)
-      if (!(await archive.exists(first.header.base))) throw archive.damaged(first.header.base, 'is missing')
+      if (!(await archive.exists(first.header.base))) throw archive.damageError(first.header.base, 'is missing')
       if (last.header.number !== generation.segments.at(-1))
         throw new ArchiveDamaged(`generation ${generation.id} lacks a segment`)
       if (last.header.sealed) return { nextId, sealed: last.header }
@@ -141,7 +141,7 @@ export class Archiver {
   async #follow(generation: OpenGeneration): Promise<SegmentHeader | undefined> {
     const { client, logger, signal } = this.#options
     const { writer } = generation
-    const follower = new Follower(client, writer.position, writer)
+    const follower = new ChangeFollower(client, writer.position, writer)
     const stop = new AbortScope(signal)
     const tasks = [
       this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
@@ -162,13 +162,13 @@ export class Archiver {
   }
 
   async #storeSegments(writer: ChainWriter, signal: AbortSignal): Promise<never> {
-    const { everyMs } = this.#options
-    for (let dueMs = realClock.monotonicMs() + everyMs; ; ) {
-      await sleep(realClock, Math.min(pollMs, everyMs), signal)
+    const { segmentIntervalMs } = this.#options
+    for (let dueMs = realClock.monotonicMs() + segmentIntervalMs; ; ) {
+      await sleep(realClock, Math.min(pollMs, segmentIntervalMs), signal)
       signal.throwIfAborted()
       if (realClock.monotonicMs() >= dueMs) {
-        dueMs = realClock.monotonicMs() + everyMs
-        if (writer.hasRecords || writer.position.timeMs - writer.stored.timeMs >= heartbeatMs) writer.cut()
+        dueMs = realClock.monotonicMs() + segmentIntervalMs
+        if (writer.hasRecords || writer.position.timeMs - writer.stored.timeMs >= heartbeatMs) writer.cutSegment()
       }
       await this.#flush(writer, signal)
     }
@@ -179,8 +179,8 @@ export class Archiver {
    * current generation keeps recording throughout, so no revision is missed.
    */
   async #saveNextBase({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<SegmentHeader> {
-    const { archive, client, baseEveryMs } = this.#options
-    await sleep(realClock, Math.max(0, baseTimeMs + baseEveryMs - Date.now()), signal)
+    const { archive, client, baseIntervalMs } = this.#options
+    await sleep(realClock, Math.max(0, baseTimeMs + baseIntervalMs - Date.now()), signal)
     const { generation, history } = writer.stored
     const base = await this.#retry('save a base', signal, () => saveBase(archive, client, generation + 1, signal))
     while (writer.position.revision < base.revision || writer.position.timeMs < base.timeMs) {
@@ -219,7 +219,8 @@ export class Archiver {
   async #storeRemaining(): Promise<void> {
     const writer = this.#writer
     if (writer === undefined || writer.stored.sealed) return
-    if (writer.hasRecords || (!writer.hasQueuedSegments && writer.position.timeMs > writer.stored.timeMs)) writer.cut()
+    if (writer.hasRecords || (!writer.hasQueuedSegments && writer.position.timeMs > writer.stored.timeMs))
+      writer.cutSegment()
     await writer.flush()
     this.#options.logger.info('stopped', { revision: writer.stored.revision })
   }

@@ -84,7 +84,7 @@ export class ChainWriter implements ChangeSink {
     const bytes = encodeRecord(record)
     this.#records.push(bytes)
     this.#recordBytes += bytes.length
-    if (this.#recordBytes >= segmentBytes) this.cut()
+    if (this.#recordBytes >= segmentBytes) this.cutSegment()
   }
 
   async ready(signal: AbortSignal): Promise<void> {
@@ -92,7 +92,7 @@ export class ChainWriter implements ChangeSink {
   }
 
   /** Finishes the current segment, even if it has no records, and queues it for `flush`. */
-  cut({ sealed = false } = {}): void {
+  cutSegment({ sealed = false } = {}): void {
     const body = compressRecords(this.#records).then((compressed) => {
       queued.bytes = compressed.length
       return compressed

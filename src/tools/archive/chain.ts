@@ -48,10 +48,10 @@ function checkLink(
   if (previous === undefined) return undefined
   const name = segmentName(header.generation, header.number)
   if (header.previous !== previous.digest) {
-    return archive.damaged(name, 'does not continue the segment before it: one of the two was replaced')
+    return archive.damageError(name, 'does not continue the segment before it: one of the two was replaced')
   }
   const isConsecutive = lastRevision(previous.header.revision, records) === header.revision
-  return isConsecutive ? undefined : archive.damaged(name, 'skips or repeats a revision')
+  return isConsecutive ? undefined : archive.damageError(name, 'skips or repeats a revision')
 }
 
 export function withLastRestorablePoint(damage: ArchiveDamaged, last: SegmentHeader | undefined): ArchiveDamaged {
@@ -70,7 +70,7 @@ function lastRevision(after: number, records: readonly ArchiveRecord[]): number 
 }
 
 /** The span of a generation, from its first and last segment alone. */
-export interface Extent {
+export interface GenerationExtent {
   readonly generation: Generation
   readonly first: SegmentHeader
   /** Undefined if a segment is missing or the last one is damaged. `readChain` then finds the usable part. */
@@ -80,12 +80,12 @@ export interface Extent {
 /** Returns the extents of all generations whose first segment is intact, and the damage found while reading them. */
 export async function listExtents(
   archive: Archive,
-): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[]; readonly listing: Listing }> {
+): Promise<{ readonly extents: GenerationExtent[]; readonly damage: ArchiveDamaged[]; readonly listing: Listing }> {
   const listing = await archive.list()
   const { generations } = listing
   if (generations.length === 0)
     throw new Error(`${archive.location} holds no archive: 'keelsonctl archive run' creates one`)
-  const extents: Extent[] = []
+  const extents: GenerationExtent[] = []
   const damage: ArchiveDamaged[] = []
   for (const generation of generations) {
     const readHeader = (number: number): Promise<SegmentHeader | undefined> =>

@@ -39,7 +39,7 @@ const surveyMs = 1000
 const pollMs = 10
 const ttlRequestsInFlight = 256
 
-export class Follower {
+export class ChangeFollower {
   #position: Position
   readonly #client: Client
   readonly #sink: ChangeSink

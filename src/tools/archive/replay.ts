@@ -9,17 +9,17 @@ import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { LocalCopy } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
-import { type Extent, listExtents, readChain } from './chain.ts'
+import { type GenerationExtent, listExtents, readChain } from './chain.ts'
 import type { ArchiveRecord } from './segment.ts'
 import { verifyBase } from './verify.ts'
 
 /** A time or a revision. If neither is set, the point is the newest archived state. */
-export interface Point {
+export interface RestorePoint {
   readonly timeMs?: number
   readonly revision?: number
 }
 
-export interface ReplayOptions extends Point {
+export interface ReplayOptions extends RestorePoint {
   readonly signal?: AbortSignal
 }
 
@@ -36,14 +36,20 @@ export class Replay implements AsyncDisposable {
   /** The last revision replayed, and when it arrived. Final once `changes` has been read to the end. */
   reached: { readonly revision: number; readonly timeMs: number }
   readonly #archive: Archive
-  readonly #extent: Extent
+  readonly #extent: GenerationExtent
   readonly #point: ReplayOptions
   readonly #baseCopy: LocalCopy
   /** Holds downloaded segments, because a restore reads them three times. */
   #cacheDirectory: string | undefined
   readonly #cached = new Set<string>()
 
-  private constructor(archive: Archive, extent: Extent, point: ReplayOptions, baseCopy: LocalCopy, base: EtcdDatabase) {
+  private constructor(
+    archive: Archive,
+    extent: GenerationExtent,
+    point: ReplayOptions,
+    baseCopy: LocalCopy,
+    base: EtcdDatabase,
+  ) {
     this.#archive = archive
     this.#extent = extent
     this.#point = point
@@ -164,7 +170,7 @@ export class Replay implements AsyncDisposable {
  * Consecutive generations overlap while the newer base is saved. In the overlap, only the older generation has accurate
  * arrival times, so this function chooses the oldest intact generation that covers the point.
  */
-function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefined {
+function chooseExtent(extents: readonly GenerationExtent[], point: RestorePoint): GenerationExtent | undefined {
   const field = point.revision === undefined ? 'timeMs' : 'revision'
   const wanted = point[field]
   if (wanted === undefined) return extents.at(-1)
@@ -186,10 +192,10 @@ function chooseExtent(extents: readonly Extent[], point: Point): Extent | undefi
  */
 async function preferCaughtUpExtent(
   archive: Archive,
-  extents: readonly Extent[],
-  chosen: Extent | undefined,
-  { timeMs, revision }: Point,
-): Promise<Extent | undefined> {
+  extents: readonly GenerationExtent[],
+  chosen: GenerationExtent | undefined,
+  { timeMs, revision }: RestorePoint,
+): Promise<GenerationExtent | undefined> {
   const previous = chosen && extents[extents.indexOf(chosen) - 1]
   const end = previous?.last
   if (chosen === undefined || end === undefined || revision !== undefined) return chosen
@@ -204,12 +210,12 @@ async function preferCaughtUpExtent(
   return previous
 }
 
-function describePoint({ timeMs, revision }: Point): string {
+function describePoint({ timeMs, revision }: RestorePoint): string {
   if (revision !== undefined) return `revision ${revision}`
   return timeMs === undefined ? 'its newest state' : formatTime(timeMs)
 }
 
-function describeExtent({ first, last }: Extent): string {
+function describeExtent({ first, last }: GenerationExtent): string {
   if (last === undefined) return `${formatTime(first.timeMs)} (revision ${first.revision}) up to a damaged segment`
   return `${formatTime(first.timeMs)} to ${formatTime(last.timeMs)} (revisions ${first.revision} to ${last.revision})`
 }

@@ -2,7 +2,7 @@
 
 import { parseLongDuration } from '../../base/human-time.ts'
 import { type Archive, deletionMarkerName, parseFileName } from './archive.ts'
-import { type Extent, listExtents } from './chain.ts'
+import { type GenerationExtent, listExtents } from './chain.ts'
 import { verifyBase } from './verify.ts'
 
 /** How many generations to keep, or how far back a restore must stay possible. With neither, everything is kept. */
@@ -24,7 +24,7 @@ export function parseRetention(text: string): Retention {
  * that is pointed at the wrong archive therefore deletes nothing at first. The same holds if the archivers of two
  * clusters write to one archive alternately.
  */
-function findOldestByCount(extents: readonly Extent[], count: number): Extent | undefined {
+function findOldestByCount(extents: readonly GenerationExtent[], count: number): GenerationExtent | undefined {
   const clusterId = extents.at(-1)?.first.clusterId
   const own = extents.slice(extents.findLastIndex(({ first }) => first.clusterId !== clusterId) + 1)
   return own.length < 2 ? undefined : own.at(-count)

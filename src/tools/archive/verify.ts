@@ -3,18 +3,18 @@ import { digestBytes } from '../../client/snapshot.ts'
 import { hashSnapshot } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged, type Generation, parseFileName, segmentName } from './archive.ts'
-import { type Extent, readChain, withLastRestorablePoint } from './chain.ts'
+import { type GenerationExtent, readChain, withLastRestorablePoint } from './chain.ts'
 import type { SegmentHeader } from './segment.ts'
 
 export async function verifyArchive(
   archive: Archive,
-): Promise<{ readonly extents: Extent[]; readonly damage: ArchiveDamaged[] }> {
+): Promise<{ readonly extents: GenerationExtent[]; readonly damage: ArchiveDamaged[] }> {
   const { generations, names } = await archive.list()
-  const extents: Extent[] = []
+  const extents: GenerationExtent[] = []
   const damage = names
     .filter((name) => /^\d{8}-.*\.seg/.test(name) && parseFileName(name) === undefined)
     .map((name) =>
-      archive.damaged(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
+      archive.damageError(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
     )
   for (const [index, generation] of generations.entries()) {
     const next = generations[index + 1]
@@ -27,7 +27,10 @@ export async function verifyArchive(
         last = header
       }
       if (next !== undefined && last?.sealed === false) {
-        throw withLastRestorablePoint(archive.damaged(segmentName(generation.id, last.number + 1), 'is missing'), last)
+        throw withLastRestorablePoint(
+          archive.damageError(segmentName(generation.id, last.number + 1), 'is missing'),
+          last,
+        )
       }
     } catch (error) {
       if (!(error instanceof ArchiveDamaged)) throw error
@@ -35,7 +38,7 @@ export async function verifyArchive(
     }
     if (first !== undefined) extents.push({ generation, first, last })
     if (next !== undefined && next.id !== generation.id + 1) {
-      damage.push(archive.damaged(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
+      damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
     }
   }
   return { extents, damage }
@@ -60,7 +63,8 @@ export async function verifyBase(
   names: readonly string[],
   signal?: AbortSignal,
 ): Promise<void> {
-  const fail = (problem: string): ArchiveDamaged => withLastRestorablePoint(archive.damaged(base, problem), undefined)
+  const fail = (problem: string): ArchiveDamaged =>
+    withLastRestorablePoint(archive.damageError(base, problem), undefined)
   if (!names.includes(base)) throw fail('is missing')
   const file = await archive.store.open(archive.location + base)
   try {

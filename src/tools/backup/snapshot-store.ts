@@ -114,7 +114,7 @@ export interface LocalCopy extends AsyncDisposable {
 }
 
 /** Returns the file itself, or downloads an S3 object to a temporary file that is deleted on disposal. */
-export async function localCopy(
+export async function openLocalCopy(
   name: string,
   flags: StoreFlags,
   environment: NodeJS.ProcessEnv,

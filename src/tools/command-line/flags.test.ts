@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withEnvironment } from '../keelsonctl/shared/global-flags.ts'
+import { applyEnvironmentFlags } from '../keelsonctl/shared/global-flags.ts'
 import { bool, describeFlags, duration, integer, list, parseFlags, text, UsageFailure } from './flags.ts'
 
 const specs = {
@@ -72,7 +72,7 @@ test('a repeated list flag accumulates values and replaces its default', () => {
 
 test('environment variables fill in unset flags, and KEELSONCTL_ takes precedence over ETCDCTL_', () => {
   const environment = { ETCDCTL_WRITE_OUT: 'json', KEELSONCTL_REV: '3', ETCDCTL_REV: '4' }
-  const { values, given } = withEnvironment(parseFlags([], specs), specs, environment)
+  const { values, given } = applyEnvironmentFlags(parseFlags([], specs), specs, environment)
   assert.equal(values['write-out'], 'json')
   assert.equal(values['rev'], 3)
   assert.ok(given.has('rev'))
@@ -80,7 +80,7 @@ test('environment variables fill in unset flags, and KEELSONCTL_ takes precedenc
 
 test('setting both a flag and its environment variable is rejected', () => {
   const parsed = parseFlags(['--rev=1'], specs)
-  assert.throws(() => withEnvironment(parsed, specs, { ETCDCTL_REV: '4' }), /ETCDCTL_REV and --rev are both set/)
+  assert.throws(() => applyEnvironmentFlags(parsed, specs, { ETCDCTL_REV: '4' }), /ETCDCTL_REV and --rev are both set/)
 })
 
 test('help shows each flag with its short form, type and default', () => {

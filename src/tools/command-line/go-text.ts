@@ -73,19 +73,19 @@ const unescapes: { readonly [letter: string]: number } = {
 
 /** Decodes the contents of a Go string literal into bytes. Throws for an escape that Go does not support. */
 export function unquote(inside: string): Buffer {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   const pattern = /\\x([0-9a-fA-F]{2})|\\u([0-9a-fA-F]{4})|\\U([0-9a-fA-F]{8})|\\([0-7]{3})|\\(.)|([^\\]+)/gsu
   for (const [whole, byte, short, long, octal, letter, plain] of inside.matchAll(pattern)) {
     const code = letter === undefined ? undefined : unescapes[letter]
-    if (plain !== undefined) pieces.push(Buffer.from(plain))
-    else if (byte !== undefined) pieces.push(Buffer.of(Number.parseInt(byte, 16)))
-    else if (octal !== undefined) pieces.push(Buffer.of(Number.parseInt(octal, 8)))
-    else if (code !== undefined) pieces.push(Buffer.of(code))
+    if (plain !== undefined) chunks.push(Buffer.from(plain))
+    else if (byte !== undefined) chunks.push(Buffer.of(Number.parseInt(byte, 16)))
+    else if (octal !== undefined) chunks.push(Buffer.of(Number.parseInt(octal, 8)))
+    else if (code !== undefined) chunks.push(Buffer.of(code))
     else if (short !== undefined || long !== undefined) {
-      pieces.push(Buffer.from(String.fromCodePoint(Number.parseInt(short ?? long ?? '', 16))))
+      chunks.push(Buffer.from(String.fromCodePoint(Number.parseInt(short ?? long ?? '', 16))))
     } else throw new Error(`unknown escape ${whole}`)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }
 
 /** Formats bytes as `\x66\x6f\x6f`. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Client } from '../../client/client.ts'
-import { writePairs } from './check.ts'
+import { runPutsWithProgress } from './check.ts'
 
 test('check datascale shows its progress bar while it writes', async (t) => {
   const { isTTY } = process.stderr
@@ -14,6 +14,6 @@ test('check datascale shows its progress bar while it writes', async (t) => {
     await Promise.resolve()
     t.mock.timers.tick(100)
   }
-  await writePairs([{ kv: { put } } as unknown as Client], '/', 3, new AbortController().signal)
+  await runPutsWithProgress([{ kv: { put } } as unknown as Client], '/', 3, new AbortController().signal)
   assert.match(write.mock.calls.map((call) => call.arguments[0]).join(), /writing/)
 })

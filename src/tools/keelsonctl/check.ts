@@ -55,7 +55,7 @@ const datascale = command({
     const what = `${load.count} key-value pairs, ${pairBytes} bytes per key-value, ${load.clients} concurrent clients`
     await session.out(`Start data scale check for work load [${what}].\n`)
     using interrupt = new Interrupt()
-    const { errors } = await writePairs(clients.all, prefix, load.count, interrupt.signal)
+    const { errors } = await runPutsWithProgress(clients.all, prefix, load.count, interrupt.signal)
     const after = await readResidentMemory(session, 'after')
     const revision = await deleteWritten(clients.first, prefix)
     if (interrupt.signal.aborted) throw new Failure(interrupt.exitCode, '')
@@ -72,7 +72,12 @@ const datascale = command({
 })
 
 /** Writes `count` key-value pairs, and shows a progress bar until all puts have finished. */
-export async function writePairs(clients: readonly Client[], prefix: string, count: number, signal: AbortSignal) {
+export async function runPutsWithProgress(
+  clients: readonly Client[],
+  prefix: string,
+  count: number,
+  signal: AbortSignal,
+) {
   using progress = showProgress({ label: 'writing', unit: 'keys', total: count })
   const half = pairBytes / 2
   return await runPuts({

@@ -8,7 +8,7 @@ import { bool } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
-import { wireKv } from './shared/messages.ts'
+import { toWireKeyValue } from './shared/messages.ts'
 import type { Session } from './shared/session.ts'
 
 export const elect = command({
@@ -37,7 +37,7 @@ async function observe(session: Session, name: string): Promise<void> {
   using interrupt = new Interrupt()
   const election = (await session.client()).election(name)
   for await (const { header, kv } of election.observe({ signal: interrupt.signal })) {
-    await session.print(rangeReport({ header, kvs: [wireKv(kv)], more: false, count: 0 }, session.globals))
+    await session.print(rangeReport({ header, kvs: [toWireKeyValue(kv)], more: false, count: 0 }, session.globals))
   }
 }
 

@@ -8,7 +8,7 @@ import { bool, integer, text } from '../command-line/flags.ts'
 import { quote } from '../command-line/go-text.ts'
 import { command, type Invocation } from './shared/command.ts'
 import { rangeReport } from './shared/kv-report.ts'
-import { wireKv } from './shared/messages.ts'
+import { toWireKeyValue } from './shared/messages.ts'
 import type { Session } from './shared/session.ts'
 
 export const getFlags = {
@@ -93,7 +93,7 @@ async function readStreamedRange(session: Session, key: string, options: GetOpti
   let last: GetResult | undefined
   for await (const chunk of (await session.client()).kv.getStream(key, options)) {
     last = chunk
-    for (const kv of chunk.kvs) kvs.push(wireKv(kv))
+    for (const kv of chunk.kvs) kvs.push(toWireKeyValue(kv))
   }
   return { header: last?.header, kvs, more: last?.more ?? false, count: last?.count ?? 0 }
 }

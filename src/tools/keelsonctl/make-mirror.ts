@@ -5,7 +5,7 @@ import { bool, type FlagValues, integer, text } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
-import { readTls } from './shared/global-flags.ts'
+import { readTlsFiles } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import type { Session } from './shared/session.ts'
 
@@ -95,7 +95,7 @@ async function connect(
   const client = new Client({
     ...session.connection,
     endpoints: [endpoint],
-    tls: readTls({
+    tls: readTlsFiles({
       cacert: flags['dest-cacert'],
       cert: flags['dest-cert'],
       key: flags['dest-key'],

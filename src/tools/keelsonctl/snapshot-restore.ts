@@ -4,7 +4,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { checkBootstrapConfig } from '../../server/config/check-bootstrap.ts'
 import { parseInitialCluster } from '../../server/config/initial-cluster.ts'
 import { parseUrls } from '../../server/config/urls.ts'
-import { type LocalCopy, localCopy, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
+import { type LocalCopy, openLocalCopy, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, type FlagSpec, integer, text } from '../command-line/flags.ts'
 import { showProgress } from '../command-line/progress.ts'
@@ -81,7 +81,7 @@ ${storeHelp}`,
         clock: realClock,
         openState: async () => {
           const checked = !flags['skip-hash-check']
-          copy = await localCopy(path, flags, session.environment)
+          copy = await openLocalCopy(path, flags, session.environment)
           const file = await SnapshotFile.open(copy.path, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)
           if (checked) await file.verify()

@@ -15,7 +15,7 @@ const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffe\uffff]/gu
 /** The zero-width joiners are needed by emoji and by Persian and Indic scripts. */
 const allowedInText = '\n\t\u200c\u200d'
 
-export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
+export function toUint8Array(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes.length).map((_, i) => bytes.charCodeAt(i))
 }
 
@@ -24,17 +24,17 @@ export function encodeText(text: string): Bytes {
   return text.replace(/\P{ASCII}{1,1024}/gu, (run) => String.fromCharCode(...new TextEncoder().encode(run)))
 }
 
-export function hexOf(byte: Bytes): string {
+export function byteToHex(byte: Bytes): string {
   return byte.charCodeAt(0).toString(16).padStart(2, '0')
 }
 
 function escapeAll(bytes: Bytes): string {
-  return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`)
+  return bytes.replace(/./gs, (byte) => `\\x${byteToHex(byte)}`)
 }
 
 function escapeUnprintable(bytes: Bytes, kept: string): string {
   return bytes
-    .replace(beyondAscii, (run) => (run.length === 1 ? escapeAll(run) : decoder.decode(toArray(run))))
+    .replace(beyondAscii, (run) => (run.length === 1 ? escapeAll(run) : decoder.decode(toUint8Array(run))))
     .replace(invisible, (character) => (kept.includes(character) ? character : escapeAll(encodeText(character))))
 }
 
@@ -58,7 +58,7 @@ export function displayText(bytes: Bytes): string {
 }
 
 /** Returns the text if the bytes are valid UTF-8 with no invisible characters. */
-export function plainText(bytes: Bytes): string | undefined {
+export function tryDecodePrintable(bytes: Bytes): string | undefined {
   const text = displayText(bytes)
   return encodeText(text) === bytes ? text : undefined
 }
@@ -67,13 +67,13 @@ export function plainText(bytes: Bytes): string | undefined {
 export function hexDump(bytes: Bytes): string {
   const lines = (bytes.match(/.{1,16}/gs) ?? []).map((row, i) => {
     const offset = (i * 16).toString(16).padStart(8, '0')
-    return `${offset}  ${[...row].map(hexOf).join(' ').padEnd(47)}  ${row.replace(/[^ -~]/g, '.')}`
+    return `${offset}  ${[...row].map(byteToHex).join(' ').padEnd(47)}  ${row.replace(/[^ -~]/g, '.')}`
   })
   return lines.join('\n')
 }
 
 /** Builds a file name for a download from a key, without characters that are special to file systems or shells. */
-export function fileName(key: Bytes, extension: string): string {
+export function downloadFileName(key: Bytes, extension: string): string {
   const words = key.slice(-80).match(/[A-Za-z0-9]+/g) ?? []
   return `${['keelson', ...words].join('-')}.${extension}`
 }

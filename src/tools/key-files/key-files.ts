@@ -4,7 +4,7 @@
  * values, and the output of `etcdctl get -w json`.
  */
 import { stringify } from 'yaml'
-import { type Bytes, encodeText, escapeBytes, plainText } from './bytes.ts'
+import { type Bytes, encodeText, escapeBytes, tryDecodePrintable } from './bytes.ts'
 import { decodeFile, type FileFormat, parseDocuments } from './documents.ts'
 import { type MappingNode, maxDepth, PositionError, type SyntaxNode } from './syntax.ts'
 
@@ -30,7 +30,7 @@ const maxFlattenedKeys = 1_000_000
 const maxFlattenedBytes = 256 << 20
 
 function writeField(name: keyof Pair, bytes: Bytes): Record<string, string> {
-  const text = plainText(bytes)
+  const text = tryDecodePrintable(bytes)
   return text === undefined ? { [`${name}Base64`]: btoa(bytes) } : { [name]: text }
 }
 

@@ -11,15 +11,15 @@ import { Transport } from '../../client/transport.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Timer } from '../../protocols/api/service.ts'
-import { Profiles } from '../../protocols/http/profiles.ts'
+import { ProfileHandler } from '../../protocols/http/profiles.ts'
 import { ClientPort } from '../../protocols/rpc/client-port.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { SharedTlsSettings } from '../../server/config/tls.ts'
 import { type ClientTls, openPortTls } from '../../server/tls-policy/client-tls.ts'
 import { endpointOf } from '../command-line/discovery.ts'
 import { createHeaderPrinter } from '../command-line/http2-debug.ts'
-import { readTls } from '../keelsonctl/shared/global-flags.ts'
-import { checkWatchHealth, clusterProblem, hasRootRole, memberMetrics } from '../proxy/checks.ts'
+import { readTlsFiles } from '../keelsonctl/shared/global-flags.ts'
+import { checkClusterHealth, checkWatchHealth, hasRootRole, scrapeAnyMember } from '../proxy/checks.ts'
 import { createProxyHttpHandler } from '../proxy/http.ts'
 import { ProxyRegistry } from '../proxy/registry.ts'
 import { createProxyServices } from '../proxy/services.ts'
@@ -86,13 +86,13 @@ export const grpcProxy = proxyCommand({
       onHeaderFields: createHeaderPrinter(process.env['GODEBUG']),
     })
     const http = createProxyHttpHandler({
-      clusterProblem: () => clusterProblem(client, flags.namespace),
+      clusterProblem: () => checkClusterHealth(client, flags.namespace),
       proxyProblem: async () =>
-        (await clusterProblem(client, flags.namespace)) ?? (await checkWatchHealth(client, flags.namespace)),
-      memberMetrics: () => memberMetrics(transport.endpoints, memberTls),
+        (await checkClusterHealth(client, flags.namespace)) ?? (await checkWatchHealth(client, flags.namespace)),
+      memberMetrics: () => scrapeAnyMember(transport.endpoints, memberTls),
       proxyMetrics: () => metrics.render(watchedRanges),
       log: logger.child('tools/proxy/http.ts'),
-      profiles: flags['enable-pprof'] ? new Profiles(timers, (token) => hasRootRole(client, token)) : undefined,
+      profiles: flags['enable-pprof'] ? new ProfileHandler(timers, (token) => hasRootRole(client, token)) : undefined,
     })
     const port = new ClientPort({ grpc, http, log })
     const bound = await port.listen(listen, tls)
@@ -163,7 +163,13 @@ async function portTls(
  */
 function readMemberTls(flags: GrpcProxyFlags): TlsOptions | undefined {
   const { cacert, cert, key } = flags
-  const tls = readTls({ cacert, cert, key, insecureTransport: true, skipVerify: flags['insecure-skip-tls-verify'] })
+  const tls = readTlsFiles({
+    cacert,
+    cert,
+    key,
+    insecureTransport: true,
+    skipVerify: flags['insecure-skip-tls-verify'],
+  })
   if (tls?.cert === undefined) return tls
   const name = /^CN=(.*)$/m.exec(new X509Certificate(tls.cert).subject ?? '')?.[1]
   if (name !== undefined) throw startupFailure(`cert has non empty Common Name (${name}): ${cert}`)

@@ -20,7 +20,7 @@ const scrapeTimeoutMs = 10_000
 const authErrorReasons: ReadonlySet<Reason> = new Set(['PermissionDenied', 'UserEmpty'] as const)
 
 /** Tries a linearizable read. Returns the reason for failure, or undefined on success. */
-export async function clusterProblem(client: Client, namespace: string): Promise<string | undefined> {
+export async function checkClusterHealth(client: Client, namespace: string): Promise<string | undefined> {
   try {
     await client.kv.get(`${namespace}a`, { timeoutMs: readTimeoutMs })
     return undefined
@@ -55,7 +55,7 @@ export async function hasRootRole(client: Client, token: string | undefined): Pr
 }
 
 /** Returns `/metrics` from the first member that responds. If none responds, throws the last error. */
-export async function memberMetrics(endpoints: readonly string[], tls: TlsOptions | undefined): Promise<string> {
+export async function scrapeAnyMember(endpoints: readonly string[], tls: TlsOptions | undefined): Promise<string> {
   let lastError: unknown
   for (const endpoint of endpoints) {
     try {

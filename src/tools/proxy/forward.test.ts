@@ -12,7 +12,7 @@ import {
 } from '../../generated/etcdserverpb/maintenance.ts'
 import { LockRequest, LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { createForwardingHandlers } from './forward.ts'
-import { orderedReads } from './ordered-reads.ts'
+import { withOrderedReads } from './ordered-reads.ts'
 
 const { put, range } = KvService.methods
 const key = '\xff\0k'
@@ -155,7 +155,7 @@ test('an ordered read older than an earlier response is retried as linearizable'
       return { header: { revision: revisions.shift() ?? 0 } }
     }),
   )
-  const kv = orderedReads(proxy.kv)
+  const kv = withOrderedReads(proxy.kv)
   for (const _ of [1, 2]) {
     const call = new FakeCall()
     kv.range(RangeRequest.create({ key, serializable: true }), call)

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import type { Log } from '../../protocols/api/service.ts'
-import { type Profiles, profilesPath } from '../../protocols/http/profiles.ts'
+import { type ProfileHandler, profilesPath } from '../../protocols/http/profiles.ts'
 import { sendMethodNotAllowed, sendNotFound, sendText } from '../../protocols/http/reply.ts'
 
 export interface ProxyHttpOptions {
@@ -16,7 +16,7 @@ export interface ProxyHttpOptions {
   readonly memberMetrics: () => Promise<string>
   readonly proxyMetrics: () => Promise<string>
   readonly log: Log
-  readonly profiles?: Profiles | undefined
+  readonly profiles?: ProfileHandler | undefined
 }
 
 const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8'

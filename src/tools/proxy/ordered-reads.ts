@@ -6,7 +6,7 @@
 import type { KvService, RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import type { Handlers, UnaryCall } from '../../protocols/api/service.ts'
 
-export function orderedReads(handlers: Handlers<typeof KvService>): Handlers<typeof KvService> {
+export function withOrderedReads(handlers: Handlers<typeof KvService>): Handlers<typeof KvService> {
   let highestRevision = 0
   return {
     ...handlers,

@@ -25,7 +25,7 @@ import {
 import { createForwardingHandlers } from './forward.ts'
 import { leaseHandlers } from './keep-alive-proxy.ts'
 import { Namespace } from './namespace.ts'
-import { orderedReads } from './ordered-reads.ts'
+import { withOrderedReads } from './ordered-reads.ts'
 import type { RegisteredProxy } from './registry.ts'
 import { watchHandlers } from './watch/watch-call.ts'
 import { WatchedRanges } from './watch/watched-ranges.ts'
@@ -61,7 +61,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
   const forward = (service: ServiceDefinition): HostedService =>
     hostService(service, createForwardingHandlers(service, transport, rewrites), interceptor)
   const hosted: readonly HostedService[] = [
-    hostService(KvService, options.orderedReads === true ? orderedReads(kv) : kv, interceptor),
+    hostService(KvService, options.orderedReads === true ? withOrderedReads(kv) : kv, interceptor),
     hostService(WatchService, watchHandlers({ transport, ranges, namespace }), interceptor),
     hostService(LeaseService, leaseHandlers(transport, rewrites), interceptor),
     hostService(ClusterService, clusterHandlers(transport, proxies), interceptor),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { buildPageUrl } from '../../../src/protocols/console/page/formats/address.ts'
+import { buildPageUrl } from '../../../src/protocols/console/page/formats/page-url.ts'
 import { type Steps, stored, write } from './step.ts'
 
 const markup = `<script>alert(1)</script><img src=x onerror=alert(1)>"'`

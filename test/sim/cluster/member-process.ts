@@ -86,7 +86,7 @@ export class MemberProcess extends Process {
         random: () => this.entropy.fraction(),
       },
       observer: { onClientRequest: () => undefined },
-      more:
+      extraServices:
         this.#world.site?.openReplica &&
         ((interceptor) => [hostService(ReplicaService, replicaHandlers(host, false), interceptor)]),
     })

@@ -9,7 +9,7 @@ import { KvService, PutRequest, RangeRequest } from '../../../src/generated/etcd
 import { WatchRequest, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { kvHandlers } from '../../../src/protocols/api/kv.ts'
 import { type CallInterceptor, type HostedService, hostService } from '../../../src/protocols/api/service.ts'
-import { Flag, FrameType, max31, preface, Setting } from '../../../src/protocols/rpc/http2/frames.ts'
+import { Flag, FrameType, preface, Setting, uint31Max } from '../../../src/protocols/rpc/http2/frames.ts'
 import { HpackEncoder } from '../../../src/protocols/rpc/http2/hpack-encoder.ts'
 import { fakeMemberPort } from '../fakes/api.ts'
 import {
@@ -135,11 +135,13 @@ function exchange(encoder: HpackEncoder, random: Random, id: number): Buffer[] {
     case 6:
       return [callHead(encoder, id, `/none/${random(5)}`, { end: random(2) === 0 }), resetFrame(id)]
     case 7:
-      return [frame(FrameType.WindowUpdate, 0, random(2) * id, uint32(random(2) === 0 ? random(1_000) : random(max31)))]
+      return [
+        frame(FrameType.WindowUpdate, 0, random(2) * id, uint32(random(2) === 0 ? random(1_000) : random(uint31Max))),
+      ]
     default:
       return [
         frame(FrameType.Ping, 0, 0, Buffer.alloc(8)),
-        settingsFrame([[1 + random(6), random(2) === 0 ? random(70_000) : random(max31)]]),
+        settingsFrame([[1 + random(6), random(2) === 0 ? random(70_000) : random(uint31Max)]]),
       ]
   }
 }

@@ -39,7 +39,7 @@ export const limits: ConnectionLimits = {
   streamWindowBytes: 64 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,
   waitingBytesMax: 64 * 1024 * 1024,
-  allWaitingBytesMax: 512 * 1024 * 1024,
+  totalWaitingBytesMax: 512 * 1024 * 1024,
   waitingBytesMin: 1024 * 1024,
   headersTimeoutMs: 10_000,
   keepaliveTimeMs: 7_200_000,
@@ -61,9 +61,9 @@ export class RawConnection {
   /** Bytes that the server has not read yet. */
   #unread: Buffer = Buffer.alloc(0)
   /** Bytes held by the incomplete messages of all connections. */
-  readonly allUnfinished = { bytes: 0 }
+  readonly totalUploadBytes = { bytes: 0 }
   /** Bytes queued for the clients of all connections. */
-  readonly allWaiting = { bytes: 0 }
+  readonly totalWaiting = { bytes: 0 }
   /** Total bytes that the server has sent. */
   sentBytes = 0
   #output: Buffer[] = []
@@ -83,7 +83,7 @@ export class RawConnection {
         warnUnaryMs: Number.POSITIVE_INFINITY,
         nowMs: () => this.timers.nowMs(),
         soon,
-        allUnfinished: this.allUnfinished,
+        totalUploadBytes: this.totalUploadBytes,
       },
       'test',
       undefined,
@@ -106,7 +106,7 @@ export class RawConnection {
         },
         nowMs: () => this.timers.nowMs(),
         soon,
-        allWaiting: this.allWaiting,
+        totalWaiting: this.totalWaiting,
         onDirty: () => undefined,
         openStream: (connection, id, head) => {
           head.routingResult ??= routes.read(head, false)

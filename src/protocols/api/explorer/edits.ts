@@ -38,7 +38,7 @@ export async function planEdit(
  * Returns the span of a key or prefix.
  * @throws RequestError unless the caller may read the whole span, because a partial edit would look complete
  */
-export function readableSpan(reader: KeyspaceReader, key: string, isPrefix = false): KeySpan {
+export function requireReadableSpan(reader: KeyspaceReader, key: string, isPrefix = false): KeySpan {
   if (key === '' && !isPrefix) throw new RequestError('EmptyKey')
   const span = isPrefix ? prefixSpan(key) : { from: key, to: `${key}\0` }
   const [part] = reader.readablePartsOf(span)
@@ -49,7 +49,7 @@ export function readableSpan(reader: KeyspaceReader, key: string, isPrefix = fal
 async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan): Promise<void> {
   const { index } = reader
   const { revision } = revert
-  const span = readableSpan(reader, revert.key, revert.prefix)
+  const span = requireReadableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
   reader.declareReadAt(revision)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
@@ -76,8 +76,8 @@ async function planMove(
   showKey: ShowKey,
 ): Promise<void> {
   const { index } = reader
-  const span = readableSpan(reader, from, prefix)
-  readableSpan(reader, to, prefix)
+  const span = requireReadableSpan(reader, from, prefix)
+  requireReadableSpan(reader, to, prefix)
   if (prefix ? from.startsWith(to) || to.startsWith(from) : from === to) {
     throw invalid(`${showKey(from)} and ${showKey(to)} overlap: ${kind} in two steps, through a name outside both`)
   }
@@ -108,7 +108,7 @@ async function planImport(
   const seen = new Set<string>()
   const read = (entry: Import['entries'][number]) => Promise.all([entry, reader.get(entry.key)])
   for await (const [{ key, value }, now] of readInGroups(reader, entries, read)) {
-    readableSpan(reader, key)
+    requireReadableSpan(reader, key)
     if (seen.has(key)) throw invalid(`the import contains the key ${showKey(key)} twice: keep one`)
     seen.add(key)
     plan.writeIfChanged(key, now, { value, lease: now?.lease ?? 0n })

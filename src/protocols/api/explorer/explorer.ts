@@ -13,7 +13,7 @@ import type { TxnResult } from '../../../state/mvcc/requests.ts'
 import { header } from '../header.ts'
 import { checkTxnQuota } from '../kv.ts'
 import { failure, type ResponseStream, type Timers } from '../service.ts'
-import { planEdit, readableSpan } from './edits.ts'
+import { planEdit, requireReadableSpan } from './edits.ts'
 import { EditPlan } from './plan.ts'
 import type { RevisionTimes } from './revision-times.ts'
 import { search } from './search.ts'
@@ -72,7 +72,7 @@ export class Explorer {
   async history(request: Wire.HistoryRequest): Promise<Wire.HistoryResponseInit> {
     await this.#linearize()
     const reader = this.#openReader()
-    readableSpan(reader, request.key)
+    requireReadableSpan(reader, request.key)
     const { revisions, more } = await readKeyHistory(reader, {
       ...request,
       limit: clampLimit(request, { defaultLimit: 100, maxLimit: 500 }),
@@ -91,7 +91,7 @@ export class Explorer {
 
   async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
     const reader = this.#openReader()
-    const start = (request.seconds > 0 ? this.#ports.times?.revisionAgo(request.seconds) : undefined) ?? 0
+    const start = (request.seconds > 0 ? this.#ports.times?.revisionSecondsAgo(request.seconds) : undefined) ?? 0
     const after = Math.max(start, reader.state.compactRevision)
     // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
     reader.declareReadAt(after)
@@ -147,7 +147,7 @@ export class Explorer {
 
   #findWindowStart(seconds: number, compactRevision: number): { sinceRevision: number; sinceMs: number } {
     const { times } = this.#ports
-    const sample = seconds > 0 ? times?.sampleAgo(seconds) : undefined
+    const sample = seconds > 0 ? times?.sampleSecondsAgo(seconds) : undefined
     if (sample !== undefined && sample.revision >= compactRevision)
       return { sinceRevision: sample.revision, sinceMs: sample.atMs }
     return { sinceRevision: compactRevision, sinceMs: times?.timeOf(compactRevision) ?? 0 }

@@ -9,7 +9,7 @@ import { Worker } from 'node:worker_threads'
 import type { SearchMatchInit } from '../../../generated/keelson/explorer.ts'
 import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 
-export interface Hit extends Pick<SearchMatchInit, 'inKey' | 'inValue' | 'before' | 'match' | 'after'> {
+export interface MatchResult extends Pick<SearchMatchInit, 'inKey' | 'inValue' | 'before' | 'match' | 'after'> {
   /** The index within the batch. */
   readonly at: number
 }
@@ -26,11 +26,11 @@ interface Pattern {
 }
 
 interface Listeners {
-  readonly onHits: (hits: readonly Hit[]) => void
+  readonly onHits: (hits: readonly MatchResult[]) => void
   readonly onError: (error: Error) => void
 }
 
-export interface Runner {
+export interface MatchRunner {
   /** Must not be called again until `onHits` has been called. */
   send(content: KeyValueBatch['content']): void
   stop(): Promise<unknown>
@@ -49,7 +49,7 @@ export function compilesQuickly(source: string): boolean {
   return !/\)[*+{]/.test(source) && (source.match(/[|?*+{]/g)?.length ?? 0) <= choicesMax
 }
 
-export function startThreadRunner(workerData: Pattern, { onHits, onError }: Listeners): Runner {
+export function startThreadRunner(workerData: Pattern, { onHits, onError }: Listeners): MatchRunner {
   const thread = new Worker(new URL('./match-thread.mjs', import.meta.url), { execArgv: [], workerData })
   thread.on('message', onHits).on('error', onError)
   // Use shared memory instead of transferring the buffer. After the first transfer, V8 recompiles all code that uses a
@@ -65,7 +65,7 @@ export function startThreadRunner(workerData: Pattern, { onHits, onError }: List
   }
 }
 
-export function startProcessRunner(pattern: Pattern, { onHits, onError }: Listeners): Runner {
+export function startProcessRunner(pattern: Pattern, { onHits, onError }: Listeners): MatchRunner {
   const child = fork(new URL('./match-process.mjs', import.meta.url), {
     execArgv: [],
     env: { ...process.env, NODE_OPTIONS: '' },

@@ -6,7 +6,13 @@ import { Code } from '../../../base/errors.ts'
 import { type SearchRequest, SearchTarget } from '../../../generated/keelson/explorer.ts'
 import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { failure, type Timers } from '../service.ts'
-import { compilesQuickly, type Hit, type Runner, startProcessRunner, startThreadRunner } from './match-runner.ts'
+import {
+  compilesQuickly,
+  type MatchResult,
+  type MatchRunner,
+  startProcessRunner,
+  startThreadRunner,
+} from './match-runner.ts'
 
 /** A typical pattern takes about a millisecond per batch. */
 const batchSecondsMax = 10
@@ -20,9 +26,9 @@ function needsUnicode(pattern: string, regex: boolean): boolean {
 }
 
 export class Matcher {
-  readonly #runner: Runner
+  readonly #runner: MatchRunner
   readonly #timers: Timers
-  #waiting: { resolve(hits: readonly Hit[]): void; reject(error: unknown): void } | undefined
+  #waiting: { resolve(hits: readonly MatchResult[]): void; reject(error: unknown): void } | undefined
   #failure: unknown
 
   constructor({ pattern, regex, ignoreCase, target, namespaceBytes }: SearchRequest, timers: Timers) {
@@ -54,7 +60,7 @@ export class Matcher {
   }
 
   /** Calls must not overlap. */
-  async match({ content, count }: KeyValueBatch): Promise<readonly Hit[]> {
+  async match({ content, count }: KeyValueBatch): Promise<readonly MatchResult[]> {
     if (this.#failure !== undefined) throw this.#failure
     const timeoutMessage = `keelson: the pattern took over ${batchSecondsMax} s for ${count} keys: avoid nested repetition such as (a+)+, and a leading .*`
     const timer = this.#timers.after(batchSecondsMax * 1000, () =>

@@ -13,8 +13,8 @@ test('times are precise to one sample for recent revisions, coarser for old ones
   assert.equal(times.timeOf(100), 0)
   assert.equal(times.timeOf(86_001), 86_005_000)
   assert.ok(times.timeOf(101) > 105_000 && times.timeOf(101) < 400_000)
-  assert.deepEqual(times.sampleAgo(3600), { revision: 82_900, atMs: 82_900_000 })
-  assert.deepEqual(times.sampleAgo(1e6), { revision: 100, atMs: 100_000 })
+  assert.deepEqual(times.sampleSecondsAgo(3600), { revision: 82_900, atMs: 82_900_000 })
+  assert.deepEqual(times.sampleSecondsAgo(1e6), { revision: 100, atMs: 100_000 })
 })
 
 test('an outline has the first sample, all recent ones, and few in between', () => {

@@ -38,7 +38,7 @@ export class RevisionTimes {
   }
 
   /** Returns a revision that existed `seconds` ago, or undefined if sampling started later. */
-  revisionAgo(seconds: number): number | undefined {
+  revisionSecondsAgo(seconds: number): number | undefined {
     const atMs = this.#wallMs() - seconds * 1000
     return this.#samples.findLast((sample) => sample.atMs <= atMs)?.revision
   }
@@ -56,7 +56,7 @@ export class RevisionTimes {
   }
 
   /** Returns the revision as of `seconds` ago, or the first sample if sampling started later. */
-  sampleAgo(seconds: number): RevisionSample | undefined {
+  sampleSecondsAgo(seconds: number): RevisionSample | undefined {
     const atMs = this.#wallMs() - seconds * 1000
     const sample = this.#samples.findLast((each) => each.atMs <= atMs)
     return sample === undefined ? this.#samples[0] : { revision: sample.revision, atMs }

@@ -14,7 +14,7 @@ import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { scan } from '../../../state/mvcc/explore/scan.ts'
 import { failure, type ResponseStream, type Timers } from '../service.ts'
-import type { Hit } from './match-runner.ts'
+import type { MatchResult } from './match-runner.ts'
 import { Matcher } from './matcher.ts'
 
 const patternLengthMax = 1000
@@ -97,7 +97,7 @@ async function* throttle(
 async function* matchBatches(
   source: AsyncGenerator<KeyValueBatch>,
   matcher: Matcher,
-): AsyncGenerator<{ batch: KeyValueBatch; hits: readonly Hit[] }> {
+): AsyncGenerator<{ batch: KeyValueBatch; hits: readonly MatchResult[] }> {
   try {
     for (let step = await source.next(); step.done !== true; ) {
       const [hits, next] = await Promise.all([matcher.match(step.value), source.next()])

@@ -8,7 +8,7 @@ import type { Stream } from '../http2/stream.ts'
 import { GrpcStream, type RoutedCall } from './grpc-stream.ts'
 import { checkMessageSize, encodeMessagePrefix, sendMessage } from './reply.ts'
 import type { GrpcSession } from './session.ts'
-import { noMessageText, UnaryStream } from './unary-stream.ts'
+import { missingRequestText, UnaryStream } from './unary-stream.ts'
 
 export function openCall(
   connection: Connection,
@@ -76,7 +76,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   /** Records a sent message. Returns true if more can be written. */
   #onWritten(bytes: number): boolean {
     this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
-    this.connection.flushIfLong()
+    this.connection.flushIfLarge()
     if (this.waitingBytes < highWaterMarkBytes) return true
     this.#wantsDrain = true
     return false
@@ -132,7 +132,7 @@ class ServerStream extends SendingStream {
     const request = this.#request
     this.#request = undefined
     const { method } = this.route
-    if (request === undefined) this.finish(Code.Unknown, noMessageText)
+    if (request === undefined) this.finish(Code.Unknown, missingRequestText)
     else if (method.kind === 'serverStream') this.run(() => method.handle(request, this))
   }
 }

@@ -122,7 +122,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   /**
-   * Delivers the messages in a piece of the body. Returns the offset reached, which is before `to` only if the stream
+   * Delivers the messages in a chunk of the body. Returns the offset reached, which is before `to` only if the stream
    * is paused.
    */
   protected read(buffer: Buffer, from: number, to: number): number {
@@ -170,13 +170,13 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.close(code)
     const { sender } = this.connection
     if (this.responseMetadata !== undefined && this.responseMetadata.initial.length > 0) this.sendHead()
-    if (this.headSent) sender.end(this, this.withTrailing(statusTrailers(code, text)))
-    else sender.headers(this, this.withTrailing(trailersOnlyFields(code, text)), true)
+    if (this.headSent) sender.end(this, this.withTrailingMetadata(statusTrailers(code, text)))
+    else sender.headers(this, this.withTrailingMetadata(trailersOnlyFields(code, text)), true)
     this.onFinished()
   }
 
   /** Appends the trailing metadata to the trailers. */
-  protected withTrailing(fields: readonly SentField[]): readonly SentField[] {
+  protected withTrailingMetadata(fields: readonly SentField[]): readonly SentField[] {
     return this.responseMetadata === undefined ? fields : [...fields, ...this.responseMetadata.trailing]
   }
 

@@ -20,7 +20,7 @@ export interface CallPorts {
   /** Schedules a callback for the next event loop iteration. */
   readonly soon: (next: () => void) => void
   /** Bytes held by incomplete messages across all connections. */
-  readonly allUnfinished: SharedByteCount
+  readonly totalUploadBytes: SharedByteCount
 }
 
 /** Caches the two encoded header blocks of a successful response for as long as the HPACK table is unchanged. */
@@ -60,6 +60,6 @@ export class GrpcSession {
     this.peer = peer
     this.commonName = commonName
     this.chunkScheduler = new ChunkScheduler(ports.soon)
-    this.uploads = new Uploads(ports.allUnfinished, ports.maxMessageBytes)
+    this.uploads = new Uploads(ports.totalUploadBytes, ports.maxMessageBytes)
   }
 }

@@ -10,7 +10,7 @@ import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
 import { okTrailers } from './status.ts'
 
 /** grpc-go's error for a call without a message. If a call has several messages, the first is used, as in grpc-go. */
-export const noMessageText = 'EOF'
+export const missingRequestText = 'EOF'
 
 /** The unsent remainder of a chunked response. */
 interface PendingChunks {
@@ -32,7 +32,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   protected override onHalfClose(): void {
     const request = this.#request
     if (request === undefined) {
-      this.finish(Code.Unknown, noMessageText)
+      this.finish(Code.Unknown, missingRequestText)
       return
     }
     if (this.deadlineMs !== undefined && this.deadlineMs <= this.session.ports.nowMs()) {
@@ -144,7 +144,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
       if (pending.remainingBytes !== 0)
         throw new Error(`the response chunks ended ${pending.remainingBytes} bytes short of the announced size`)
       this.#closeChunks(pending)
-      sender.end(this, this.withTrailing(okTrailers))
+      sender.end(this, this.withTrailingMetadata(okTrailers))
       return
     }
     const body = pending.begun

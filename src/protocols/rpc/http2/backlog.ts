@@ -10,7 +10,7 @@ interface BacklogPorts {
   /** Bytes queued for this client. */
   readonly waitingBytes: () => number
   /** Bytes queued across all connections. */
-  readonly allWaiting: SharedByteCount
+  readonly totalWaiting: SharedByteCount
   readonly soon: (next: () => void) => void
 }
 
@@ -40,7 +40,7 @@ export class Backlog {
   /** Counts bytes of a response that is not queued yet, or releases them if negative. */
   reserve(bytes: number): void {
     this.#reservedBytes += bytes
-    this.#ports.allWaiting.bytes += bytes
+    this.#ports.totalWaiting.bytes += bytes
     if (bytes < 0) this.onBacklogReduced()
   }
 
@@ -62,9 +62,9 @@ export class Backlog {
   }
 
   #hasCapacity(): boolean {
-    const { waitingBytesMax, waitingBytesMin, allWaitingBytesMax } = this.#limits
+    const { waitingBytesMax, waitingBytesMin, totalWaitingBytesMax } = this.#limits
     const waitingBytes = this.#ports.waitingBytes() + this.#reservedBytes
     if (waitingBytes <= waitingBytesMin) return true
-    return waitingBytes <= waitingBytesMax && this.#ports.allWaiting.bytes <= allWaitingBytesMax
+    return waitingBytes <= waitingBytesMax && this.#ports.totalWaiting.bytes <= totalWaitingBytesMax
   }
 }

@@ -6,16 +6,16 @@
  */
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
-import { costs, FloodLimiter } from './flood-limiter.ts'
+import { FloodLimiter, floodCostMicros } from './flood-limiter.ts'
 import { FrameReader } from './frame-reader.ts'
-import { ErrorCode, Flag, FrameType, max31, readUint31, Setting } from './frames.ts'
+import { ErrorCode, Flag, FrameType, readUint31, Setting, uint31Max } from './frames.ts'
 import type { HeaderField } from './header-field.ts'
 import { type BlockStart, HeaderReader } from './header-reader.ts'
 import { HpackError } from './hpack-decoder.ts'
 import { applySettings } from './peer-settings.ts'
 import type { ConnectionLimits, ConnectionPorts } from './ports.ts'
 import { RecentIds } from './recent-ids.ts'
-import { areTrailers, type RequestHead } from './request-head.ts'
+import { areValidTrailers, type RequestHead } from './request-head.ts'
 import { Sender } from './sender.ts'
 import type { Stream } from './stream.ts'
 
@@ -72,13 +72,13 @@ export class Connection {
       {
         onStreamDone: (stream) => this.#onStreamDone(stream),
         onDirty: () => this.#onDirty(),
-        onLessWaiting: () => this.backlog.onBacklogReduced(),
+        onBacklogReduced: () => this.backlog.onBacklogReduced(),
       },
-      ports.allWaiting,
+      ports.totalWaiting,
     )
     this.backlog = new Backlog(limits, {
       waitingBytes: () => this.sender.waitingBytes,
-      allWaiting: ports.allWaiting,
+      totalWaiting: ports.totalWaiting,
       soon: ports.soon,
     })
     this.#frames = new FrameReader(this)
@@ -139,7 +139,7 @@ export class Connection {
   }
 
   /** Flushes before the end of the burst if a lot of output is buffered. */
-  flushIfLong(): void {
+  flushIfLarge(): void {
     if (this.sender.output.length >= earlyFlushBytes) this.flush()
   }
 
@@ -160,11 +160,11 @@ export class Connection {
 
   /** Returns consumed bytes to the stream's receive window. */
   credit(stream: Stream, bytes: number): void {
-    stream.uncredited += bytes
-    if (stream.remoteClosed || stream.localClosed || stream.uncredited * 2 < this.limits.streamWindowBytes) return
-    stream.receiveWindow += stream.uncredited
-    this.sender.windowUpdate(stream.id, stream.uncredited)
-    stream.uncredited = 0
+    stream.uncreditedBytes += bytes
+    if (stream.remoteClosed || stream.localClosed || stream.uncreditedBytes * 2 < this.limits.streamWindowBytes) return
+    stream.receiveWindow += stream.uncreditedBytes
+    this.sender.windowUpdate(stream.id, stream.uncreditedBytes)
+    stream.uncreditedBytes = 0
   }
 
   /** Enlarges a stream's receive window. */
@@ -184,7 +184,7 @@ export class Connection {
     // Graceful shutdown takes two GOAWAYs (RFC 9113 6.8), so streams opened before the client reads the first are still
     // served.
     this.#goAwayState = 'firstSent'
-    this.sender.goAway(max31, ErrorCode.NoError, '')
+    this.sender.goAway(uint31Max, ErrorCode.NoError, '')
     this.sender.ping(drainPing, false)
   }
 
@@ -225,7 +225,7 @@ export class Connection {
     this.sender.resetStream(stream.id, code)
     this.#recentlyReset.add(stream.id)
     this.#drop(stream)
-    this.#charge(costs.droppedRequest)
+    this.#charge(floodCostMicros.droppedRequest)
   }
 
   nowMs(): number {
@@ -269,7 +269,7 @@ export class Connection {
         return this.fail(ErrorCode.ProtocolError, 'a client must not send PUSH_PROMISE')
       default:
         // Unknown types are ignored (RFC 9113 5.5).
-        this.#charge(costs.noOpFrame)
+        this.#charge(floodCostMicros.noOpFrame)
     }
   }
 
@@ -296,7 +296,7 @@ export class Connection {
     const to = start + length - (padding > 0 ? padding - 1 : 0)
     if (padding > 0) this.credit(stream, padding)
     if ((flags & Flag.EndStream) !== 0) this.#onBodyEnd(stream, buffer, from, to)
-    else if (from === to) this.#charge(costs.noOpFrame)
+    else if (from === to) this.#charge(floodCostMicros.noOpFrame)
     else {
       stream.remainingContentBytes -= to - from
       if (stream.head.contentLength >= 0 && stream.remainingContentBytes < 0)
@@ -319,7 +319,7 @@ export class Connection {
     if (this.#isIdle(id)) return this.fail(ErrorCode.ProtocolError, 'DATA on an idle stream')
     if (this.#goAwayState !== 'finalSent' && !this.#recentlyReset.has(id))
       this.sender.resetStream(id, ErrorCode.StreamClosed)
-    this.#charge(costs.noOpFrame)
+    this.#charge(floodCostMicros.noOpFrame)
   }
 
   /**
@@ -382,7 +382,7 @@ export class Connection {
     if (head === undefined || errorCode !== undefined) {
       this.sender.resetStream(id, errorCode ?? ErrorCode.ProtocolError)
       this.#recentlyReset.add(id)
-      this.#charge(costs.droppedRequest)
+      this.#charge(floodCostMicros.droppedRequest)
       return
     }
     const stream = this.#ports.openStream(this, id, head)
@@ -404,7 +404,7 @@ export class Connection {
   #onTrailers({ id, endStream, dependsOnItself }: BlockStart, fields: readonly HeaderField[] | undefined) {
     const stream = this.#streams.get(id)
     if (stream === undefined) {
-      if (this.#recentlyReset.has(id)) this.#charge(costs.noOpFrame)
+      if (this.#recentlyReset.has(id)) this.#charge(floodCostMicros.noOpFrame)
       else if (id >= this.#firstSkippedId && id < this.#lastId) {
         this.fail(ErrorCode.ProtocolError, 'stream ID is lower than an earlier one')
       } else this.fail(ErrorCode.StreamClosed, 'HEADERS on a closed stream')
@@ -412,16 +412,17 @@ export class Connection {
     }
     if (stream.remoteClosed) return this.failStream(stream, ErrorCode.StreamClosed)
     if (fields === undefined) return this.failStream(stream, ErrorCode.EnhanceYourCalm)
-    if (!endStream || dependsOnItself || !areTrailers(fields)) return this.failStream(stream, ErrorCode.ProtocolError)
+    if (!endStream || dependsOnItself || !areValidTrailers(fields))
+      return this.failStream(stream, ErrorCode.ProtocolError)
     this.#onBodyEnd(stream, noBytes, 0, 0)
   }
 
   #onWindowUpdate(id: number, buffer: Buffer, from: number, length: number) {
     if (length !== 4) return this.fail(ErrorCode.FrameSizeError, 'WINDOW_UPDATE')
     const bytes = readUint31(buffer, from)
-    this.#charge(costs.noOpFrame)
+    this.#charge(floodCostMicros.noOpFrame)
     if (id === 0) {
-      this.#charge(costs.windowUpdatePerStream * this.sender.readyCount)
+      this.#charge(floodCostMicros.windowUpdatePerStream * this.sender.readyCount)
       if (bytes === 0) this.fail(ErrorCode.ProtocolError, 'WINDOW_UPDATE with a zero increment')
       else if (!this.sender.increaseWindow(bytes)) this.fail(ErrorCode.FlowControlError, 'flow control window overflow')
       return
@@ -440,11 +441,11 @@ export class Connection {
     if (this.#isIdle(id)) return this.fail(ErrorCode.ProtocolError, 'RST_STREAM on an idle stream')
     const stream = this.#streams.get(id)
     if (stream === undefined) {
-      this.#charge(costs.noOpFrame)
+      this.#charge(floodCostMicros.noOpFrame)
       return
     }
     this.#drop(stream)
-    this.#charge(costs.droppedRequest)
+    this.#charge(floodCostMicros.droppedRequest)
   }
 
   #onSettings(flags: number, id: number, buffer: Buffer, from: number, length: number) {
@@ -456,7 +457,7 @@ export class Connection {
     if (length % 6 !== 0) return this.fail(ErrorCode.FrameSizeError, 'SETTINGS')
     const errorCode = applySettings(buffer, from, length, this.sender, this.#streams.values())
     if (errorCode !== undefined) return this.fail(errorCode, 'SETTINGS')
-    this.#charge(costs.noOpFrame + costs.settingsPerStream * this.#streams.size)
+    this.#charge(floodCostMicros.noOpFrame + floodCostMicros.settingsPerStream * this.#streams.size)
   }
 
   #onPing(flags: number, id: number, buffer: Buffer, from: number, length: number) {
@@ -479,7 +480,7 @@ export class Connection {
     const stream = this.#streams.get(id)
     const errorCode =
       length !== 5 ? ErrorCode.FrameSizeError : readUint31(buffer, from) === id ? ErrorCode.ProtocolError : undefined
-    if (errorCode === undefined) this.#charge(costs.noOpFrame)
+    if (errorCode === undefined) this.#charge(floodCostMicros.noOpFrame)
     else if (stream !== undefined) this.failStream(stream, errorCode)
     else this.fail(errorCode, 'PRIORITY')
   }
@@ -488,7 +489,7 @@ export class Connection {
     // The client opens no more streams, and closes once it has its responses.
     if (id !== 0) this.fail(ErrorCode.ProtocolError, 'GOAWAY with a stream ID')
     else if (length < 8) this.fail(ErrorCode.FrameSizeError, 'GOAWAY')
-    else this.#charge(costs.noOpFrame)
+    else this.#charge(floodCostMicros.noOpFrame)
   }
 
   /** Sends the final GOAWAY. The client has received the first GOAWAY, so it opens no more streams. */

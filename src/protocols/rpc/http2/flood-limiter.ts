@@ -9,7 +9,7 @@
  */
 
 /** Approximate costs in microseconds. A request that is started and dropped costs as much as one that completes. */
-export const costs = {
+export const floodCostMicros = {
   /** Cancelled by the client (CVE-2023-44487) or reset by us after a stream error (CVE-2025-8671). */
   droppedRequest: 20,
   /**

@@ -63,7 +63,7 @@ export const initialWindowDefault = 65_535
 export const maxFrameDefault = 16_384
 export const headerTableDefault = 4_096
 /** Windows and stream IDs are 31 bits. */
-export const max31 = 2 ** 31 - 1
+export const uint31Max = 2 ** 31 - 1
 
 /** Writes a frame header and returns the offset of the payload. */
 export function writeFrameHeader(

@@ -91,11 +91,11 @@ const staticRows: readonly (readonly [string, string?])[] = [
 export const staticTable: readonly HeaderField[] = staticRows.map(([name, value = '']) => headerField(name, value))
 
 /** Maps a name to the index of its first static entry. */
-export const staticNames: ReadonlyMap<string, number> = new Map(
+export const staticIndexByName: ReadonlyMap<string, number> = new Map(
   staticTable.map(({ name }, i) => [name, i + 1] as const).toReversed(),
 )
 
 /** Maps `name\nvalue` to the index of its static entry. */
-export const staticFields: ReadonlyMap<string, number> = new Map(
+export const staticIndexByField: ReadonlyMap<string, number> = new Map(
   staticTable.map(({ name, value }, i) => [`${name}\n${value}`, i + 1] as const),
 )

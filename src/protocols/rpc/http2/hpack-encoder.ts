@@ -7,7 +7,7 @@
  */
 import type { RawBuffer } from '../../../generated/runtime/codec.ts'
 import { headerTableDefault } from './frames.ts'
-import { staticFields, staticNames, staticTable } from './header-field.ts'
+import { staticIndexByField, staticIndexByName, staticTable } from './header-field.ts'
 import { huffmanEncode, huffmanSize } from './huffman.ts'
 
 export interface SentField {
@@ -74,16 +74,16 @@ export class HpackEncoder {
   #wouldInsert({ name, value, indexed }: SentField): boolean {
     if (indexed !== true || name.length + value.length + fieldOverheadBytes > this.#bytesMax) return false
     const key = `${name}\n${value}`
-    return staticFields.get(key) === undefined && this.#indexOf(key) === undefined
+    return staticIndexByField.get(key) === undefined && this.#indexOf(key) === undefined
   }
 
   #encodeField(block: Buffer, start: number, field: SentField): number {
     const { name, value } = field
     const key = `${name}\n${value}`
-    const index = staticFields.get(key) ?? this.#indexOf(key)
+    const index = staticIndexByField.get(key) ?? this.#indexOf(key)
     if (index !== undefined) return writeInteger(block, start, 0x80, 0x7f, index)
     const insert = this.#wouldInsert(field)
-    const nameIndex = staticNames.get(name) ?? 0
+    const nameIndex = staticIndexByName.get(name) ?? 0
     let at = insert
       ? writeInteger(block, start, 0x40, 0x3f, nameIndex)
       : writeInteger(block, start, 0x00, 0x0f, nameIndex)

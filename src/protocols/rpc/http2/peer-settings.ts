@@ -1,5 +1,5 @@
 /** Applies a client's SETTINGS to the sending side (RFC 9113 6.5.2). */
-import { ErrorCode, max31, maxFrameDefault, readUint32, Setting } from './frames.ts'
+import { ErrorCode, maxFrameDefault, readUint32, Setting, uint31Max } from './frames.ts'
 import type { Sender } from './sender.ts'
 import type { Stream } from './stream.ts'
 
@@ -24,7 +24,7 @@ export function applySettings(
     if (setting === Setting.HeaderTableSize) sender.encoder.setTableMax(value)
     else if (setting === Setting.EnablePush && value > 1) return ErrorCode.ProtocolError
     else if (setting === Setting.InitialWindowSize) {
-      if (value > max31) return ErrorCode.FlowControlError
+      if (value > uint31Max) return ErrorCode.FlowControlError
       initialWindow = value
     } else if (setting === Setting.MaxFrameSize && (value < maxFrameDefault || value > maxFrameMax)) {
       return ErrorCode.ProtocolError

@@ -32,7 +32,7 @@ export interface ConnectionLimits {
   /** With more response bytes than this queued for a client, its requests with large responses are held back. */
   readonly waitingBytesMax: number
   /** With more bytes than this queued across all connections, each connection is limited to {@link waitingBytesMin}. */
-  readonly allWaitingBytesMax: number
+  readonly totalWaitingBytesMax: number
   readonly waitingBytesMin: number
   /** Timeout for the initial SETTINGS, and for completing a header block. */
   readonly headersTimeoutMs: number
@@ -49,7 +49,7 @@ export interface ConnectionPorts {
   /** Schedules a callback for the next event loop iteration. */
   readonly soon: (next: () => void) => void
   /** Bytes queued across all connections. */
-  readonly allWaiting: SharedByteCount
+  readonly totalWaiting: SharedByteCount
   /** Called when output is first buffered after a flush. The owner must call `Connection.flush` soon. */
   onDirty(connection: Connection): void
   /** Creates the stream that receives the rest of a new request. */

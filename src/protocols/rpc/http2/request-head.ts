@@ -54,7 +54,7 @@ export class RequestHead {
 }
 
 /** True if the fields are valid request trailers. */
-export function areTrailers(fields: readonly HeaderField[]): boolean {
+export function areValidTrailers(fields: readonly HeaderField[]): boolean {
   return fields.every(({ name, valid }) => valid && !name.startsWith(':') && !connectionFields.has(name))
 }
 

@@ -12,8 +12,8 @@ import {
   FrameType,
   frameHeaderBytes,
   initialWindowDefault,
-  max31,
   maxFrameDefault,
+  uint31Max,
   writeFrameHeader,
   writeUint32,
 } from './frames.ts'
@@ -39,7 +39,7 @@ export interface SenderListener {
   /** Called when there is new output. */
   onDirty(): void
   /** Called when the amount of queued data has decreased. */
-  onLessWaiting(): void
+  onBacklogReduced(): void
 }
 
 export class Sender {
@@ -55,7 +55,7 @@ export class Sender {
   /** Queued body bytes, excluding streams with `boundsOwnQueue`. */
   waitingBytes = 0
   /** The sum of `waitingBytes` over all connections. */
-  readonly #allWaiting: SharedByteCount
+  readonly #totalWaiting: SharedByteCount
   /** Body bytes given to the transport since it last drained. */
   #unsentBytes = 0
   /**
@@ -65,9 +65,9 @@ export class Sender {
   readonly #waiting = new Set<Stream>()
   readonly #listener: SenderListener
 
-  constructor(listener: SenderListener, allWaiting: SharedByteCount) {
+  constructor(listener: SenderListener, totalWaiting: SharedByteCount) {
     this.#listener = listener
-    this.#allWaiting = allWaiting
+    this.#totalWaiting = totalWaiting
   }
 
   /** The number of streams to scan on a connection window update. */
@@ -186,13 +186,13 @@ export class Sender {
     this.#addQueuedBytes(stream, -stream.waitingBytes)
     stream.waiting = undefined
     stream.trailers = undefined
-    this.#listener.onLessWaiting()
+    this.#listener.onBacklogReduced()
   }
 
   /** Increases the connection window. Returns false on overflow. */
   increaseWindow(bytes: number): boolean {
     this.window += bytes
-    if (this.window > max31) return false
+    if (this.window > uint31Max) return false
     this.#resumeAll()
     return true
   }
@@ -200,7 +200,7 @@ export class Sender {
   /** Adjusts a stream's window by a possibly negative amount. Returns false on overflow. */
   adjustStreamWindow(stream: Stream, bytes: number): boolean {
     stream.sendWindow += bytes
-    if (stream.sendWindow > max31) return false
+    if (stream.sendWindow > uint31Max) return false
     if (stream.waiting === undefined) return true
     if (stream.sendWindow > 0) this.#waiting.add(stream)
     this.#resume(stream)
@@ -218,7 +218,7 @@ export class Sender {
     stream.waitingBytes += bytes
     if (stream.boundsOwnQueue) return
     this.waitingBytes += bytes
-    this.#allWaiting.bytes += bytes
+    this.#totalWaiting.bytes += bytes
   }
 
   /**
@@ -265,7 +265,7 @@ export class Sender {
     }
     this.#waiting.delete(stream)
     stream.waiting = undefined
-    this.#listener.onLessWaiting()
+    this.#listener.onBacklogReduced()
     if (stream.trailers === undefined) stream.onDrain()
     else if (stream.trailers === noTrailers) this.endBody(stream)
     else this.headers(stream, stream.trailers, true)

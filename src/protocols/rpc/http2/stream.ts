@@ -15,7 +15,7 @@ export abstract class Stream {
   /** Body bytes that the client may send before the next window update. */
   receiveWindow: number
   /** Bytes consumed but not yet returned to the receive window. */
-  uncredited = 0
+  uncreditedBytes = 0
   /** Body bytes still expected according to `content-length`. Negative if that header is absent. */
   remainingContentBytes: number
   /** True once the client has finished sending. */
@@ -42,7 +42,7 @@ export abstract class Stream {
   abstract onOpen(): void
 
   /**
-   * Receives body data in [`from`, `to`), which is valid only during the call. `end` marks the last piece, which may be
+   * Receives body data in [`from`, `to`), which is valid only during the call. `end` marks the last chunk, which may be
    * empty. Call `connection.credit` once the bytes are consumed.
    */
   abstract onData(buffer: Buffer, from: number, to: number, end: boolean): void

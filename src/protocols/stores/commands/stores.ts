@@ -13,12 +13,12 @@ const commands = { vault, meta, mini, rbkv } as const
 
 type StoreName = keyof typeof commands
 
-export type Translated =
+export type TranslatedCommand =
   | { readonly argv: readonly string[]; readonly line: DeferredLogLine }
   | { readonly code: number; readonly text: string }
 
 /** @param words the arguments after the command name; those after `--` are Keelson's own flags */
-export async function translate(name: StoreName, words: readonly string[]): Promise<Translated> {
+export async function translate(name: StoreName, words: readonly string[]): Promise<TranslatedCommand> {
   const command = commands[name] as unknown as StoreCommand
   const dashes = words.indexOf('--')
   const [storeArgs, keelsonArgs] = dashes < 0 ? [words, []] : [words.slice(0, dashes), words.slice(dashes + 1)]

@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http'
 import { HttpError, quoteValue } from './http-error.ts'
-import { keyText } from './key-path.ts'
+import { decodeKeyForDisplay } from './key-path.ts'
 
 /** The mod revision of a key that does not exist. No ETag matches it. */
 export const absentRevision = 0
@@ -62,7 +62,7 @@ export function findSatisfyingInterval(conditions: Conditions, revision: number)
 
 /** The 412 response for a key at this mod revision. */
 export function preconditionFailed(key: string, revision: number): HttpError {
-  const name = quoteValue(keyText(key))
+  const name = quoteValue(decodeKeyForDisplay(key))
   if (revision === absentRevision) return new HttpError(412, `${name} does not exist`)
   return new HttpError(412, `${name} was last modified at revision ${revision}`, { etag: formatEtag(revision) })
 }

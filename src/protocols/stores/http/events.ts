@@ -18,10 +18,10 @@ import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
 import type { Identity } from '../../../server/member/member-port.ts'
 import { recheckIdentity } from '../../api/authorization.ts'
 import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/service.ts'
-import { PlainContext } from '../../http/plain-context.ts'
+import { HttpCallContext } from '../../http/http-call-context.ts'
 import type { TextQueue } from '../../http/text-queue.ts'
 import { HttpError, httpErrorJson, quoteValue } from './http-error.ts'
-import { keyText } from './key-path.ts'
+import { decodeKeyForDisplay } from './key-path.ts'
 import { type RequestContext, RpcError } from './request-context.ts'
 import { createResponseQueue, encodeValueMember, joinOrStream } from './value-json.ts'
 
@@ -32,7 +32,7 @@ const definition = WatchService.methods.watch
 
 export interface WatchTarget {
   /** Converts a stored key to the name that clients use, without this API's key prefix. */
-  readonly nameOf: (key: string) => string
+  readonly toClientKey: (key: string) => string
   readonly key: string
   /** If true, watch all keys that start with `key`. */
   readonly isPrefix: boolean
@@ -42,7 +42,7 @@ export interface WatchTarget {
  * Resolves when the client disconnects or the watch ends.
  * @throws HttpError if the watch cannot be created
  */
-export async function sendEvents(context: RequestContext, watched: WatchTarget): Promise<void> {
+export async function streamWatchEvents(context: RequestContext, watched: WatchTarget): Promise<void> {
   const { request, response } = context
   const lastEventId = request.headers['last-event-id']
   if (lastEventId !== undefined && !/^\d{1,15}$/.test(String(lastEventId))) {
@@ -88,7 +88,7 @@ interface EventStreamOptions extends WatchTarget {
   readonly onRejected: (httpError: HttpError) => void
 }
 
-class EventStream extends PlainContext implements BidiStream<WatchRequest, WatchResponseInit> {
+class EventStream extends HttpCallContext implements BidiStream<WatchRequest, WatchResponseInit> {
   readonly #context: RequestContext
   readonly #options: EventStreamOptions
   readonly #texts: TextQueue
@@ -218,7 +218,7 @@ class EventStream extends PlainContext implements BidiStream<WatchRequest, Watch
       const revision = kv.modRevision ?? 0
       const isLast = events[i + 1]?.kv?.modRevision !== revision
       const isDelete = type === EventType.DELETE
-      const key = JSON.stringify(keyText(this.#options.nameOf(kv.key ?? '')))
+      const key = JSON.stringify(decodeKeyForDisplay(this.#options.toClientKey(kv.key ?? '')))
       yield `event: ${isDelete ? 'delete' : 'put'}\ndata: {"key":${key}`
       if (!isDelete) {
         yield ','

@@ -6,6 +6,6 @@ export function decodeKeyPath(path: string): string {
 }
 
 /** Decodes a key as UTF-8 for display. */
-export function keyText(key: string): string {
+export function decodeKeyForDisplay(key: string): string {
   return Buffer.from(key, 'latin1').toString('utf8')
 }

@@ -9,22 +9,22 @@ import { readBody, readTextBody } from './body.ts'
 import { formatEtag } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
 import { HttpError, quoteValue } from './http-error.ts'
-import { decodeKeyPath, keyText } from './key-path.ts'
+import { decodeKeyForDisplay, decodeKeyPath } from './key-path.ts'
 import { writePairs } from './keys.ts'
 import { addMember, parsePeerUrl, removeMember } from './members.ts'
-import { readValue, watchKeys } from './reading.ts'
+import { readValue, watchKeys } from './read-and-watch.ts'
 
 export const meta: Dialect = new Router<Routes>({
   '*': { GET: read, PUT: write, POST: handleAddMember, DELETE: handleRemoveMember },
 })
 
-function nameOf({ path }: DialectRequest): string {
+function toClientKey({ path }: DialectRequest): string {
   return decodeKeyPath(path.slice(1))
 }
 
 async function read(input: DialectRequest): Promise<void> {
   const { request, response } = input.context
-  const name = nameOf(input)
+  const name = toClientKey(input)
   if (input.query.has('watch')) return watchKeys(input, name)
   if (name === '') throw new HttpError(400, 'name a key: GET /KEY')
   const value = await readValue(input, name, 'linearizable')
@@ -43,18 +43,18 @@ async function read(input: DialectRequest): Promise<void> {
 
 async function write(input: DialectRequest): Promise<void> {
   const { context, prefix } = input
-  const name = nameOf(input)
+  const name = toClientKey(input)
   if (name === '') throw new HttpError(400, 'the key is empty: PUT /KEY')
   const value = await readBody(input)
   sendEmpty(context.response, 204, { etag: formatEtag(await writePairs(context, [{ key: prefix + name, value }])) })
 }
 
 async function handleAddMember(input: DialectRequest): Promise<void> {
-  const id = nameOf(input)
+  const id = toClientKey(input)
   if (!/^\d+$/.test(id)) {
     throw new HttpError(
       400,
-      `POST /ID adds a member, but ${quoteValue(keyText(id))} is not a number; use PUT to write a key`,
+      `POST /ID adds a member, but ${quoteValue(decodeKeyForDisplay(id))} is not a number; use PUT to write a key`,
     )
   }
   await addMember(input.context, id, parsePeerUrl(await readTextBody(input), 'the body'))
@@ -62,10 +62,13 @@ async function handleAddMember(input: DialectRequest): Promise<void> {
 }
 
 async function handleRemoveMember(input: DialectRequest): Promise<void> {
-  const id = nameOf(input)
+  const id = toClientKey(input)
   if (!/^(?:0x)?[\da-f]*\d[\da-f]*$/.test(id)) {
     const other = 'keys are deleted with DELETE /key/KEY, which --http-api=vault serves'
-    throw new HttpError(400, `DELETE /ID removes a member, but ${quoteValue(keyText(id))} is not a member id; ${other}`)
+    throw new HttpError(
+      400,
+      `DELETE /ID removes a member, but ${quoteValue(decodeKeyForDisplay(id))} is not a member id; ${other}`,
+    )
   }
   await removeMember(input.context, id)
   sendEmpty(input.context.response, 204)

@@ -20,7 +20,7 @@ import {
   type UnaryCall,
 } from '../../api/service.ts'
 import { httpStatus } from '../../http/gateway-call.ts'
-import { PlainContext } from '../../http/plain-context.ts'
+import { HttpCallContext } from '../../http/http-call-context.ts'
 import { HttpError } from './http-error.ts'
 import { type LoginCache, parseBasicAuth } from './login-cache.ts'
 
@@ -32,7 +32,7 @@ export interface ServicePorts {
   readonly log: Log
 }
 
-class PlainCall extends PlainContext implements UnaryCall<unknown> {
+class PlainCall extends HttpCallContext implements UnaryCall<unknown> {
   readonly backlog: ResponseBacklog | undefined
   readonly reply: (response: unknown) => void
   readonly fail: (error: unknown) => void
@@ -102,7 +102,7 @@ export class RequestContext {
     return this.withToken(async (token) => {
       const denial = await authorizeCurrentAdmin(
         this.options.member,
-        new PlainContext(this.request, this.response, token),
+        new HttpCallContext(this.request, this.response, token),
       )
       if (denial !== undefined) throw denial
     })
@@ -116,12 +116,15 @@ export class RequestContext {
     const { member } = this.options
     const credentials = parseBasicAuth(this.request.headers.authorization)
     if (!hasQuorum && credentials !== undefined && member.auth.enabled) {
-      const call = new PlainContext(this.request, this.response, undefined)
+      const call = new HttpCallContext(this.request, this.response, undefined)
       return member.auth.verifyPassword(credentials.user, credentials.password, call).catch(throwAsRpcError)
     }
     if (!member.auth.enabled) return
     await this.withToken(async (token) => {
-      const denial = await member.auth.authorize(new PlainContext(this.request, this.response, token), 'authenticated')
+      const denial = await member.auth.authorize(
+        new HttpCallContext(this.request, this.response, token),
+        'authenticated',
+      )
       if (denial !== undefined) throw denial
     })
   }

@@ -1,7 +1,7 @@
 /** VaultDB's `GET /status`: the cluster as this member knows it. It also works on a learner and without a quorum. */
 import { hexId } from '../../../base/bytes.ts'
 import { statusResponse } from '../../api/maintenance.ts'
-import { PlainContext } from '../../http/plain-context.ts'
+import { HttpCallContext } from '../../http/http-call-context.ts'
 import { sendJson } from '../../http/reply.ts'
 import type { DialectRequest } from './dialect.ts'
 import type { RequestContext } from './request-context.ts'
@@ -36,7 +36,7 @@ function tryToCatchUp({ request, response, options: { member, timers } }: Reques
   if (!member.hasLeader()) return Promise.resolve(false)
   return new Promise((resolve) => {
     const timer = timers.after(catchUpMs, () => resolve(false))
-    member.linearize(new PlainContext(request, response, undefined), (error) => {
+    member.linearize(new HttpCallContext(request, response, undefined), (error) => {
       timer.cancel()
       resolve(error === undefined)
     })

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import type { ServerResponse } from 'node:http'
-import { coalescePieces, type JsonText } from '../../http/json-text.ts'
+import { coalesceFragments, type JsonText } from '../../http/json-text.ts'
 import { TextQueue } from '../../http/text-queue.ts'
 
 /** Values above this size are encoded lazily, as the client reads them. */
@@ -15,15 +15,15 @@ const chunkBytes = 3 * 64 * 1024
 
 /** Creates a queue that writes to the response with backpressure. */
 export function createResponseQueue(response: ServerResponse): TextQueue {
-  const texts = new TextQueue({ write: (piece) => response.write(piece), abort: () => response.destroy() })
+  const texts = new TextQueue({ write: (fragment) => response.write(fragment), abort: () => response.destroy() })
   response.on('drain', () => texts.onDrain())
   response.once('close', () => texts.drop())
   return texts
 }
 
 /** @param bytes total size of the values in the chunks */
-export function joinOrStream(pieces: Iterable<string>, bytes: number): JsonText {
-  return bytes > streamThresholdBytes ? coalescePieces(pieces) : [...pieces].join('')
+export function joinOrStream(fragments: Iterable<string>, bytes: number): JsonText {
+  return bytes > streamThresholdBytes ? coalesceFragments(fragments) : [...fragments].join('')
 }
 
 /** Encodes a value as a JSON member: `value` if it is valid UTF-8, otherwise `base64`. */

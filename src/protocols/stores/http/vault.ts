@@ -7,10 +7,10 @@ import { formatEtag, rejectConditions } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { parseJsonMembers } from './json-members.ts'
-import { decodeKeyPath, keyText } from './key-path.ts'
+import { decodeKeyForDisplay, decodeKeyPath } from './key-path.ts'
 import { deleteKey, type Pair, writePairs } from './keys.ts'
 import { addMember, parsePeerUrl } from './members.ts'
-import { readValue, watchKeys } from './reading.ts'
+import { readValue, watchKeys } from './read-and-watch.ts'
 import { sendStatus } from './status.ts'
 import { createResponseQueue, encodeJsonString, joinOrStream } from './value-json.ts'
 
@@ -27,7 +27,7 @@ export const vault: Dialect = new Router<Routes>({
   [`${keyPath}*`]: oneKey,
 })
 
-function nameOf({ path }: DialectRequest): string {
+function toClientKey({ path }: DialectRequest): string {
   return decodeKeyPath(path.slice(keyPath.length))
 }
 
@@ -50,18 +50,18 @@ async function write(input: DialectRequest): Promise<void> {
 
 async function read(input: DialectRequest): Promise<void> {
   const { response } = input.context
-  const name = nameOf(input)
+  const name = toClientKey(input)
   if (input.query.has('watch')) return watchKeys(input, name)
   const value = await readValue(input, name, 'local')
   if (value === undefined) return
   if (!isUtf8(value) || !isUtf8(Buffer.from(name, 'latin1'))) {
     throw new HttpError(
       406,
-      `${quoteValue(keyText(name))} is not valid UTF-8 and cannot be returned as JSON: read it through another API`,
+      `${quoteValue(decodeKeyForDisplay(name))} is not valid UTF-8 and cannot be returned as JSON: read it through another API`,
     )
   }
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
-  const text = joinOrStream(pairJson(keyText(name), bytes), bytes.length)
+  const text = joinOrStream(pairJson(decodeKeyForDisplay(name), bytes), bytes.length)
   if (typeof text === 'string') return sendJson(response, 200, text)
   response.setHeader('content-type', 'application/json')
   response.setHeader('x-content-type-options', 'nosniff')
@@ -77,7 +77,7 @@ function* pairJson(name: string, value: Buffer): Generator<string, void> {
 }
 
 async function remove(input: DialectRequest): Promise<void> {
-  const revision = await deleteKey(input.context, input.prefix + nameOf(input))
+  const revision = await deleteKey(input.context, input.prefix + toClientKey(input))
   sendEmpty(input.context.response, 200, { etag: formatEtag(revision) })
 }
 

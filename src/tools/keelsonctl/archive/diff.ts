@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
 import type { Archive } from '../../archive/archive.ts'
-import type { Point } from '../../archive/replay.ts'
+import type { RestorePoint } from '../../archive/replay.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { text } from '../../command-line/flags.ts'
@@ -33,8 +33,8 @@ ${archiveHelp}`,
     const points = [parsePoint('from', flags.from), given.has('to') ? parsePoint('to', flags.to) : {}] as const
     const archive = await openArchive(location, flags, session)
     const prefix = parseKeyArgument(flags.prefix)
-    const before = await readPrefix(archive, points[0], prefix, digestContent)
-    const after = await readPrefix(archive, points[1], prefix, digestContent)
+    const before = await readArchivedKeys(archive, points[0], prefix, digestContent)
+    const after = await readArchivedKeys(archive, points[1], prefix, digestContent)
     const changes = [...new Set([...before.keys.keys(), ...after.keys.keys()])]
       .filter((key) => before.keys.get(key) !== after.keys.get(key))
       .sort()
@@ -53,7 +53,7 @@ ${archiveHelp}`,
   },
 })
 
-function parsePoint(flag: string, value: string): Point {
+function parsePoint(flag: string, value: string): RestorePoint {
   return /^[1-9]\d*$/.test(value) ? { revision: Number(value) } : { timeMs: parseTimeFlag(flag, value) }
 }
 
@@ -65,9 +65,9 @@ function digestContent({ lease, value }: KeyValue): string {
  * Reads the keys under a prefix as they were at the given time or revision. With `exact`, reads only the key that
  * equals the prefix.
  */
-export async function readPrefix<T>(
+export async function readArchivedKeys<T>(
   archive: Archive,
-  point: Point,
+  point: RestorePoint,
   prefix: string,
   keep: (kv: KeyValue) => T,
   exact = false,

@@ -1,7 +1,7 @@
 /** Flags and arguments that the `archive` commands share. */
 import { parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
-import type { Point, Replay } from '../../archive/replay.ts'
+import type { Replay, RestorePoint } from '../../archive/replay.ts'
 import type { StoreFlags } from '../../backup/snapshot-store.ts'
 import { badArguments, Failure } from '../../command-line/failure.ts'
 import { integer, text } from '../../command-line/flags.ts'
@@ -23,7 +23,7 @@ export const pointFlags = {
 export function readPointFlags(
   flags: { readonly 'to-time': string; readonly 'to-revision': number },
   given: ReadonlySet<string>,
-): Point {
+): RestorePoint {
   const { 'to-time': time, 'to-revision': revision } = flags
   if (given.has('to-time') && given.has('to-revision'))
     throw badArguments('give either --to-time or --to-revision, not both')
@@ -43,7 +43,11 @@ export async function openArchive(location: string, flags: StoreFlags, session: 
 }
 
 /** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */
-export async function withReplay<T>(archive: Archive, point: Point, use: (replay: Replay) => Promise<T>): Promise<T> {
+export async function withReplay<T>(
+  archive: Archive,
+  point: RestorePoint,
+  use: (replay: Replay) => Promise<T>,
+): Promise<T> {
   const { Replay } = await import('../../archive/replay.ts')
   using interrupt = new Interrupt({ once: true })
   try {

@@ -1,7 +1,7 @@
 /** `archive list` and `archive verify`. */
 
 import { formatTime } from '../../../base/human-time.ts'
-import type { Extent } from '../../archive/chain.ts'
+import type { GenerationExtent } from '../../archive/chain.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { singleArgument } from '../shared/arguments.ts'
@@ -50,7 +50,7 @@ function readLocation(name: string, session: Session, args: readonly string[]): 
 
 async function printExtents(
   session: Session,
-  { extents, damage }: { readonly extents: readonly Extent[]; readonly damage: readonly Error[] },
+  { extents, damage }: { readonly extents: readonly GenerationExtent[]; readonly damage: readonly Error[] },
 ): Promise<void> {
   const spans = extents.map(({ generation, first, last }) => ({
     generation: generation.id,

@@ -13,7 +13,7 @@ import { bool } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
-import { readPrefix } from './diff.ts'
+import { readArchivedKeys } from './diff.ts'
 import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp } from './flags.ts'
 
 /** Below the defaults of --max-txn-ops and --max-request-bytes. */
@@ -44,7 +44,7 @@ ${archiveHelp}`,
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
     const archive = await openArchive(location, flags, session)
-    const { keys: old, clusterId } = await readPrefix(archive, point, prefix, (kv) => kv, flags.exact)
+    const { keys: old, clusterId } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
     const client = await session.client()
     const { header, keys: current } = await readCurrent(client, prefix, flags.exact)
     const targetId = hexId(header?.clusterId ?? 0n)

@@ -42,7 +42,7 @@ ${archiveHelp}`,
     interrupt.signal.addEventListener('abort', () =>
       logger.info('storing the last changes; a second signal exits immediately'),
     )
-    const timing = { everyMs: flags.every, baseEveryMs: flags['base-every'] }
+    const timing = { segmentIntervalMs: flags.every, baseIntervalMs: flags['base-every'] }
     const archiver = new Archiver({ archive, client, ...timing, retention, logger, signal: interrupt.signal })
     using _metrics =
       metricsAddress &&

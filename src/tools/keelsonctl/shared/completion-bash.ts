@@ -6,9 +6,9 @@
 import {
   type CompletionWords,
   type FlagCompletion,
+  flagSpellings,
   type PathCompletions,
   shellQuote,
-  spellings,
 } from './completion-words.ts'
 
 export function bashCompletion(name: string, { paths, globals }: CompletionWords): string {
@@ -24,7 +24,7 @@ ${cases(paths, wordsAt)}  esac
 # Prints the flags of the command $1, excluding global flags.
 ${prefix}_flags() {
   case $1 in
-${cases(paths, ({ flags }) => flags.flatMap(spellings).join(' '))}  esac
+${cases(paths, ({ flags }) => flags.flatMap(flagSpellings).join(' '))}  esac
 }
 
 # Prints the values for flag $2 of the command $1, or '<file>' for a path. Fails if the flag takes no value.
@@ -58,7 +58,7 @@ ${prefix}() {
   if [[ -n $flag ]]; then
     next=$(${prefix}_values "$at" "$flag")
   elif [[ $cur == -* ]]; then
-    next="$(${prefix}_flags "$at") ${globals.flatMap(spellings).join(' ')}"
+    next="$(${prefix}_flags "$at") ${globals.flatMap(flagSpellings).join(' ')}"
   else
     next=$(${prefix}_words "$at")
   fi
@@ -86,7 +86,7 @@ function cases(paths: readonly PathCompletions[], getText: (words: PathCompletio
 
 function valueCase(flag: FlagCompletion, before: string): string[] {
   if (!flag.takesValue) return []
-  const pattern = spellings(flag).map((each) => shellQuote(before + each))
+  const pattern = flagSpellings(flag).map((each) => shellQuote(before + each))
   const text = flag.isFile ? '<file>' : flag.choices.join(' ')
   return [`    ${pattern.join(' | ')}) echo ${shellQuote(text)}; return ;;\n`]
 }

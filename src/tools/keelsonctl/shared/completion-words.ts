@@ -60,7 +60,7 @@ function flagCompletions(specs: FlagSpecs): FlagCompletion[] {
 }
 
 /** The spellings of a flag, such as `--write-out` and `-w`. */
-export function spellings({ name, short }: FlagCompletion): string[] {
+export function flagSpellings({ name, short }: FlagCompletion): string[] {
   return short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]
 }
 

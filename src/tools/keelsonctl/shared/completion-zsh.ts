@@ -2,9 +2,9 @@
 import {
   type CompletionWords,
   type FlagCompletion,
+  flagSpellings,
   type PathCompletions,
   shellQuote,
-  spellings,
 } from './completion-words.ts'
 
 export function zshCompletion(name: string, { paths, globals }: CompletionWords): string {
@@ -113,12 +113,12 @@ function described(word: string, help: string): string {
 }
 
 function describedFlag(flag: FlagCompletion): string[] {
-  return spellings(flag).map((each) => described(each, flag.help))
+  return flagSpellings(flag).map((each) => described(each, flag.help))
 }
 
 function valueCase(flag: FlagCompletion, before: string): string[] {
   if (!flag.takesValue) return []
-  const pattern = spellings(flag).map((each) => shellQuote(before + each))
+  const pattern = flagSpellings(flag).map((each) => shellQuote(before + each))
   const list = flag.isFile ? ['<file>'] : flag.choices
   return [`    (${pattern.join('|')}) reply=(${list.map(shellQuote).join(' ')}); return 0 ;;\n`]
 }

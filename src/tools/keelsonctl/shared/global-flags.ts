@@ -56,7 +56,7 @@ const prefixes = ['KEELSONCTL_', 'ETCDCTL_']
  * Fills in unset flags from environment variables.
  * @throws Failure if both a flag and its variable are set, because one of them would be ignored
  */
-export function withEnvironment(
+export function applyEnvironmentFlags(
   parsed: ParsedFlags,
   inherited: FlagSpecs,
   environment: NodeJS.ProcessEnv,
@@ -80,7 +80,7 @@ export function withEnvironment(
 
 /** Returns undefined if no flag requests TLS. Throws a `Failure` if a file cannot be read. */
 export function readGlobalTls(flags: GlobalValues): TlsOptions | undefined {
-  return readTls({
+  return readTlsFiles({
     cacert: flags.cacert,
     cert: flags.cert,
     key: flags.key,
@@ -90,7 +90,7 @@ export function readGlobalTls(flags: GlobalValues): TlsOptions | undefined {
 }
 
 /** Reads the TLS files named on the command line. An empty path means no file. */
-export function readTls(named: {
+export function readTlsFiles(named: {
   readonly cacert: string
   readonly cert: string
   readonly key: string

@@ -26,7 +26,7 @@ export function inlineHeaderJson(header: ResponseHeader | undefined): { readonly
 }
 
 /** Converts a client key-value back to its wire message. */
-export function wireKv(kv: ClientKeyValue): KeyValue {
+export function toWireKeyValue(kv: ClientKeyValue): KeyValue {
   return { ...kv, key: keyFromBytes(kv.key), lease: kv.leaseId }
 }
 

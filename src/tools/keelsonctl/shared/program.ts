@@ -12,7 +12,7 @@ import {
   UsageFailure,
 } from '../../command-line/flags.ts'
 import type { Command, Group } from './command.ts'
-import { checkTlsFlags, type GlobalValues, globalFlags, withEnvironment } from './global-flags.ts'
+import { applyEnvironmentFlags, checkTlsFlags, type GlobalValues, globalFlags } from './global-flags.ts'
 import { Session, type Streams } from './session.ts'
 
 export interface Section {
@@ -53,7 +53,7 @@ export async function runProgram(
     // As in etcdctl, `--cluster` is the only command-specific flag that the environment can set.
     const { cluster } = specs as FlagSpecs
     const inherited: FlagSpecs = cluster === undefined ? globalFlags : { ...globalFlags, cluster }
-    const parsed = withEnvironment(commandLine, inherited, environment)
+    const parsed = applyEnvironmentFlags(commandLine, inherited, environment)
     // Safe, because both types are derived from the specs that parsed the values.
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug

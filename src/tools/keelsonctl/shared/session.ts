@@ -153,9 +153,9 @@ export class Session implements AsyncDisposable {
   }
 
   /** Writes to stdout, respecting backpressure. */
-  async out(...pieces: readonly OutputChunk[]): Promise<void> {
-    if (pieces.length === 0) return
-    const bytes = Buffer.concat(pieces.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece)))
+  async out(...chunks: readonly OutputChunk[]): Promise<void> {
+    if (chunks.length === 0) return
+    const bytes = Buffer.concat(chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)))
     const { stdout } = this.#streams
     if (!stdout.write(bytes)) await once(stdout, 'drain')
   }

@@ -1,6 +1,6 @@
 /** Opens snapshot files for the `snapshot` commands. The server's modules are loaded only when needed. */
 import type { SnapshotFile } from '../../../server/member/etcd-files/snapshot-file.ts'
-import { localCopy, type StoreFlags } from '../../backup/snapshot-store.ts'
+import { openLocalCopy, type StoreFlags } from '../../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import type { Session } from './session.ts'
 
@@ -12,7 +12,7 @@ export async function withSnapshotFile<T>(
   use: (file: SnapshotFile) => Promise<T>,
 ): Promise<T> {
   try {
-    await using copy = await localCopy(name, flags, session.environment)
+    await using copy = await openLocalCopy(name, flags, session.environment)
     const { SnapshotFile } = await import('../../../server/member/etcd-files/snapshot-file.ts')
     return await use(await SnapshotFile.open(copy.path))
   } catch (cause) {

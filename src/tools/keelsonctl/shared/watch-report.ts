@@ -5,7 +5,7 @@ import { type Event, EventType } from '../../../generated/mvccpb/kv.ts'
 import { field, headerFields, kvFields } from './fields.ts'
 import { omitZeroValues } from './json.ts'
 import { formatKeyValue } from './kv-report.ts'
-import { headerJson, kvJson, wireKv } from './messages.ts'
+import { headerJson, kvJson, toWireKeyValue } from './messages.ts'
 import type { Report } from './session.ts'
 
 /** @param canceled the reason, if this is the watch's final response */
@@ -54,7 +54,7 @@ function eventJson({ type, kv, prevKv }: Event) {
 function wireEvent({ kind, kv, prevKv }: WatchEvent): Event {
   return {
     type: kind === 'delete' ? EventType.DELETE : EventType.PUT,
-    kv: wireKv(kv),
-    prevKv: prevKv && wireKv(prevKv),
+    kv: toWireKeyValue(kv),
+    prevKv: prevKv && toWireKeyValue(prevKv),
   }
 }

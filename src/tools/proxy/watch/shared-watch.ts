@@ -32,7 +32,7 @@ export interface EventBatch {
   readonly header: Header
   readonly events: readonly EventInit[]
   /** The first revision not covered by this or an earlier batch. */
-  readonly next: number
+  readonly nextRevision: number
 }
 
 /** One client's watch on one range. */
@@ -40,7 +40,7 @@ export interface Watcher {
   readonly range: WatchedRange
   readonly token: string | undefined
   /** The first revision not yet delivered to this watcher. */
-  readonly next: number
+  readonly nextRevision: number
   onBatch(batch: EventBatch): void
   /** The watcher receives nothing after this call. */
   onFailure(error: unknown): void
@@ -76,25 +76,25 @@ export class SharedWatch {
   readonly #watchers = new Set<Watcher>()
   /** Pending progress requests, at most one per requester. */
   #progressRequests = new Map<object, (revision: number) => void>()
-  #next: number
+  #nextRevision: number
   /** True once the watch has caught up with the member's current revision. */
   #isCaughtUp = false
   #watch: Watch | undefined
   #timer: Timer | undefined
   #ended = false
 
-  /** Opens the watch at `first.next`, with `first` as its only watcher. */
+  /** Opens the watch at `first.nextRevision`, with `first` as its only watcher. */
   constructor(first: Watcher, ports: SharedWatchPorts) {
     this.range = first.range
     this.#ports = ports
-    this.#next = first.next
+    this.#nextRevision = first.nextRevision
     this.#watchers.add(first)
     void this.#run() // reports errors to the watchers
   }
 
   /** The first revision not yet forwarded. */
-  get next(): number {
-    return this.#next
+  get nextRevision(): number {
+    return this.#nextRevision
   }
 
   get size(): number {
@@ -102,11 +102,11 @@ export class SharedWatch {
   }
 
   /**
-   * True if a watcher that needs all revisions from `next` can join without missing events or waiting for this watch to
-   * catch up.
+   * True if a watcher that needs all revisions from `nextRevision` can join without missing events or waiting for this
+   * watch to catch up.
    */
-  canJoin(next: number): boolean {
-    return !this.#ended && (this.#isCaughtUp ? this.#next <= next : this.#next === next)
+  canJoin(nextRevision: number): boolean {
+    return !this.#ended && (this.#isCaughtUp ? this.#nextRevision <= nextRevision : this.#nextRevision === nextRevision)
   }
 
   has(watcher: Watcher): boolean {
@@ -114,7 +114,12 @@ export class SharedWatch {
   }
 
   add(watcher: Watcher): void {
-    assert(this.#next <= watcher.next, 'a joining watcher is not behind the shared watch', watcher.next, this.#next)
+    assert(
+      this.#nextRevision <= watcher.nextRevision,
+      'a joining watcher is not behind the shared watch',
+      watcher.nextRevision,
+      this.#nextRevision,
+    )
     this.#watchers.add(watcher)
   }
 
@@ -166,7 +171,7 @@ export class SharedWatch {
     const { key, rangeEnd, prevKv, requireLeader } = this.range
     const watch = new Watch(this.#ports.transport, keyToBytes(key), {
       ...(rangeEnd === '' ? {} : { rangeEnd: keyToBytes(rangeEnd) }),
-      startRevision: this.#next,
+      startRevision: this.#nextRevision,
       prevKv,
       requireLeader,
       token,
@@ -183,14 +188,14 @@ export class SharedWatch {
   }
 
   #onCreated(revision: number): void {
-    this.#isCaughtUp = this.#next > revision
+    this.#isCaughtUp = this.#nextRevision > revision
     if (!this.#isCaughtUp || this.#progressRequests.size > 0) this.#requestProgress()
   }
 
   #onBatch(header: Header, events: readonly Event[]): void {
     // A batch holds whole revisions, so the next revision follows that of the last event.
-    this.#next = Math.max(this.#next, (events.at(-1)?.kv?.modRevision ?? header.revision) + 1)
-    const batch = { header, events: this.#prepareEvents(events), next: this.#next }
+    this.#nextRevision = Math.max(this.#nextRevision, (events.at(-1)?.kv?.modRevision ?? header.revision) + 1)
+    const batch = { header, events: this.#prepareEvents(events), nextRevision: this.#nextRevision }
     if (events.length > 0) this.#ports.onShared(this.#watchers.size - 1)
     for (const watcher of [...this.#watchers]) watcher.onBatch(batch)
     if (events.length === 0) {

@@ -118,8 +118,8 @@ class WatchCall {
     if (current === undefined || this.#stream.ended) return
     const revision = current.header?.revision ?? 0
     const id = watchId === 0 ? this.#assignId() : watchId
-    const next = startRevision === 0 ? revision + 1 : startRevision
-    const watcher = new ClientWatcher(this, { id, range, next, request, token: this.#stream.metadata('token') })
+    const nextRevision = startRevision === 0 ? revision + 1 : startRevision
+    const watcher = new ClientWatcher(this, { id, range, nextRevision, request, token: this.#stream.metadata('token') })
     this.#watchers.set(id, watcher)
     this.send({ header: current.header, watchId: id, created: true })
     if (!this.#detached) this.#ports.ranges.add(watcher)
@@ -157,7 +157,7 @@ class WatchCall {
     if (watcher === undefined) return
     this.#watchers.delete(watchId)
     this.#ports.ranges.remove(watcher)
-    this.send({ header: { revision: watcher.next - 1 }, watchId, canceled: true })
+    this.send({ header: { revision: watcher.nextRevision - 1 }, watchId, canceled: true })
   }
 
   /**
@@ -227,7 +227,7 @@ class WatchCall {
 interface ClientWatcherOptions {
   readonly id: number
   readonly range: WatchedRange
-  readonly next: number
+  readonly nextRevision: number
   readonly request: WatchCreateRequest
   readonly token: string | undefined
 }
@@ -238,33 +238,34 @@ class ClientWatcher implements Watcher {
   readonly token: string | undefined
   /** The requested start revision. */
   readonly start: number
-  next: number
+  nextRevision: number
   readonly #call: WatchCall
   readonly #progressNotify: boolean
   readonly #excludedTypes: ReadonlySet<number>
 
-  constructor(call: WatchCall, { id, range, next, request, token }: ClientWatcherOptions) {
+  constructor(call: WatchCall, { id, range, nextRevision, request, token }: ClientWatcherOptions) {
     this.#call = call
     this.id = id
     this.range = range
     this.token = token
     this.start = request.startRevision
-    this.next = next
+    this.nextRevision = nextRevision
     this.#progressNotify = request.progressNotify
     this.#excludedTypes = new Set(
       request.filters.map((filter) => (filter === FilterType.NOPUT ? EventType.PUT : EventType.DELETE)),
     )
   }
 
-  onBatch({ header, events, next }: EventBatch): void {
-    const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.next
+  onBatch({ header, events, nextRevision }: EventBatch): void {
+    const isAll = this.#excludedTypes.size === 0 && (events[0]?.kv?.modRevision ?? 0) >= this.nextRevision
     const wanted = isAll
       ? events
       : events.filter(
-          ({ type = EventType.PUT, kv }) => (kv?.modRevision ?? 0) >= this.next && !this.#excludedTypes.has(type),
+          ({ type = EventType.PUT, kv }) =>
+            (kv?.modRevision ?? 0) >= this.nextRevision && !this.#excludedTypes.has(type),
         )
-    const isNew = next > this.next
-    this.next = Math.max(this.next, next)
+    const isNew = nextRevision > this.nextRevision
+    this.nextRevision = Math.max(this.nextRevision, nextRevision)
     if (wanted.length > 0 || (events.length === 0 && this.#progressNotify && isNew)) {
       this.#call.send({ header, watchId: this.id, events: wanted })
     }

@@ -25,12 +25,12 @@ export class WatchedRanges {
     return { watches: all.length, watchers: all.reduce((sum, { size }) => sum + size, 0) }
   }
 
-  /** Starts delivering events to the watcher from its `next` revision. */
+  /** Starts delivering events to the watcher from its `nextRevision`. */
   add(watcher: Watcher): void {
     const name = rangeId(watcher.range)
     const watches = this.#watches.get(name) ?? new Set()
     this.#watches.set(name, watches)
-    const joinable = [...watches].find((watch) => watch.canJoin(watcher.next))
+    const joinable = [...watches].find((watch) => watch.canJoin(watcher.nextRevision))
     if (joinable === undefined) watches.add(new SharedWatch(watcher, this.#ports))
     else joinable.add(watcher)
   }
@@ -52,7 +52,7 @@ export class WatchedRanges {
   /** Merges the watch into another one that has reached the same revision. */
   #tryMerge(watch: SharedWatch): void {
     for (const other of this.#watches.get(rangeId(watch.range)) ?? []) {
-      if (other === watch || !other.canJoin(watch.next)) continue
+      if (other === watch || !other.canJoin(watch.nextRevision)) continue
       watch.moveTo(other)
       return
     }

@@ -1,6 +1,12 @@
 /** Edits one key with compare-and-set. On a conflict, both versions are shown and the draft is kept. */
 import { useMemo, useState } from 'preact/hooks'
-import { type Bytes, encodeText, escapeBytes, parseEscaped, plainText } from '../../../../tools/key-files/bytes.ts'
+import {
+  type Bytes,
+  encodeText,
+  escapeBytes,
+  parseEscaped,
+  tryDecodePrintable,
+} from '../../../../tools/key-files/bytes.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
 import { compareAndSet, type KeyValue, parseLeaseId } from '../server/etcd.ts'
@@ -27,7 +33,7 @@ interface Conflict {
 function openDraft(original: Bytes) {
   const reformatted = isJsonDocument(original) && !original.trimEnd().includes('\n')
   const shown = reformatted ? prettyJson(original) : original
-  const plain = plainText(shown)
+  const plain = tryDecodePrintable(shown)
   const initial = plain ?? escapeBytes(shown, { multiline: true })
   return { initial, reformatted, escaped: plain === undefined, wasJson: isJsonDocument(stripBom(original)) }
 }

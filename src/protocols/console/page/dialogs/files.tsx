@@ -1,7 +1,7 @@
 /** Import and export. */
 import { useRef } from 'preact/hooks'
 import { collectPages, splitIntoBatches } from '../../../../tools/key-files/batches.ts'
-import { fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { downloadFileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type FileFormat, findFormat } from '../../../../tools/key-files/documents.ts'
 import { type Pair, readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
 import { formatQuantity } from '../formats/units.ts'
@@ -55,7 +55,7 @@ export function Export({ selection, revision }: { selection: Selection; revision
   const work = async (fields: FormValues) => {
     const format = fields('format') as FileFormat
     const pairs = await collectPages(readPages(selection, revision))
-    download(fileName(selection.key, format), writeKeyFile(pairs, format))
+    download(downloadFileName(selection.key, format), writeKeyFile(pairs, format))
     return `Exported ${formatQuantity(pairs.length, 'key')}.`
   }
   const columns = {

@@ -2,7 +2,7 @@
  * Decodes self-described CBOR (RFC 8949), in which kube-apiserver can store custom resources. Kubernetes writes strings
  * as byte strings, and marks binary data with tag 22, so only tagged strings are shown in base64.
  */
-import { type Bytes, displayText, toArray } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, toUint8Array } from '../../../../tools/key-files/bytes.ts'
 
 const magic = '\xd9\xd9\xf7'
 const maxDepth = 64
@@ -16,7 +16,7 @@ export function isCbor(value: Bytes): boolean {
 }
 
 function decodeFloat(bytes: Bytes): number {
-  const view = new DataView(toArray(bytes).buffer)
+  const view = new DataView(toUint8Array(bytes).buffer)
   if (bytes.length > 2) return bytes.length === 4 ? view.getFloat32(0) : view.getFloat64(0)
   const bits = view.getUint16(0)
   const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023]
@@ -46,7 +46,8 @@ export function decodeCbor(value: Bytes): unknown {
     const [type, info] = [head >> 5, head & 31]
     if (depth > maxDepth || (info > 27 && info !== indefiniteLength)) fail()
     const extra = info >= 24 && info <= 27 ? take(2 ** (info - 24)) : ''
-    const number = extra === '' ? BigInt(info) : toArray(extra).reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
+    const number =
+      extra === '' ? BigInt(info) : toUint8Array(extra).reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
     const count = info === indefiniteLength ? undefined : number
     const readChild = () => readItem(depth + 1)
     if (type === major.list) return repeat(count, readChild)

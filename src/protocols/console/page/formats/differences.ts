@@ -1,13 +1,13 @@
 /** Side-by-side diff: pairs up the lines of two texts and finds the changed words in each pair. */
 import { diffArrays, diffWordsWithSpace } from 'diff'
 
-export interface Line {
+export interface DiffLine {
   readonly number: number
   readonly text: string
 }
-export interface Row {
-  readonly left: Line | undefined
-  readonly right: Line | undefined
+export interface DiffRow {
+  readonly left: DiffLine | undefined
+  readonly right: DiffLine | undefined
 }
 export interface DiffSegment {
   readonly text: string
@@ -21,19 +21,19 @@ export interface DiffSegment {
 const lineEditsMax = 1000
 const wordEditsMax = 60
 
-function linesOf(text: string): Line[] {
+function linesOf(text: string): DiffLine[] {
   return text === '' ? [] : text.split('\n').map((line, i) => ({ number: i + 1, text: line }))
 }
 
-export function differs({ left, right }: Row): boolean {
+export function differs({ left, right }: DiffRow): boolean {
   return left?.text !== right?.text
 }
 
-export function sideBySide(before: string, after: string): Row[] {
+export function sideBySide(before: string, after: string): DiffRow[] {
   const [left, right] = [linesOf(before), linesOf(after)]
   const changes = diffArrays(left, right, { comparator: (a, b) => a.text === b.text, maxEditLength: lineEditsMax })
-  const rows: Row[] = []
-  const pair = (lefts: readonly Line[], rights: readonly Line[]) => {
+  const rows: DiffRow[] = []
+  const pair = (lefts: readonly DiffLine[], rights: readonly DiffLine[]) => {
     for (let i = 0; i < Math.max(lefts.length, rights.length); i++) rows.push({ left: lefts[i], right: rights[i] })
   }
   const pending = { removed: 0, added: 0 }
@@ -50,8 +50,8 @@ export function sideBySide(before: string, after: string): Row[] {
   return rows
 }
 
-/** Splits `text` into pieces and marks those that `other` lacks. */
-export function changedWords(text: string, other: string): DiffSegment[] {
+/** Splits `text` into segments and marks those that `other` lacks. */
+export function markChangedWords(text: string, other: string): DiffSegment[] {
   const changes = diffWordsWithSpace(text, other, { maxEditLength: wordEditsMax })
   if (changes === undefined) return [{ text, changed: true }]
   return changes.filter(({ added }) => !added).map(({ value, removed }) => ({ text: value, changed: removed }))

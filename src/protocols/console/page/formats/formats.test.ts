@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { parse } from 'yaml'
-import { encodeText, escapeBytes, fileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { downloadFileName, encodeText, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
 import type { ClusterMember } from '../../messages.ts'
-import { buildPageUrl, parsePageUrl } from './address.ts'
 import { decodeCbor } from './cbor.ts'
 import { diagnose } from './diagnosis.ts'
-import { changedWords, sideBySide } from './differences.ts'
+import { markChangedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
 import { compactJson, prettyJson } from './json.ts'
-import { describeRevision, listTimeShortcuts } from './moments.ts'
+import { buildPageUrl, parsePageUrl } from './page-url.ts'
+import { describeRevision, listTimeShortcuts } from './revision-times.ts'
 import { fillGaps, splitAtGaps, valueAt } from './series.ts'
 import { formatTimestamp } from './units.ts'
 import { describeKubernetesValue, listViews, renderView } from './views.ts'
@@ -59,7 +59,7 @@ test('any bytes round-trip through the screen and the address, and give a safe f
     fc.property(anyBytes, fc.boolean(), (bytes, multiline) => {
       assert.equal(parseEscaped(escapeBytes(bytes, { multiline })), bytes)
       assert.equal(parsePageUrl(new URL(buildPageUrl('keys', bytes, { rev: 7 }), 'http://localhost').hash).path, bytes)
-      assert.match(fileName(bytes, 'json'), /^keelson[\w-]*\.json$/)
+      assert.match(downloadFileName(bytes, 'json'), /^keelson[\w-]*\.json$/)
     }),
     { numRuns: 1000 },
   )
@@ -109,7 +109,7 @@ test('changed lines are paired, with the changed words marked', () => {
     ({ left, right }) => `${left?.text ?? ''}|${right?.text ?? ''}`,
   )
   assert.deepEqual(rows, ['a|a', 'b|B', '|new', 'c|c', 'd|'])
-  assert.deepEqual(changedWords('pool: 20', 'pool: 50'), [
+  assert.deepEqual(markChangedWords('pool: 20', 'pool: 50'), [
     { text: 'pool: ', changed: false },
     { text: '20', changed: true },
   ])

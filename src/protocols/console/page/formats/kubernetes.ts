@@ -5,7 +5,7 @@
  * Fields get the names that kubectl uses, or their number if the table lacks them. Empty strings and times are omitted,
  * because Kubernetes writes them for every unset field.
  */
-import { type Bytes, displayText, plainText } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, tryDecodePrintable } from '../../../../tools/key-files/bytes.ts'
 import { kubernetesFields } from './generated/kubernetes-fields.ts'
 import { tryReadFields, type WireField, type WireValue } from './protobuf.ts'
 
@@ -49,7 +49,7 @@ function timeOf(parts: Parts): string {
 function decodeValue(value: WireValue, type: string, depth: number): unknown {
   if (typeof value === 'bigint') return type === 'bool' ? value !== 0n : value
   if (type === 'bytes') return btoa(value)
-  const isText = type === 'string' || (type === '' && !value.includes('\n') && plainText(value) !== undefined)
+  const isText = type === 'string' || (type === '' && !value.includes('\n') && tryDecodePrintable(value) !== undefined)
   const fields = isText || depth > depthMax ? undefined : tryReadFields(value)
   if (fields === undefined) return displayText(value)
   return wrappers[type]?.(new Map(fields)) ?? decodeMessage(fields, kubernetesFields[type] ?? '', depth + 1)

@@ -1,6 +1,6 @@
 /** The views in which a value can be displayed. All views produce text, so they share one viewer and one diff. */
 import { stringify } from 'yaml'
-import { type Bytes, displayText, encodeText, hexDump, toArray } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, encodeText, hexDump, toUint8Array } from '../../../../tools/key-files/bytes.ts'
 import { decodeCbor, isCbor } from './cbor.ts'
 import { isJsonDocument, prettyJson } from './json.ts'
 import { tryDecodeKubernetes } from './kubernetes.ts'
@@ -18,7 +18,7 @@ export function stripBom(value: Bytes): Bytes {
 
 /** True if more than a tenth of the first KiB is not text. */
 function looksBinary(value: Bytes): boolean {
-  const head = new TextDecoder().decode(toArray(value.slice(0, 1024)))
+  const head = new TextDecoder().decode(toUint8Array(value.slice(0, 1024)))
   return (head.match(/(?!\s)[\p{Cc}\ufffd]/gu)?.length ?? 0) > head.length / 10
 }
 

@@ -2,15 +2,15 @@
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
-import { parsePageUrl } from '../formats/address.ts'
-import { loadHome } from '../server/home.ts'
+import { parsePageUrl } from '../formats/page-url.ts'
 import { session } from '../server/requests.ts'
+import { loadStartSelection } from '../server/start-selection.ts'
 import { useLoad } from '../ui/load.tsx'
 import { Badge, Button, Empty, Failure } from '../ui/parts.tsx'
 import { Store, useStore } from '../ui/store.ts'
 import { onShortcut, showHelp } from './keyboard.tsx'
 import { Logout } from './login.tsx'
-import { homeStore, screenStartUrl, screens } from './screens.ts'
+import { screenStartUrl, screens, startSelectionStore } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
 const addressStore = new Store(parsePageUrl(location.hash))
@@ -19,7 +19,7 @@ addEventListener('keydown', onShortcut)
 
 function Sidebar({ current }: { current: string }) {
   const { memberName, user, readOnly, authEnabled } = session()
-  useStore(homeStore)
+  useStore(startSelectionStore)
   return (
     <aside class="sidebar">
       <div>
@@ -49,9 +49,9 @@ function Sidebar({ current }: { current: string }) {
 
 /** Loads the user's starting prefix, and opens it unless the URL names a screen. Returns the error if loading fails. */
 function useHome(): Error | undefined {
-  const { value: home, error } = useLoad(loadHome, session().admin)
+  const { value: home, error } = useLoad(loadStartSelection, session().admin)
   useLayoutEffect(() => {
-    homeStore.set(home)
+    startSelectionStore.set(home)
     if (home !== undefined && /^#?\/?$/.test(location.hash)) location.replace(screenStartUrl('keys'))
   }, [home])
   return error

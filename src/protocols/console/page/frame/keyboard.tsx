@@ -1,5 +1,5 @@
 /** Keyboard shortcuts and the help dialog that lists them. */
-import { buildPageUrl } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/page-url.ts'
 import { Dialog, openDialog } from '../ui/dialog.tsx'
 import { refresh } from '../ui/load.tsx'
 import { screenStartUrl, screens } from './screens.ts'

@@ -12,7 +12,7 @@ import {
   Weight,
   Wrench,
 } from 'lucide-preact'
-import { buildPageUrl } from '../formats/address.ts'
+import { buildPageUrl } from '../formats/page-url.ts'
 import { ChangesScreen } from '../screens/changes.tsx'
 import { ClusterScreen } from '../screens/cluster.tsx'
 import { HistoryScreen } from '../screens/history.tsx'
@@ -43,11 +43,11 @@ export const screens = [
 ] as const
 
 /** Where a user without the root role starts. Undefined for users who may read all keys. */
-export const homeStore = new Store<Selection | undefined>(undefined)
+export const startSelectionStore = new Store<Selection | undefined>(undefined)
 
 /** The URL that the menu opens for a screen. A restricted user starts at the keys that they may read. */
 export function screenStartUrl(screen: string): string {
-  const home = homeStore.value
+  const home = startSelectionStore.value
   if (screen === 'keys' && home) return home.prefix ? folderUrl(home.key) : keyUrl(home.key)
   return buildPageUrl(screen, home?.prefix && (screen === 'changes' || screen === 'watch') ? home.key : '')
 }

@@ -1,8 +1,8 @@
 /** The cluster overview: findings, members and charts of the last hour. */
 import type { ComponentChildren } from 'preact'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
-import { buildPageUrl, type PageLocation } from '../formats/address.ts'
 import { findLag, normalLag } from '../formats/diagnosis.ts'
+import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatClock, formatCount, formatMs, formatSeconds, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
 import { seriesClass } from '../ui/chart.tsx'

@@ -4,12 +4,12 @@ import { useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type HistoryResponse, type KeyRevision, routes } from '../../messages.ts'
 import { Restore } from '../dialogs/selection.tsx'
-import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatTimestamp } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
-import { Comparison, type Side } from '../ui/comparison.tsx'
+import { Comparison, type ComparisonSide } from '../ui/comparison.tsx'
 import { Field, NavigationForm } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Button, Card, Empty, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
@@ -68,7 +68,7 @@ function Revisions({ path, shown, before }: { path: Bytes; shown: string | undef
   )
 }
 
-function sideOf(change: KeyRevision): Side {
+function sideOf(change: KeyRevision): ComparisonSide {
   return {
     title: `Revision ${change.mod_revision}${change.deleted ? ', deleted' : ''}`,
     value: decodeBase64(change.value),

@@ -18,13 +18,13 @@ import {
   Upload,
 } from 'lucide-preact'
 import { useLayoutEffect } from 'preact/hooks'
-import { escapeBytes, fileName, parseEscaped, toArray } from '../../../../tools/key-files/bytes.ts'
+import { downloadFileName, escapeBytes, parseEscaped, toUint8Array } from '../../../../tools/key-files/bytes.ts'
 import { routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { Editor } from '../dialogs/editor.tsx'
 import { Export, Import } from '../dialogs/files.tsx'
 import { Delete, Move, Restore } from '../dialogs/selection.tsx'
-import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
 import { isPermissionDenied } from '../formats/errors.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatQuantity, formatSize } from '../formats/units.ts'
 import { int64ToNumber, type KeyValue, range, type Selection } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
@@ -156,7 +156,7 @@ function KeyDetails({ kv, revision }: { kv: KeyValue; revision: number | undefin
       <Value value={kv.value}>
         <div class="row">
           <CopyButton name="value" bytes={kv.value} />
-          <Button kind="quiet" onClick={() => download(fileName(kv.key, 'bin'), toArray(kv.value))}>
+          <Button kind="quiet" onClick={() => download(downloadFileName(kv.key, 'bin'), toUint8Array(kv.value))}>
             Download value
           </Button>
         </div>

@@ -1,8 +1,8 @@
 /** Lists leases with their remaining TTL and attached keys. The URL may select a single lease. */
 import { Plus } from 'lucide-preact'
 import type { Int64 } from '../../messages.ts'
-import { buildPageUrl, type PageLocation } from '../formats/address.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
+import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeaseId } from '../server/etcd.ts'
 import { DialogButton } from '../ui/action.tsx'
@@ -15,7 +15,7 @@ import { Table } from '../ui/table.tsx'
 const pageSize = 25
 const pollMs = 3000
 
-export function timeLeft({ TTL }: Lease): string {
+export function formatTimeLeft({ TTL }: Lease): string {
   return int64ToNumber(TTL) < 0 ? 'ended' : `${formatSeconds(int64ToNumber(TTL))} left`
 }
 
@@ -45,7 +45,7 @@ export function LeaseWithTime({ id }: { id: Int64 }) {
   const { value, error } = useLoad((signal) => etcd<Lease>('lease/timetolive', { ID: id }, signal), id, 1000)
   return (
     <div class="row">
-      <LeaseLink id={id} /> <span>{value ? timeLeft(value) : error && describeError(error.message)}</span>
+      <LeaseLink id={id} /> <span>{value ? formatTimeLeft(value) : error && describeError(error.message)}</span>
     </div>
   )
 }
@@ -86,7 +86,7 @@ const columns = {
   Lease: ({ ID }: Lease) => <LeaseLink id={ID} />,
   Time: (lease: Lease) => (
     <>
-      {timeLeft(lease)}
+      {formatTimeLeft(lease)}
       <Bar part={Math.max(0, int64ToNumber(lease.TTL))} whole={int64ToNumber(lease.grantedTTL)} />
     </>
   ),

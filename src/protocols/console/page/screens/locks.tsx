@@ -2,8 +2,8 @@
 import { LockOpen } from 'lucide-preact'
 import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
-import { buildPageUrl, type PageLocation } from '../formats/address.ts'
-import { describeTime } from '../formats/moments.ts'
+import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
+import { describeTime } from '../formats/revision-times.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
@@ -12,7 +12,7 @@ import { Field, NavigationForm } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Empty, Facts, Heading, KeyLink, KeyText, Notice } from '../ui/parts.tsx'
 import { Table, useShowMore } from '../ui/table.tsx'
-import { hiddenKeysText, LeaseLink, loadLease, Revoke, timeLeft } from './leases.tsx'
+import { formatTimeLeft, hiddenKeysText, LeaseLink, loadLease, Revoke } from './leases.tsx'
 
 const pollMs = 3000
 
@@ -40,7 +40,7 @@ function Holder({ lock, claim }: { lock: LockQueue; claim: LockClaim }) {
         )
         const facts = {
           'Held since': `${describeTime(int64ToNumber(lock.acquired_ms))} (revision ${lock.acquired_revision})`,
-          "Holder's lease": `${timeLeft(lease)} of ${formatSeconds(int64ToNumber(lease.grantedTTL))}`,
+          "Holder's lease": `${formatTimeLeft(lease)} of ${formatSeconds(int64ToNumber(lease.grantedTTL))}`,
           'Other keys of the lease': lease.keysHidden ? hiddenKeysText : others.length === 0 ? 'none' : list,
         }
         return <Facts facts={facts} />

@@ -1,7 +1,7 @@
 /** One member: how far it is behind the leader and why, its connections, and its recent events. */
 import type { ClusterMember, ClusterUpdate, MemberEvent, Replication } from '../../messages.ts'
-import { buildPageUrl } from '../formats/address.ts'
 import { diagnose, findLag, findRecentPeak, normalLag } from '../formats/diagnosis.ts'
+import { buildPageUrl } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatSize, formatTimestamp } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
 import { Badge, Bar, Card, Facts, Notice } from '../ui/parts.tsx'

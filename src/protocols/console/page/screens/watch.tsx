@@ -2,7 +2,7 @@
 import { Pause, Play } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
-import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatClock, formatQuantity } from '../formats/units.ts'
 import { PrefixWatch, type SeenEvent } from '../server/watch.ts'
 import { Field, NavigationForm } from '../ui/form.tsx'

@@ -2,7 +2,7 @@
 
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { routes, type WeighResponse, type Weight } from '../../messages.ts'
-import { buildPageUrl, type PageLocation, type Query } from '../formats/address.ts'
+import { buildPageUrl, type PageLocation, type Query } from '../formats/page-url.ts'
 import { formatCount, formatSize, formatTimestamp } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'

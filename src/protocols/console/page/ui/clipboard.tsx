@@ -1,6 +1,6 @@
 import { Clipboard } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Bytes, encodeText, escapeBytes, toArray } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, encodeText, escapeBytes, toUint8Array } from '../../../../tools/key-files/bytes.ts'
 import { showToast } from './dialog.tsx'
 import { Button, Failure } from './parts.tsx'
 
@@ -21,7 +21,7 @@ async function writeClipboard(text: string): Promise<void> {
 export function CopyButton({ name, bytes }: { name: 'key' | 'prefix' | 'value'; bytes: Bytes }) {
   const [error, setError] = useState<Error>()
   const copy = async () => {
-    const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(toArray(bytes))
+    const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(toUint8Array(bytes))
     const isText = !text.includes('\0') && encodeText(text) === bytes
     await writeClipboard(isText ? text : escapeBytes(bytes))
     setError(undefined)

@@ -2,46 +2,54 @@
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Bytes } from '../../../../tools/key-files/bytes.ts'
-import { changedWords, differs, type Line, type Row, sideBySide } from '../formats/differences.ts'
+import { type DiffLine, type DiffRow, differs, markChangedWords, sideBySide } from '../formats/differences.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { renderView } from '../formats/views.ts'
 import { Button } from './parts.tsx'
-import { Scroll, useShowMore } from './table.tsx'
+import { ScrollBox, useShowMore } from './table.tsx'
 import { LongLine, lineLengthShown, useView } from './value.tsx'
 
-export interface Side {
+export interface ComparisonSide {
   readonly title: string
   readonly value: Bytes
 }
 
 const contextLines = 8
 
-function Cell({ line, other, mark: Mark }: { line: Line | undefined; other: Line | undefined; mark: 'del' | 'ins' }) {
+function Cell({
+  line,
+  other,
+  mark: Mark,
+}: {
+  line: DiffLine | undefined
+  other: DiffLine | undefined
+  mark: 'del' | 'ins'
+}) {
   if (line === undefined) return <td class="absent" />
   const changed = line.text !== other?.text
   const byWords = changed && other !== undefined && Math.max(line.text.length, other.text.length) <= lineLengthShown
-  const pieces = byWords ? changedWords(line.text, other.text) : [{ text: line.text, changed }]
+  const segments = byWords ? markChangedWords(line.text, other.text) : [{ text: line.text, changed }]
   return (
     <td data-line={line.number} class={changed ? Mark : ''}>
-      {pieces.map((piece, i) => {
-        const text = <LongLine key={i} text={piece.text} />
-        return piece.changed ? <Mark key={i}>{text}</Mark> : text
+      {segments.map((segment, i) => {
+        const text = <LongLine key={i} text={segment.text} />
+        return segment.changed ? <Mark key={i}>{text}</Mark> : text
       })}
     </td>
   )
 }
 
-function isNearChange(rows: readonly Row[], at: number): boolean {
+function isNearChange(rows: readonly DiffRow[], at: number): boolean {
   return rows.slice(Math.max(0, at - contextLines), at + contextLines + 1).some(differs)
 }
 
-function summaryOf(rows: readonly Row[], sameBytes: boolean): string {
+function summaryOf(rows: readonly DiffRow[], sameBytes: boolean): string {
   const count = rows.filter(differs).length
   if (count > 0) return `${formatQuantity(count, 'line')} changed`
   return sameBytes ? 'The values are the same' : 'The bytes differ, but not in this view'
 }
 
-export function Comparison({ before, after }: { before: Side; after: Side }) {
+export function Comparison({ before, after }: { before: ComparisonSide; after: ComparisonSide }) {
   const [view, choice] = useView(before.value, after.value)
   const rows = useMemo(
     () => sideBySide(renderView(before.value, view), renderView(after.value, view)),
@@ -61,7 +69,7 @@ export function Comparison({ before, after }: { before: Side; after: Side }) {
         )}
         <span class="muted">{summaryOf(rows, before.value === after.value)}</span>
       </div>
-      <Scroll label="Differences">
+      <ScrollBox label="Differences">
         <table class="comparison">
           <thead>
             <tr>
@@ -88,7 +96,7 @@ export function Comparison({ before, after }: { before: Side; after: Side }) {
           </tbody>
         </table>
         {more}
-      </Scroll>
+      </ScrollBox>
     </div>
   )
 }

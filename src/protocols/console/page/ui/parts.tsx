@@ -2,8 +2,8 @@
 import { CircleAlert, CircleCheck, Info, type LucideIcon, TriangleAlert } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
-import { buildPageUrl } from '../formats/address.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
+import { buildPageUrl } from '../formats/page-url.ts'
 import { formatSize } from '../formats/units.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'

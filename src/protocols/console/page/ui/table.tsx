@@ -4,7 +4,7 @@ import { formatCount } from '../formats/units.ts'
 import { Button, type ChildrenProps, Empty } from './parts.tsx'
 
 /** A scrollable box that also works with the keyboard. */
-export function Scroll({ label, children }: ChildrenProps & { label: string }) {
+export function ScrollBox({ label, children }: ChildrenProps & { label: string }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the arrow keys scroll only what has the focus
     <section class="scroll" aria-label={label} tabIndex={0}>
@@ -39,7 +39,7 @@ export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>
   const classOf = (name: string) => (figures?.includes(name) ? 'figure' : undefined)
   if (rows.length === 0) return <Empty>{empty}</Empty>
   return (
-    <Scroll label={label}>
+    <ScrollBox label={label}>
       <table class="table">
         <thead>
           <tr>
@@ -63,6 +63,6 @@ export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>
         </tbody>
       </table>
       {more}
-    </Scroll>
+    </ScrollBox>
   )
 }

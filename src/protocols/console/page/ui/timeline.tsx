@@ -2,7 +2,7 @@
 import { Clock } from 'lucide-preact'
 import { useRef, useState } from 'preact/hooks'
 import { routes, type Timeline as TimelineData } from '../../messages.ts'
-import { describeRevision, listTimeShortcuts } from '../formats/moments.ts'
+import { describeRevision, listTimeShortcuts } from '../formats/revision-times.ts'
 import { call } from '../server/requests.ts'
 import { useInput } from './form.tsx'
 import { refresh, useLoad } from './load.tsx'

@@ -6,7 +6,7 @@ import type { Bytes } from '../../../../tools/key-files/bytes.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { listViews, renderView, type View } from '../formats/views.ts'
 import { Button, type ChildrenProps, Empty, ToggleGroup } from './parts.tsx'
-import { Scroll, useShowMore } from './table.tsx'
+import { ScrollBox, useShowMore } from './table.tsx'
 
 /** Longer lines are truncated until the user asks for the rest, because laying out a 1 MB line takes seconds. */
 export const lineLengthShown = 2000
@@ -79,7 +79,7 @@ function Lines({ value, view }: { value: Bytes; view: View }) {
     setToggled(toggled.includes(at) ? toggled.filter((one) => one !== at) : [...toggled, at])
   const [shown, more] = useShowMore(visibleLines(lines, structured, toggled), 500)
   return (
-    <Scroll label="Value">
+    <ScrollBox label="Value">
       <div class="lines" data-view={view}>
         {shown.map(({ at, text, folds, folded }) => (
           <div key={at} data-line={at + 1} class={folded ? 'folded' : ''}>
@@ -99,7 +99,7 @@ function Lines({ value, view }: { value: Bytes; view: View }) {
         ))}
       </div>
       {more}
-    </Scroll>
+    </ScrollBox>
   )
 }
 

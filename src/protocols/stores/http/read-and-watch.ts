@@ -1,9 +1,9 @@
 /** Read and watch handling shared by the plain HTTP APIs. Each API formats values itself. */
 import { findFalseCondition, formatEtag, parseConditions, preconditionFailed } from './conditions.ts'
 import { type DialectRequest, sendEmpty } from './dialect.ts'
-import { sendEvents } from './events.ts'
+import { streamWatchEvents } from './events.ts'
 import { HttpError, quoteValue } from './http-error.ts'
-import { keyText } from './key-path.ts'
+import { decodeKeyForDisplay } from './key-path.ts'
 import { type ReadConsistency, readKey } from './keys.ts'
 
 /** Returns a key's value and sets the ETag header. If the client's copy is current, sends 304 and returns undefined. */
@@ -16,7 +16,7 @@ export async function readValue(
   const { request, response } = context
   const found = await readKey(context, prefix + name, parseConsistency(input, level))
   // An error response takes precedence over conditional headers (RFC 9110, 13.2.1).
-  if (found === undefined) throw new HttpError(404, `there is no key ${quoteValue(keyText(name))}`)
+  if (found === undefined) throw new HttpError(404, `there is no key ${quoteValue(decodeKeyForDisplay(name))}`)
   const { modRevision = 0, value = Buffer.alloc(0) } = found
   response.setHeader('etag', formatEtag(modRevision))
   const conditions = parseConditions(request.headers)
@@ -30,7 +30,7 @@ export async function readValue(
 /** Handles `?watch`: one key, a prefix with `&prefix`, or every key if the name is empty. */
 export function watchKeys({ context, prefix, query }: DialectRequest, name: string): Promise<void> {
   const isPrefix = name === '' || query.has('prefix')
-  return sendEvents(context, { key: prefix + name, isPrefix, nameOf: (key) => key.slice(prefix.length) })
+  return streamWatchEvents(context, { key: prefix + name, isPrefix, toClientKey: (key) => key.slice(prefix.length) })
 }
 
 /** Parses `?level=`, the read consistency. */

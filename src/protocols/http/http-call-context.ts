@@ -4,7 +4,7 @@ import { getUnderlyingConnection } from '../../platform/io/underlying-connection
 import type { CallContext } from '../api/service.ts'
 
 /** Presents an HTTP request to the services as the context of a call. */
-export class PlainContext implements CallContext {
+export class HttpCallContext implements CallContext {
   readonly deadlineMs = undefined
   /** As in the JSON gateway, a client certificate does not identify the user, because it may belong to a proxy. */
   readonly commonName = undefined

@@ -5,7 +5,7 @@ import { decodeBase64, etcd, type Selection } from './etcd.ts'
 import { session } from './requests.ts'
 
 /** Returns the first prefix that the user may read, or else the first key. Undefined if the user may read all keys. */
-export async function loadHome(signal: AbortSignal): Promise<Selection | undefined> {
+export async function loadStartSelection(signal: AbortSignal): Promise<Selection | undefined> {
   const { admin, user } = session()
   if (admin) return undefined
   const { roles = [] } = await etcd<{ roles?: string[] }>('auth/user/get', { name: user }, signal)

@@ -1,5 +1,5 @@
 /** The URL fragment, such as `#/keys/app/db?rev=7`. Sharing the URL shares the current screen and its inputs. */
-import { type Bytes, encodeText, hexOf } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, byteToHex, encodeText } from '../../../../tools/key-files/bytes.ts'
 
 export interface PageLocation {
   readonly screen: string
@@ -12,7 +12,7 @@ export type Query = Readonly<Record<string, string | number | undefined>>
 export function buildPageUrl(screen: string, path: Bytes = '', query: Query = {}): string {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
   const search = new URLSearchParams(given.map(([name, value]): [string, string] => [name, String(value)])).toString()
-  return `#/${screen}/${path.replace(/[^\w/.~-]/g, (byte) => `%${hexOf(byte)}`)}${search && `?${search}`}`
+  return `#/${screen}/${path.replace(/[^\w/.~-]/g, (byte) => `%${byteToHex(byte)}`)}${search && `?${search}`}`
 }
 
 export function parsePageUrl(hash: string): PageLocation {
