@@ -15,7 +15,7 @@ const secret = Buffer.from('a secret of sixteen or more')
 
 function rpcs(): { readonly calls: string[]; readonly rpc: Readonly<Record<string, PeerRpc>> } {
   const calls: string[] = []
-  const rpc = (name: string, about: Pick<PeerRpc, 'from' | 'requiresProof'>): PeerRpc => ({
+  const rpc = (name: string, about: Pick<PeerRpc, 'from' | 'requiresClusterSecret'>): PeerRpc => ({
     ...about,
     handle: async (from) => {
       calls.push(`${name} of ${from}`)
@@ -26,7 +26,7 @@ function rpcs(): { readonly calls: string[]; readonly rpc: Readonly<Record<strin
     calls,
     rpc: {
       change: rpc('change', { from: 'members' }),
-      join: rpc('join', { from: 'anyone', requiresProof: true }),
+      join: rpc('join', { from: 'anyone', requiresClusterSecret: true }),
       list: rpc('list', { from: 'anyone' }),
     },
   }

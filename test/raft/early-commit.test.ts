@@ -54,7 +54,7 @@ test('only the proposer receives an offer, which replaces its commit notice, and
 test("the leader's own writes are not offered", () => {
   const group = groupOf(3).propose(1n, 'v')
   assert.deepEqual(group.take(offers), [])
-  assert.equal(group.member(1n).node.offeredIndex, 0)
+  assert.equal(group.member(1n).node.earlyCommitIndex, 0)
 })
 
 test('an offer may overtake its append', () => {

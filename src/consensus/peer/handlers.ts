@@ -20,7 +20,7 @@ export interface PeerRpc {
    * Requires every caller to prove that it knows the cluster secret, if there is one. Members-only calls always require
    * this.
    */
-  readonly requiresProof?: boolean
+  readonly requiresClusterSecret?: boolean
   /** `signal` aborts when the caller disconnects. A thrown `RequestError` reaches the caller as a `RequestError`. */
   handle(from: bigint, body: Buffer, signal: AbortSignal): Promise<Buffer>
 }

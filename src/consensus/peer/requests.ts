@@ -128,7 +128,7 @@ export class PeerRequests {
       const body = await readBody(request, limits.callBytesMax, { admit })
       bodyTimeout.cancel()
       stats.receivedBytes += body.length
-      const isPublic = call.from === 'anyone' && call.requiresProof !== true
+      const isPublic = call.from === 'anyone' && call.requiresClusterSecret !== true
       const rejection = isPublic ? undefined : proofs.checkProof(request.url ?? '', request.headers, from, body)
       if (rejection !== undefined) {
         rejectRequest(response, rejection)

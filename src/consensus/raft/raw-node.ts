@@ -274,7 +274,7 @@ export class RawNode {
   }
 
   /** The highest index that followers may have committed ahead of this leader, or 0; see `early-commit.ts`. */
-  get offeredIndex(): Index {
+  get earlyCommitIndex(): Index {
     return this.#core.fast.offerSender?.lastIndex ?? 0
   }
 

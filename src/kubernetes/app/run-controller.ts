@@ -53,7 +53,7 @@ export async function runController(config: ControllerConfig, logger: Logger): P
 
 async function start(config: ControllerConfig, logger: Logger, onFatal: (error: unknown) => void) {
   const { cells: metrics, render } = createMetricSet(controllerMetricTable)
-  // Controller actions are rare, so all of them are traced.
+  // The sampling rate is not used: controller actions are rare, so their spans set `always` and are all recorded.
   const tracing =
     config.tracing &&
     (await startTracing({ ...config.tracing, samplesPerMillion: 0 }, logger.child('platform/telemetry/tracing.ts')))
@@ -118,7 +118,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     onFatal,
   })
   const http = new HttpService({
-    intent: (podName) => controller.intent(podName),
+    shutdownIntent: (podName) => controller.shutdownIntent(podName),
     isTerminating: (podName) =>
       kube.cached().pods.some(({ name, deletionMs }) => name === podName && deletionMs !== undefined),
     metricsText: render,

@@ -379,7 +379,7 @@ test('nothing changes while the API server is down, and work resumes when it ret
   await world.live(30)
   assert.deepEqual(world.steps, install)
   assert.equal(controller.leading, false)
-  await assert.rejects(controller.intent('k-4'))
+  await assert.rejects(controller.shutdownIntent('k-4'))
   world.apiAway = false
   await world.live(40)
   assert.deepEqual(world.steps.slice(install.length), ['addLearner 3', 'promote 3', 'addLearner 4', 'promote 4'])
@@ -426,11 +426,11 @@ test("a pod's shutdown intent comes from a live read, even on a controller that 
   other.start()
   await world.live(5)
   assert.equal(other.leading, false)
-  assert.equal(await other.intent('k-2'), 'restart')
-  assert.equal(await other.intent('k-3'), 'decommission')
+  assert.equal(await other.shutdownIntent('k-2'), 'restart')
+  assert.equal(await other.shutdownIntent('k-3'), 'decommission')
   world.set = undefined
-  assert.equal(await other.intent('k-2'), 'uninstall')
-  await assert.rejects(other.intent('another-2'), /not a pod of k/)
+  assert.equal(await other.shutdownIntent('k-2'), 'uninstall')
+  await assert.rejects(other.shutdownIntent('another-2'), /not a pod of k/)
 })
 
 test('a continuous stream of changes does not postpone a pass', async () => {

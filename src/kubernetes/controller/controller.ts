@@ -136,7 +136,7 @@ export class Controller {
    * Returns the reason why a pod is terminating, based on a live read of the StatefulSet.
    * @throws if the API server does not respond
    */
-  async intent(podName: string): Promise<Intent> {
+  async shutdownIntent(podName: string): Promise<Intent> {
     const { kube, statefulSet, metrics, clock } = this.#options
     const pod = parsePodName(podName)
     if (pod?.set !== statefulSet) throw new Error(`${podName} is not a pod of ${statefulSet}`)

@@ -8,7 +8,7 @@ import { hasIpv6 } from './ipv6.fixture.ts'
 
 const page = createMetricSet(controllerMetricTable)
 const http = new HttpService({
-  intent: async (slot) => {
+  shutdownIntent: async (slot) => {
     if (slot === 'k-9') throw new Error('the API server is away')
     return slot === 'k-3' ? 'decommission' : 'restart'
   },

@@ -14,7 +14,7 @@ import { metricsContentType } from '../../platform/telemetry/metrics.ts'
 import type { Intent } from './intent.ts'
 
 export interface HttpServiceOptions {
-  readonly intent: (podName: string) => Promise<Intent>
+  readonly shutdownIntent: (podName: string) => Promise<Intent>
   /** True if Kubernetes is terminating the named pod. */
   readonly isTerminating: (podName: string) => boolean
   readonly metricsText: () => Promise<string>
@@ -62,10 +62,10 @@ export class HttpService {
 }
 
 const router = new Router<(response: ServerResponse, options: HttpServiceOptions) => unknown>({
-  'POST /v1/intent': async (response, { intent, isTerminating }) => {
+  'POST /v1/intent': async (response, { shutdownIntent, isTerminating }) => {
     const podName = parseIntentRequest(String(await readBody(response.req, bodyBytesMax, { tooLarge })))
     if (podName === undefined) sendJson(response, 400, { error: 'expected a body like {"slot":"keelson-2"}' })
-    else sendJson(response, 200, { intent: await intent(podName), ending: isTerminating(podName) })
+    else sendJson(response, 200, { intent: await shutdownIntent(podName), ending: isTerminating(podName) })
   },
   'GET /metrics': async (response, options) =>
     response.writeHead(200, { 'content-type': metricsContentType }).end(await options.metricsText()),

@@ -29,7 +29,8 @@ function openFileLimit(): number {
 
 function divideFileLimit(limit: number): OpenFileBudget {
   const share = (divisor: number, max: number): number => Math.min(max, Math.floor(limit / divisor))
-  // A read of a table file that is not open loads the file's whole index. 8,192 files hold more than 100 GB.
+  // RocksDB should keep its table files open, because reopening a file loads its whole index. The maximum of 8,192
+  // open files is enough for more than 100 GB of data.
   const storage = Math.max(share(8, 500), share(16, 8_192))
   const peerConnections = share(8, 2_048)
   const metricsConnections = share(32, 256)

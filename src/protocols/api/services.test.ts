@@ -13,7 +13,7 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { Code, RequestError } from '../../base/errors.ts'
 import { MemberListRequest } from '../../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../../generated/grpc/health/v1/health.ts'
-import { storeClosedError } from '../../state/mvcc/store-closed.ts'
+import { storeClosedBefore } from '../../state/mvcc/store-closed.ts'
 import { failure, toFailure } from './service.ts'
 import { createServices } from './services.ts'
 
@@ -107,6 +107,6 @@ test('errors are converted to the status sent to the client', () => {
 
 // Found by the whole-member simulation: seed 3803666 at 1145223.
 test('work interrupted by a closing store fails with a retryable error', () => {
-  const { code, message } = toFailure(storeClosedError('a compaction was finished'), silentLog)
+  const { code, message } = toFailure(storeClosedBefore('a compaction was finished'), silentLog)
   assert.deepEqual([code, message], [Code.Unavailable, 'etcdserver: server stopped'])
 })

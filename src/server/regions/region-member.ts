@@ -74,7 +74,7 @@ export class RegionMember implements RegionsPort {
   }
 
   readonly mayHaveUnappliedWrites = (): boolean =>
-    (this.tiers?.regionLeader?.offeredIndex ?? 0) > this.#parts.machine.appliedIndex
+    (this.tiers?.regionLeader?.earlyCommitIndex ?? 0) > this.#parts.machine.appliedIndex
 
   regions(): readonly Region[] {
     const rows = this.#parts.machine.membership.members()

@@ -1,9 +1,9 @@
 /**
  * Runs the part of a promotion or a demotion during which writes wait.
  *
- * A pause starts with one log entry and ends with one: either the commit or the abort. Both are based on the version
- * that the first entry created, so exactly one of them takes effect. The leader aborts any pause that no running
- * command owns. That happens when the command fails, or when an earlier leader started the pause.
+ * A pause starts with one log entry and ends with one: either the commit or the abort. The commit and the abort are
+ * both a compare-and-swap on the replica state's version, so only the first of them takes effect. The leader aborts any
+ * pause that no running command owns. That happens when the command fails, or when an earlier leader started the pause.
  */
 import { errorMessage } from '../../base/error-message.ts'
 import { AbortScope, abortable } from '../../client/background.ts'

@@ -13,9 +13,9 @@
 import { type CompactionCursor, type DroppedRows, initialCompactionCursor } from './key-index.ts'
 import { finishedCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
-import { storeClosedError } from './store-closed.ts'
+import { storeClosedBefore } from './store-closed.ts'
 
-/** Keys inspected, and rows deleted in one write, per slice. A slice takes under a millisecond. */
+/** The maximum numbers of keys that a slice inspects and of rows that it deletes. A slice takes under 1 ms. */
 const sliceKeys = 1024
 const sliceRows = 256
 
@@ -100,7 +100,7 @@ export class Compactor {
     while (next !== undefined) {
       await yieldToLoop()
       await pins.waitUntilUnpinned(revision)
-      if (signal.aborted) throw storeClosedError('a compaction was finished')
+      if (signal.aborted) throw storeClosedBefore('a compaction was finished')
       const bytesBefore = index.rowBytes
       const sliceMs = nowMs()
       const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }

@@ -4,7 +4,7 @@
  */
 import { StorageError } from '../../storage/engine/storage-error.ts'
 
-export function storeClosedError(what: string): StorageError {
+export function storeClosedBefore(what: string): StorageError {
   return new StorageError('Closed', '', `the store was closed before ${what}`)
 }
 

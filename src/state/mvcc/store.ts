@@ -39,7 +39,7 @@ import { type CheckpointLoadResult, restore } from './restore.ts'
 import { RowLog, scheduledCompactionKey } from './row-log.ts'
 import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, type StoreStats } from './state.ts'
 import { StepBudget, type StepSizes, type Steps } from './steps.ts'
-import { storeClosedError } from './store-closed.ts'
+import { storeClosedBefore } from './store-closed.ts'
 import { TxnExecution } from './txn.ts'
 import { type ChangeListener, Writer } from './writer.ts'
 
@@ -228,7 +228,7 @@ export class Store {
   /**
    * Resolves when lease attachments match the keys that reads see. They differ while a large apply updates the leases.
    */
-  async leasesSettled(): Promise<void> {
+  async waitForLeaseAttachments(): Promise<void> {
     while (this.#writer.isSettling) await new Promise<void>((resolve) => this.#onSettled.push(resolve))
   }
 
@@ -361,7 +361,7 @@ export class Store {
     if (counts.of('revisions') > hashedCompactionRows) return
     if (log.flushedRevision < revision) await flush()
     const untilClosed = async (): Promise<void> => {
-      if (this.#closing.signal.aborted) throw storeClosedError('a compaction was hashed')
+      if (this.#closing.signal.aborted) throw storeClosedBefore('a compaction was hashed')
       await yieldToLoop()
     }
     const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true)

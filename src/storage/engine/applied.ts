@@ -175,12 +175,12 @@ async function newestRevision(engine: Engine): Promise<Buffer | undefined> {
 }
 
 async function readNewestApplied(
-  from: Pick<Engine, 'get' | 'note'>,
+  from: Pick<Engine, 'get' | 'readRowNote'>,
   newest: Buffer | undefined,
   directory: string,
 ): Promise<Applied | undefined> {
   const own = await from.get(appliedKey)
-  const note = newest === undefined ? undefined : await from.note?.(newest)
+  const note = newest === undefined ? undefined : await from.readRowNote?.(newest)
   const applied = own === undefined ? undefined : decodeApplied(own, directory)
   if (note === undefined) return applied
   const noted = decodeApplied(note, directory)

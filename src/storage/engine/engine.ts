@@ -24,7 +24,7 @@ export interface WriteOp {
  */
 export interface PackedRow {
   readonly packed: Buffer
-  /** Up to 64 KiB of extra data stored with the row. Allowed only if the engine implements `note`. */
+  /** Up to 64 KiB of extra data stored with the row. Allowed only if the engine implements `readRowNote`. */
   readonly note?: Buffer
   readonly key?: undefined
   readonly value?: undefined
@@ -124,7 +124,7 @@ export interface Engine extends AsyncDisposable {
    * rewriting a row that sorts far from the other writes causes extra compactions. Such data can be stored as a note on
    * a newly written row instead.
    */
-  note?(key: Buffer): Promise<Buffer | undefined>
+  readRowNote?(key: Buffer): Promise<Buffer | undefined>
 
   /** Returns the values in the order of `keys`. Concurrent gets share one disk round trip. */
   getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]>
@@ -179,8 +179,8 @@ export interface EngineView extends AsyncDisposable {
   scan(options: ViewScan): AsyncIterable<readonly Row[]>
   /** Must not be called while a scan of this view is open. */
   get(key: Buffer): Promise<Buffer | undefined>
-  /** Like `Engine.note`. Must not be called while a scan of this view is open. */
-  note?(key: Buffer): Promise<Buffer | undefined>
+  /** Like `Engine.readRowNote`. Must not be called while a scan of this view is open. */
+  readRowNote?(key: Buffer): Promise<Buffer | undefined>
   close(): Promise<void>
 }
 

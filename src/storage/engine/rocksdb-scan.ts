@@ -82,7 +82,7 @@ export class RocksDbView implements EngineView {
   }
 
   /** Returns the row's note: optional extra data that is written with the row and read separately from its value. */
-  async note(key: Buffer): Promise<Buffer | undefined> {
+  async readRowNote(key: Buffer): Promise<Buffer | undefined> {
     return (await this.#read(key))?.note
   }
 

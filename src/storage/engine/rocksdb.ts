@@ -94,8 +94,8 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
   }
   const hole = await findHole(directory)
   if (hole !== undefined) {
-    // If another process has the database open, its log is only partly written, not corrupt. RocksDB checks the lock
-    // first, so this open detects that case.
+    // A hole is a corrupt record in RocksDB's log. A record that another process is still writing looks the same, and
+    // must not be truncated. This trial open always fails, but it fails with `Locked` if such a process exists.
     await open({ ...options, errorIfExists: true }).catch((error: StorageError) => {
       if (error.failure === 'Locked') throw error
     })
@@ -200,7 +200,8 @@ class RocksDbEngine implements Engine {
     return keys.map((key, i) => this.#verify(key, rows[i]))
   }
 
-  async note(key: Buffer): Promise<Buffer | undefined> {
+  /** Returns the extra data that was stored with a row, apart from its value. */
+  async readRowNote(key: Buffer): Promise<Buffer | undefined> {
     const [sealed] = await this.#readSealed([key])
     this.#verify(key, sealed)
     return sealed === undefined ? undefined : getRowNote(sealed)
@@ -241,9 +242,9 @@ class RocksDbEngine implements Engine {
   }
 
   /**
-   * A synced write makes RocksDB sync its log, and with it all earlier writes. This write deletes a nonexistent key
-   * next to the newest row, so RocksDB's files still do not overlap and need no compaction (see
-   * `docs/internals/storage.md`).
+   * A synced write makes RocksDB sync its log, and with it all earlier writes. The write is a no-op: it deletes a
+   * nonexistent key next to the newest row. A fixed key would make the key ranges of RocksDB's files overlap, which
+   * causes compactions (see `docs/internals/storage.md`).
    */
   sync(): Promise<void> {
     const key = this.#keyAfterLastRow

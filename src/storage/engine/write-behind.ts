@@ -265,7 +265,7 @@ export class WriteBehind implements AsyncDisposable {
     const ops: EngineWrite[] = []
     for (const batch of batches) for (const op of batch.ops) ops.push(op)
     const last = ops.at(-1)
-    const fitsNote = this.#engine.note !== undefined && record.length <= noteBytesMax
+    const fitsNote = this.#engine.readRowNote !== undefined && record.length <= noteBytesMax
     if (fitsNote && last?.packed !== undefined && applied.index > this.#appliedRowIndex) {
       ops[ops.length - 1] = { packed: last.packed, note: record }
     } else {

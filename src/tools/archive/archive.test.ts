@@ -84,7 +84,7 @@ describe('an archive', { concurrency: true }, () => {
       return { ...result, header: { ...result.header, clusterId: header.clusterId } }
     }
     await using running = startArchiver(archive, [], { client: impostor })
-    await running.until('a new base is saved', () => running.archiver.totals.bases === 1)
+    await running.until('a new base is saved', () => running.archiver.totals.baseSnapshots === 1)
     assert.deepEqual((await verifyArchive(archive)).damage, [])
   })
 
@@ -93,7 +93,7 @@ describe('an archive', { concurrency: true }, () => {
     const client = server.client()
     const archive = await openArchive(testDirectory(t))
     const running = startArchiver(archive, server.endpoints, { baseIntervalMs: 1, retention: { generations: 2 } })
-    while (running.archiver.totals.bases < 4) await client.kv.put('key', 'value')
+    while (running.archiver.totals.baseSnapshots < 4) await client.kv.put('key', 'value')
     await running.stop()
     const { extents, damage } = await verifyArchive(archive)
     assert.deepEqual(damage, [])

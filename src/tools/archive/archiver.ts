@@ -41,7 +41,7 @@ interface OpenGeneration {
 }
 
 export class Archiver {
-  readonly totals = { bases: 0, gaps: 0, failures: 0 }
+  readonly totals = { baseSnapshots: 0, gaps: 0, failures: 0 }
   readonly #options: ArchiverOptions
   readonly #startMs = Date.now()
   #writer: ChainWriter | undefined
@@ -127,7 +127,7 @@ export class Archiver {
     const { archive, logger, signal } = this.#options
     const body = await compressRecords([])
     const digest = await this.#retry('store a segment', signal, () => storeSegment(archive, header, body))
-    this.totals.bases++
+    this.totals.baseSnapshots++
     logger.info('saved a base', { generation: header.generation, revision: header.revision, file: header.base })
     return this.#open({ header, digest }, header)
   }

@@ -14,7 +14,7 @@ export async function serveMetrics(archiver: Archiver, { host, port }: HostPort,
     if (request.url?.split('?')[0] !== '/metrics') return void response.writeHead(404).end('404 page not found\n')
     cells.lag.value = Math.max(0, Date.now() - archiver.completeUntilMs) / 1000
     cells.revision.value = archiver.revision
-    cells.bases.value = archiver.totals.bases
+    cells.baseSnapshots.value = archiver.totals.baseSnapshots
     cells.gaps.value = archiver.totals.gaps
     cells.failures.value = archiver.totals.failures
     render().then(

@@ -51,7 +51,7 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
   const { revision } = revert
   const span = requireReadableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
-  reader.declareReadAt(revision)
+  reader.requireRevisionAvailable(revision)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
   for await (const slots of reader.slices(span)) {
     const written: string[] = []

@@ -94,7 +94,7 @@ export class Explorer {
     const start = (request.seconds > 0 ? this.#ports.times?.revisionSecondsAgo(request.seconds) : undefined) ?? 0
     const after = Math.max(start, reader.state.compactRevision)
     // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
-    reader.declareReadAt(after)
+    reader.requireRevisionAvailable(after)
     const limit = clampLimit(request, { defaultLimit: 50, maxLimit: 200 })
     const { revisions, more } = await listChanges(reader, { ...request, after, limit })
     return {

@@ -24,7 +24,7 @@ export interface LeaseCallsOptions
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
   /** Resolves once the keys attached to all leases match what reads see. */
-  readonly leasesSettled: () => Promise<void>
+  readonly waitForLeaseAttachments: () => Promise<void>
   readonly stopping: () => boolean
 }
 
@@ -85,12 +85,12 @@ export class LeaseCalls {
    * @throws RequestError NoLeader if this member is not the primary
    */
   async localTimeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
-    const { leases, lessor, leasesSettled, confirmLeader, mayHaveUnappliedWrites } = this.#options
+    const { leases, lessor, waitForLeaseAttachments, confirmLeader, mayHaveUnappliedWrites } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
     if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites?.()) await confirmLeader()
     const source = this.#options.source?.()
     if (source !== undefined) return source.timeToLive(id, withKeys)
-    await leasesSettled()
+    await waitForLeaseAttachments()
     const lease = leases.get(id)
     if (lease === undefined) return undefined
     const remainingMs = lessor.remainingMs(id)

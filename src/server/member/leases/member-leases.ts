@@ -36,7 +36,7 @@ export class MemberLeases implements LeasesPort {
     this.#source = source
     // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
     const mayHaveUnappliedWrites =
-      parts.regions?.mayHaveUnappliedWrites ?? ((): boolean => consensus.offeredIndex > machine.appliedIndex)
+      parts.regions?.mayHaveUnappliedWrites ?? ((): boolean => consensus.earlyCommitIndex > machine.appliedIndex)
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
@@ -45,7 +45,7 @@ export class MemberLeases implements LeasesPort {
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.internalCaller),
       confirmLeader,
       mayHaveUnappliedWrites,
-      appliesEarlierTerm: () => machine.openedTerm < consensus.term,
+      appliesEarlierTerm: () => machine.lastEmptyEntryTerm < consensus.term,
       onExpired: () => {
         this.expired++
       },
@@ -58,7 +58,7 @@ export class MemberLeases implements LeasesPort {
       lessor: this.lessor,
       leadership,
       requestTimeoutMs: memberRequestTimeoutMs(parts),
-      leasesSettled: () => machine.store.leasesSettled(),
+      waitForLeaseAttachments: () => machine.store.waitForLeaseAttachments(),
       confirmLeader,
       mayHaveUnappliedWrites,
       stopping,

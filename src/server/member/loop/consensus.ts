@@ -63,7 +63,7 @@ export class Consensus {
    * The highest index that followers may have applied ahead of this leader. Like `role`, it changes only when the core's
    * output is processed, so it is valid for as long as this member acts as the leader.
    */
-  offeredIndex = 0
+  earlyCommitIndex = 0
   leader = 0n
   role: Role = 'follower'
   /** Metric: leader changes observed. */
@@ -387,7 +387,7 @@ export class Consensus {
     while (this.#node.hasReady()) {
       const ready = this.#node.ready()
       if (ready.softState !== undefined) this.#onSoftState(ready.softState)
-      this.offeredIndex = this.#node.offeredIndex
+      this.earlyCommitIndex = this.#node.earlyCommitIndex
       for (const state of ready.readStates) this.#options.reads.onReadState(state)
       this.#dispatch(ready.messages)
     }

@@ -27,12 +27,12 @@ export function memberChangeHandlers(
     memberChange: { from: 'members', handle: async (_from, body) => leader().cluster.changes.handlePeerRequest(body) },
     memberAdd: {
       from: 'anyone',
-      requiresProof: true,
+      requiresClusterSecret: true,
       handle: async (_from, body, signal) => {
         // A caller with access to this port may only join as a learner. It cannot vote until it is promoted.
         const { peerUrls } = MemberAddRequest.decode(body)
-        // After this process has been paused, it may read requests that their callers abandoned long ago. Check that
-        // the caller is still connected, because otherwise the added member would never start.
+        // After this process has been paused, it may read requests that their callers abandoned long ago. Adding a
+        // member for such a caller would leave a learner that never starts, so check that the caller is connected.
         await member().confirmLeader()
         signal.throwIfAborted()
         return MemberAddResponse.encode(await member().cluster.addMember(peerUrls, true, undefined))

@@ -29,8 +29,9 @@ export interface InitialLog extends MemberIdentity {
 }
 
 /**
- * @param options `directory` will contain `state`. Other files in the `wal` directory are left alone. `fill` durably
- * writes the state into an empty engine.
+ * @param options.directory the directory in which the `state` subdirectory is created
+ * @param options.wal the options of the new WAL. Unrelated files in its directory are left alone.
+ * @param options.fill durably writes the state into an empty engine
  * @returns the result of `fill`
  * @throws any error from `fill`, in which case no member was created
  */

@@ -33,9 +33,11 @@ export function decodeConfState(bytes: Buffer): ConfState {
 }
 
 /**
- * Embeds a copy of the applied proposals table in an outgoing snapshot. A member on release 0.1 stores a received
- * snapshot before it detects that the snapshot needs a newer release. That member drops the table from the end of the
- * applied record but keeps the configuration bytes, so this copy is still there after an upgrade.
+ * Adds a copy of the table of applied proposal ids to the encoded Raft configuration of an outgoing snapshot.
+ *
+ * The copy is for receivers on release 0.1, which store a snapshot before they detect that it needs a newer release.
+ * Such a receiver drops the original table, which is at the end of the applied record, but stores the configuration
+ * unchanged. After an upgrade, the receiver recovers the table from this copy.
  */
 export function embedProposalTable(record: Buffer, proposals: Buffer | undefined): Buffer {
   if (proposals === undefined) return record

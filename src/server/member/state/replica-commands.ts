@@ -27,7 +27,10 @@ type ReplicatedState = Pick<StateMachine, 'store' | 'leases' | 'auth' | 'members
 
 /** The result of a `sourceChanges` command. */
 export interface CopyResult {
-  /** Set if a revision does not follow from this cluster's keys. The rest of the command was then not applied. */
+  /**
+   * Describes the first source revision that conflicts with this cluster's data, for example by deleting a key that
+   * does not exist here. That revision and the rest of the command were not applied.
+   */
   readonly mismatch: string | undefined
 }
 

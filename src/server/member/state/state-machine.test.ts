@@ -10,7 +10,7 @@ test("grants that a leader recovered in its own term are applied before that ter
   const engine = await openEngine({ kind: 'memory', directory: testDirectory(t), files: realFiles })
   await newState(engine)
   const opened: number[] = []
-  const machine = await openStateMachine(engine, { onLeaseGranted: () => opened.push(machine.openedTerm) })
+  const machine = await openStateMachine(engine, { onLeaseGranted: () => opened.push(machine.lastEmptyEntryTerm) })
   const grant = (id: bigint): Buffer => Command.encode({ request: { case: 'leaseGrant', value: { id, ttl: 5 } } })
   const log = [grant(1n), grant(2n), Buffer.alloc(0), grant(3n)]
   await applyAndFlush(

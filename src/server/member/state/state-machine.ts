@@ -108,7 +108,7 @@ export class StateMachine {
    * The term of the last applied empty entry, which each new leader appends. Entries before the empty entry come from
    * earlier leaders, even if fast path recovery gave them the new term.
    */
-  openedTerm = 0
+  lastEmptyEntryTerm = 0
   /** Watchers and pending requests have been notified up to this index. */
   #finishedIndex: number
   /** The total number of steps run for multi-step entries. */
@@ -409,7 +409,7 @@ export class StateMachine {
     }
     // A new leader's empty entry (Raft paper 8).
     if (entry.data.length === 0) {
-      this.openedTerm = entry.term
+      this.lastEmptyEntryTerm = entry.term
       return this.#onApplied(entry)
     }
     if (!this.appliedProposals.admits(entry)) return this.#onApplied(entry)

@@ -111,7 +111,7 @@ export class RegionLeader {
   }
 
   /** The highest index that other regions may already have applied through early commit. */
-  get offeredIndex(): Index {
+  get earlyCommitIndex(): Index {
     return this.#earlyCommitLeader?.lastIndex ?? 0
   }
 

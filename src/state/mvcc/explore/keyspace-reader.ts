@@ -63,7 +63,7 @@ export class KeyspaceReader {
    * Declares that an older revision will also be read.
    * @throws RequestError Compacted, FutureRevision
    */
-  declareReadAt(revision: number): void {
+  requireRevisionAvailable(revision: number): void {
     if (revision > this.revision) throw new RequestError('FutureRevision')
     this.#oldest = Math.min(this.#oldest, revision)
     this.throwIfCancelledOrCompacted()

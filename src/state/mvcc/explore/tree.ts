@@ -35,7 +35,7 @@ export async function listLevel(
   reader: KeyspaceReader,
   query: TreeQuery,
 ): Promise<{ entries: TreeEntry[]; next: string }> {
-  if (query.revision > 0) reader.declareReadAt(query.revision)
+  if (query.revision > 0) reader.requireRevisionAvailable(query.revision)
   const whole = prefixSpan(query.prefix)
   const entries: TreeEntry[] = []
   let bytes = 0

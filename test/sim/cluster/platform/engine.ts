@@ -185,9 +185,9 @@ class JournaledEngine implements Engine {
     return read
   }
 
-  #noteOf(source: Engine | EngineView): Pick<Engine, 'note'> {
-    const note = source.note?.bind(source)
-    return note === undefined ? {} : { note: (key) => this.#read(() => note(key)) }
+  #noteOf(source: Engine | EngineView): Pick<Engine, 'readRowNote'> {
+    const note = source.readRowNote?.bind(source)
+    return note === undefined ? {} : { readRowNote: (key) => this.#read(() => note(key)) }
   }
 
   async *#chunks(source: AsyncIterable<readonly Row[]>): AsyncGenerator<readonly Row[]> {
