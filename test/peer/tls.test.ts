@@ -93,7 +93,7 @@ describe('peers over TLS', () => {
       const rules = mutual(authority.issue({ cn: 'allowed', hosts }))
       const two = await start(2n, {
         ...rules,
-        refuse: ({ subject }, address) => {
+        findRejectionReason: ({ subject }, address) => {
           assert.equal(address, '127.0.0.1')
           return later(subject.CN === 'allowed' ? undefined : 'its name is not on the list')
         },

@@ -178,7 +178,7 @@ export class PeerServer {
       return false
     }
     server.on('secureConnection', (socket: TLSSocket) => {
-      const reason = tls.refuse?.(socket.getPeerCertificate(), socket.remoteAddress ?? '')
+      const reason = tls.findRejectionReason?.(socket.getPeerCertificate(), socket.remoteAddress ?? '')
       if (!(reason instanceof Promise)) applyVerdict(socket, reason)
       else {
         const verdict = reason.then(

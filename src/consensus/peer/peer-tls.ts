@@ -16,5 +16,8 @@ export interface PeerTls {
    * Returns a reason to reject a member whose certificate is valid, or undefined to accept it. If the result is a
    * promise, requests on the connection wait for it.
    */
-  refuse?(certificate: PeerCertificate, remoteAddress: string): string | undefined | Promise<string | undefined>
+  findRejectionReason?(
+    certificate: PeerCertificate,
+    remoteAddress: string,
+  ): string | undefined | Promise<string | undefined>
 }

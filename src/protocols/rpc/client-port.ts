@@ -61,7 +61,7 @@ export interface ListenTls {
   /** Replaces OpenSSL's verification of client certificates. */
   readonly verifyClient?: ChainCheck
   /** Resolves to a reason to reject a verified client, or to undefined. No request is read before then. */
-  readonly refuse?: (certificate: PeerCertificate, remoteAddress: string) => Promise<string | undefined>
+  readonly findRejectionReason?: (certificate: PeerCertificate, remoteAddress: string) => Promise<string | undefined>
 }
 
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string }
@@ -213,8 +213,8 @@ export class ClientPort {
     }
     server.on('secureConnection', (socket: TLSSocket) => {
       this.#track(socket)
-      if (tls.refuse === undefined) return serve(socket)
-      const verdict = tls.refuse(socket.getPeerCertificate(), socket.remoteAddress ?? '').catch(String)
+      if (tls.findRejectionReason === undefined) return serve(socket)
+      const verdict = tls.findRejectionReason(socket.getPeerCertificate(), socket.remoteAddress ?? '').catch(String)
       void verdict.then((reason) => {
         if (socket.destroyed) return
         // Ignore ALPN here, because the HTTP server would miss the bytes that arrived during the check.

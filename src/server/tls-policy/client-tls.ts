@@ -84,7 +84,7 @@ export function metricsTls(tls: ClientTls, { skipClientSanVerification }: TlsCon
   if (tls.verifyClient === undefined || skipClientSanVerification) return tls
   return {
     ...tls,
-    refuse: (certificate, remoteAddress) => checkCertificateAddress(certificate, remoteAddress, resolver),
+    findRejectionReason: (certificate, remoteAddress) => checkCertificateAddress(certificate, remoteAddress, resolver),
   }
 }
 

@@ -26,7 +26,7 @@ export async function openPeerTls(config: Config, deps: TlsDeps): Promise<PeerTl
   return {
     ...settings,
     verifyClient: (presented) => credentials.current.verifyClient(presented),
-    refuse: (certificate, remoteAddress) =>
+    findRejectionReason: (certificate, remoteAddress) =>
       files.skipClientSanVerification ? undefined : checkCertificateAddress(certificate, remoteAddress, resolver),
   }
 }
