@@ -80,18 +80,22 @@ export async function keys(run: Run, count: number): Promise<Figures> {
     [growthRows.fill]: fill.seconds,
     'V8 heap in use after the fill, MiB': heapFilled / MiB,
     'resident memory after the fill, MiB': residentFilled / MiB,
-    'p99 of 1,000 puts/s, ms': puts.p99Ms,
+    'p99 of 1,000 puts/s, first 10 s, ms': puts.first.p99Ms,
+    'p99 of 1,000 puts/s, next 20 s, ms': puts.next.p99Ms,
     [growthRows.restart]: restartMs / 1000,
     'resident memory after the restart, MiB': residentBytes(restarted.pids) / MiB,
     'V8 heap in use after the restart, MiB': (await heapBytes(run, restarted.endpoint)) / MiB,
-    'failed requests': fill.failed + puts.failed,
+    'failed requests': fill.failed + puts.first.failed + puts.next.failed,
   }
 }
 
+/** The first interval includes the background work that the fill has left. */
 async function steadyPuts(run: Run, flags: Flags) {
   await using load = await startSteadyLoad('steady-put', { ...flags, rate: 1000 }, run.signal)
   await pause(10_000 * run.scale, undefined, { signal: run.signal })
-  return await load.endInterval()
+  const first = await load.endInterval()
+  await pause(20_000 * run.scale, undefined, { signal: run.signal })
+  return { first, next: await load.endInterval() }
 }
 
 /** Includes garbage that V8 has not collected yet. NaN for etcd. */
