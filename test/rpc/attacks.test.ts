@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import test, { type TestContext } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
 import { KvService, PutRequest, type PutResponseInit } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import { kvHandlers } from '../../src/protocols/api/kv.ts'
@@ -28,6 +29,9 @@ import {
   settingsFrame,
   uint32,
 } from '../support/rpc/raw-connection.ts'
+
+// Deployments limit V8's young generation (deploy/environment.json). By default, Node.js 24 grows it by over 100 MB.
+setFlagsFromString('--semi-space-growth-factor=1')
 
 const openGate: CallInterceptor = { unary: () => undefined, stream: () => undefined }
 const putPath = KvService.methods.put.path

@@ -12,7 +12,9 @@ function environment(t: TestContext, values: Readonly<Record<string, string>>): 
   const before = { ...process.env }
   Object.assign(process.env, values)
   t.after(() => {
-    process.env = before
+    // Assigning to `process.env` itself would disconnect it from the environment that child processes inherit.
+    for (const name of Object.keys(values)) delete process.env[name]
+    Object.assign(process.env, before)
   })
 }
 

@@ -16,7 +16,21 @@ async function serving(t: TestContext) {
   return { timers, server, port: (server.address() as AddressInfo).port }
 }
 
-test('a session that Node silently abandoned is destroyed after three checks', async (t) => {
+test('a client that ignores pings is disconnected after three checks', async (t) => {
+  const { timers, server, port } = await serving(t)
+  const client = connect({ port, host: '127.0.0.1' })
+  t.after(() => client.destroy())
+  client.on('error', () => client.destroy())
+  const [session] = await once(server, 'session')
+  timers.pass(2 * livenessIntervalMs)
+  assert.equal(session.destroyed, false)
+  timers.pass(livenessIntervalMs)
+  assert.equal(session.destroyed, true)
+})
+
+const skip = Number.parseInt(process.versions.node, 10) > 20 && 'only Node.js 20 is known to abandon such a session'
+
+test('a session that Node silently abandoned is destroyed after three checks', { skip }, async (t) => {
   const { timers, server, port } = await serving(t)
   const client = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
   const got = new Promise<void>((resolve) => {
