@@ -12,7 +12,7 @@ const restoresMax = 2
 export const operations = {
   moveLeader: operation(async (client, { world, random, target, note }) => {
     const next = random.pick(world.machines)
-    note(`the leader is asked to hand over to ${next.name}`)
+    note(`the operator transfers leadership to ${next.name}`)
     await client.call(maintenance.moveLeader, { targetId: next.member?.memberId ?? 0n }, { at: world.leader ?? target })
   }),
   compact: operation(async (client, { world, random, note }) => {
