@@ -21,6 +21,7 @@ import type {
   TxnResult,
 } from '../../state/mvcc/requests.ts'
 import type { WatchSink, WatchStream } from '../../state/mvcc/watch-stream.ts'
+import type { UserChange } from './state/command-table.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */
 export type CommandRequest = NonNullable<Command['request']>
@@ -116,22 +117,8 @@ export interface AuthPort {
   permissionsOf(role: string, call: Call): readonly Permission[]
 }
 
-/** Commands that change users and roles. Their result is only a revision. */
-type AuthCommand =
-  | 'authEnable'
-  | 'authDisable'
-  | 'authUserAdd'
-  | 'authUserDelete'
-  | 'authUserChangePassword'
-  | 'authUserGrantRole'
-  | 'authUserRevokeRole'
-  | 'authRoleAdd'
-  | 'authRoleDelete'
-  | 'authRoleGrantPermission'
-  | 'authRoleRevokePermission'
-
 /** The result of each command once it is applied on this member. */
-export interface CommandResults extends Record<AuthCommand, { readonly revision: number }> {
+export interface CommandResults extends Record<UserChange['case'], { readonly revision: number }> {
   put: PutResult
   deleteRange: DeleteRangeResult
   txn: TxnResult

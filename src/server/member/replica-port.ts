@@ -6,7 +6,7 @@ import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelso
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import type { KeysPort, LeasesPort } from './member-port.ts'
-import type { DataWrite } from './state/alarm-check.ts'
+import type { DataWrite } from './state/command-table.ts'
 
 export interface ReplicaPort {
   /** Set while reads and watches are proxied to the source. */

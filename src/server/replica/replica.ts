@@ -28,7 +28,7 @@ import {
 import type { Member } from '../member/member.ts'
 import type { KeysPort } from '../member/member-port.ts'
 import type { ReplicaPort } from '../member/replica-port.ts'
-import type { DataWrite } from '../member/state/alarm-check.ts'
+import type { DataWrite } from '../member/state/command-table.ts'
 import { hasReason, ReplicaError } from './errors.ts'
 import { ProxiedKeys } from './follow/proxied-keys.ts'
 import { SourceLeases } from './follow/source-leases.ts'

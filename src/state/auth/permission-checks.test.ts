@@ -3,11 +3,12 @@ import { test } from 'node:test'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { PutRequest, TxnRequest, type TxnRequestInit } from '../../generated/etcdserverpb/kv.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
+import { checkCommandPermission } from '../../server/member/state/command-table.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import { Leases } from '../lease/leases.ts'
 import { AuthStore } from './auth-store.ts'
 import type { Grants } from './grants.ts'
-import { checkCommandPermission, checkLeasePermission, type PermissionContext } from './permission-checks.ts'
+import { checkLeasePermission, type PermissionContext } from './permission-checks.ts'
 
 type Request = NonNullable<Command['request']>
 

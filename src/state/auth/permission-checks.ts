@@ -1,47 +1,14 @@
 /**
- * The permissions that each command needs. Every member checks them at apply time, because the caller's permissions may
+ * The permissions that writes need on keys and leases. Every member checks them at apply time, because the caller's permissions may
  * have changed since the command was proposed.
  */
 import type { Reason } from '../../base/errors.ts'
-import type { Command } from '../../generated/keelson/raft.ts'
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../mvcc/requests.ts'
 import type { AuthStore, Caller } from './auth-store.ts'
 
 export interface PermissionContext {
   readonly auth: AuthStore
   readonly leases: { everyKey(id: bigint, predicate: (key: string) => boolean): boolean }
-}
-
-/** Returns the reason if the caller may not run `request`. Commands that need no permission always pass. */
-export function checkCommandPermission(
-  context: PermissionContext,
-  caller: Caller | undefined,
-  request: NonNullable<Command['request']>,
-): Reason | undefined {
-  switch (request.case) {
-    case 'put':
-      return checkPutPermission(context, caller, request.value)
-    case 'deleteRange':
-      return checkDeletePermission(context, caller, request.value)
-    case 'txn':
-      return checkTxnPermission(context, caller, request.value)
-    case 'leaseRevoke':
-      return checkLeasePermission(context, caller, request.value.id, 'write')
-    case 'authEnable':
-    case 'authDisable':
-    case 'authUserAdd':
-    case 'authUserDelete':
-    case 'authUserChangePassword':
-    case 'authUserGrantRole':
-    case 'authUserRevokeRole':
-    case 'authRoleAdd':
-    case 'authRoleDelete':
-    case 'authRoleGrantPermission':
-    case 'authRoleRevokePermission':
-      return context.auth.checkAdmin(caller)
-    default:
-      return undefined
-  }
 }
 
 /**
@@ -95,7 +62,7 @@ function checkOpPermission(
  * Keys on a lease share its lifetime, so attaching a key also requires write permission on all of the lease's other
  * keys.
  */
-function checkPutPermission(
+export function checkPutPermission(
   context: PermissionContext,
   caller: Caller | undefined,
   { key, lease, prevKv }: PutRequest,
@@ -110,7 +77,7 @@ function checkPutPermission(
   return prevKv ? auth.checkRangeAccess(caller, 'read', key) : undefined
 }
 
-function checkDeletePermission(
+export function checkDeletePermission(
   { auth }: PermissionContext,
   caller: Caller | undefined,
   { key, rangeEnd, prevKv }: DeleteRangeRequest,

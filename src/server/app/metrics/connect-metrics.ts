@@ -20,7 +20,8 @@ import { type FeatureGate, featureGates } from '../../config/feature-gates.ts'
 import { keelsonVersion, serverVersion } from '../../config/version.ts'
 import type { Host } from '../../member/host.ts'
 import type { Member } from '../../member/member.ts'
-import type { CommandKind, StateMachineHooks } from '../../member/state/hooks.ts'
+import type { CommandKind } from '../../member/state/command-table.ts'
+import type { StateMachineHooks } from '../../member/state/hooks.ts'
 import { refreshEngineMetrics } from './engine-metrics.ts'
 import { refreshFastPathMetrics } from './fast-path-metrics.ts'
 import { refreshPeerMetrics, refreshReplicationMetrics } from './peer-metrics.ts'
@@ -120,13 +121,13 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
 
 /** Records apply durations and logs slow applies. */
 export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): StateMachineHooks['onApplied'] {
-  const succeeded = new Map<CommandKind | undefined, Histogram>()
-  const rejected = new Map<CommandKind | undefined, Histogram>()
+  const succeeded = new Map<CommandKind, Histogram>()
+  const rejected = new Map<CommandKind, Histogram>()
   return (kind, ok, seconds, span) => {
     const cells = ok ? succeeded : rejected
     let cell = cells.get(kind)
     if (cell === undefined) {
-      const op = kind === undefined ? 'unknown' : kind.charAt(0).toUpperCase() + kind.slice(1)
+      const op = kind.charAt(0).toUpperCase() + kind.slice(1)
       cell = metrics.applyDuration.with('v3', op, String(ok))
       cells.set(kind, cell)
     }
@@ -137,7 +138,7 @@ export function applyObserver(metrics: Metrics, log: Logger, warnMs: number): St
     log.warn('apply request took too long', {
       took: `${(seconds * 1000).toFixed(3)}ms`,
       'expected-duration': `${warnMs}ms`,
-      request: kind ?? 'unknown',
+      request: kind,
       ...traceIds(span),
     })
   }

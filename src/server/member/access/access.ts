@@ -2,7 +2,7 @@
  * Authentication and authorization on this member. Identifies the caller, checks permissions before a request is
  * proposed or reads local state, and exchanges passwords for tokens. Not used while authentication is disabled.
  *
- * For writes, the authoritative check happens when the command is applied (`state/auth/permission-checks.ts`). Checking
+ * For writes, the authoritative check happens when the command is applied (see `state/command-table.ts`). Checking
  * here as well keeps commands that would be denied out of the log. Because this member may be lagging, it catches up
  * with a read index and checks again before it denies a write. The result is then the same as if the command had been
  * applied.
@@ -18,11 +18,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
-import {
-  checkCommandPermission,
-  checkLeasePermission,
-  checkTxnPermission,
-} from '../../../state/auth/permission-checks.ts'
+import { checkLeasePermission, checkTxnPermission } from '../../../state/auth/permission-checks.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import type { Now, TokenProvider } from '../../../state/auth/tokens.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
@@ -39,6 +35,7 @@ import {
   toPromise,
 } from '../member-port.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
+import { checkCommandPermission, checkProposer } from '../state/command-table.ts'
 import { authLogLine } from './auth-log.ts'
 
 /** The parts of authentication that are kept when a snapshot replaces the member. */
@@ -184,17 +181,7 @@ export class Access implements AuthPort {
 
   /** The permission checks that etcd runs before it proposes a command. Their errors take precedence over others. */
   #checkBeforePropose(request: CommandRequest, caller: Caller | undefined): Reason | undefined {
-    if (!this.#auth.enabled) return undefined
-    switch (request.case) {
-      case 'compaction':
-      case 'alarm':
-        return this.#auth.checkAdmin(caller)
-      case 'leaseGrant':
-      case 'leaseRevoke':
-        return caller === undefined ? 'UserEmpty' : undefined
-      default:
-        return undefined
-    }
+    return this.#auth.enabled ? checkProposer(this.#options, caller, request) : undefined
   }
 
   /**

@@ -1,6 +1,7 @@
 import { RequestError } from '../../../base/errors.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { CommandRequest } from '../member-port.ts'
+import { rulesOf } from '../state/command-table.ts'
 import { txnPutCost } from '../state/quota.ts'
 import { createKeyCounter, deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
@@ -84,13 +85,8 @@ export class MemoryGuard {
         return (
           (txnPutCost(request.value) > 0 ? undefined : this.#checkHistory()) ?? this.check(request.value, txnHeapBytes)
         )
-      case 'authUserAdd':
-      case 'authUserGrantRole':
-      case 'authRoleAdd':
-      case 'authRoleGrantPermission':
-        return this.usage >= 1 ? new RequestError('NoSpace') : undefined
       default:
-        return undefined
+        return rulesOf(request).growth === 'memory' && this.usage >= 1 ? new RequestError('NoSpace') : undefined
     }
   }
 

@@ -1,10 +1,10 @@
 import type { Reason } from '../../../base/errors.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { UserChange } from './command-table.ts'
 
 /** Applies a change to users or roles. Returns the failure reason, if any. */
-export function applyAuthCommand(auth: AuthStore, request: CommandRequest, level: number): Reason | undefined {
+export function applyAuthCommand(auth: AuthStore, request: UserChange, level: number): Reason | undefined {
   switch (request.case) {
     case 'authEnable':
       return auth.enable()
@@ -29,8 +29,5 @@ export function applyAuthCommand(auth: AuthStore, request: CommandRequest, level
       return auth.grantPermission(request.value.name, request.value.perm, level >= ProtocolLevel.RepeatedPermissions)
     case 'authRoleRevokePermission':
       return auth.revokePermission(request.value.role, request.value)
-    default:
-      // Commands of services that this version does not implement and never proposes.
-      return 'NotCapable'
   }
 }

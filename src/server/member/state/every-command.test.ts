@@ -213,3 +213,17 @@ test('a member stops at an entry that it cannot decode, and reports its index', 
   })
   await machine.close()
 })
+
+test('a member stops at a command that it does not know, and does not skip the entry', async (t) => {
+  const engine = await engineOf('memory', testDirectory(t))
+  await newState(engine)
+  const machine = await openStateMachine(engine)
+  const index = machine.appliedIndex + 1
+  const emptyField6000 = Buffer.of(0x82, 0xf7, 0x02, 0x00)
+  const data = Buffer.concat([Command.encode({ id: 1n }), emptyField6000])
+  assert.throws(() => machine.apply([{ type: 'normal', term: 1, index, data }]), {
+    message: new RegExp(`entry ${index} of the log: this release does not know its command. A newer release`),
+  })
+  assert.equal(machine.appliedIndex, index - 1)
+  await machine.close()
+})

@@ -6,6 +6,7 @@ import type { Lease } from '../../../state/lease/leases.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
 import type { CommandRequest } from '../member-port.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
+import type { CommandKind } from './command-table.ts'
 
 export interface StateMachineHooks {
   /**
@@ -48,13 +49,8 @@ export interface StateMachineHooks {
   /** Called when an index checkpoint could not be written, which makes the next start slower. */
   onCheckpointFailed(error: Error): void
   onBackendCommit(seconds: number): void
-  /**
-   * Called after a command is applied or rejected. `kind` is undefined for an unknown command, and `span` is set if it
-   * is traced.
-   */
-  onApplied(kind: CommandKind | undefined, ok: boolean, seconds: number, span: Span | undefined): void
+  /** Called after a command is applied or rejected. `span` is set if the command is traced. */
+  onApplied(kind: CommandKind, ok: boolean, seconds: number, span: Span | undefined): void
   /** Set only if tracing is enabled. */
   readonly spans?: Pick<EntrySpans, 'onCommand' | 'dispatch' | 'onFlushed'> | undefined
 }
-
-export type CommandKind = CommandRequest['case']

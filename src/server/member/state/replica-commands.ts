@@ -9,7 +9,6 @@ import {
   type ReplicaStateChange,
   type SourceChanges,
 } from '../../../generated/keelson/replica.ts'
-import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import {
   acceptsWrites,
   hasSource,
@@ -19,7 +18,7 @@ import {
 } from '../../../state/cluster/replica-state.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
 import type { CommandRequest } from '../member-port.ts'
-import { isDataWrite } from './alarm-check.ts'
+import { isDataWrite, rulesOf } from './command-table.ts'
 import type { StateMachineHooks } from './hooks.ts'
 import type { StateMachine } from './state-machine.ts'
 
@@ -41,7 +40,7 @@ export interface CopyResult {
 export function checkReplicaPhase(state: ReplicaState, request: CommandRequest): Reason | undefined {
   if (isDataWrite(request)) return acceptsWrites(state) ? undefined : 'NotPrimary'
   if (request.case === 'downgradeInfoSet') return request.value.enabled ? 'DowngradeWithRemote' : undefined
-  if (!request.case.startsWith('auth') || request.case === 'authenticate') return undefined
+  if (rulesOf(request).changes !== 'users') return undefined
   if (isSendingToTarget(state)) return state.remoteClusterId === 0n ? undefined : 'AuthChangeWhileFeeding'
   return acceptsWrites(state) ? undefined : 'AuthChangeOnReplica'
 }
@@ -53,7 +52,6 @@ export function applyStateChange(
   const before = membership.replica
   if (state === undefined || state.version !== before.version + 1) return { failed: 'ReplicaStateChanged' }
   if (!Number.isSafeInteger(2 * (store.revision + skipRevisions))) return { failed: 'FutureRevision' }
-  if (membership.protocolLevel < ProtocolLevel.Replica) return { failed: 'NotCapable' }
   if (membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
   membership.setReplica(skipRevisions > 0 ? { ...state, promotedRevision: store.revision } : state)
   if (hasSource(before) && acceptsWrites(state)) {

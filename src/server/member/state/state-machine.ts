@@ -21,7 +21,6 @@ import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
-import { checkCommandPermission } from '../../../state/auth/permission-checks.ts'
 import { type AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
@@ -39,10 +38,10 @@ import type { CommandRequest } from '../member-port.ts'
 import { checkBlockingAlarm } from './alarm-check.ts'
 import { AppliedProposals } from './applied-proposals.ts'
 import { applyAuthCommand } from './auth-commands.ts'
+import { checkCommandPermission, quotaCost, rulesOf } from './command-table.ts'
 import { decodeConfState, encodeConfState, readEmbeddedProposalTable } from './conf-state-record.ts'
 import type { StateMachineHooks } from './hooks.ts'
 import { applyMemberChange } from './member-commands.ts'
-import { leaseGrantCost, putCost, txnPutCost } from './quota.ts'
 import { applySourceChanges, applyStateChange, checkReplicaPhase } from './replica-commands.ts'
 
 export interface StateMachineOptions {
@@ -80,6 +79,9 @@ interface PendingCompletion {
 interface PausedEntry extends Pick<PausedApply<unknown>, 'rows'> {
   readonly resume: () => PausedEntry | undefined
 }
+
+/** A committed command is not a case of `keelson.raft.Command` in this release. */
+class UnknownCommand extends Error {}
 
 export class StateMachine {
   readonly engine: Engine
@@ -389,14 +391,15 @@ export class StateMachine {
   }
 
   /**
-   * Throws an error that names the entry's index if the entry cannot be decoded. Other members may be able to decode
-   * it, so skipping it would make this member diverge permanently.
+   * Throws an error that names the entry's index if the entry cannot be decoded, or holds an unknown command. Other
+   * members may be able to apply it, so skipping it would make this member diverge permanently.
    */
   #applyOrStop(entry: Entry): PausedEntry | undefined {
     try {
       return this.#applyEntry(entry)
     } catch (error) {
-      if (!(error instanceof DecodeError || error instanceof MalformedConfChange)) throw error
+      if (!(error instanceof DecodeError || error instanceof MalformedConfChange || error instanceof UnknownCommand))
+        throw error
       const text = `cannot read entry ${entry.index} of the log: ${error.message}. A newer release may have written it: start that one`
       throw new Error(text, { cause: error })
     }
@@ -414,16 +417,13 @@ export class StateMachine {
     }
     if (!this.appliedProposals.admits(entry)) return this.#onApplied(entry)
     const { header, request } = decodeCommandBody(entry.data)
+    if (request === undefined) throw new UnknownCommand('this release does not know its command')
     const rejection = this.auth.enabled ? this.#checkAuth(header, request) : undefined
     const outcome = rejection === undefined ? this.#applyCommand(request, entry.index) : { failed: rejection }
     return this.#onCommand(entry, request, outcome)
   }
 
-  #onCommand(
-    entry: Entry,
-    request: CommandRequest | undefined,
-    { ok, failed, pause }: Outcome<unknown>,
-  ): PausedEntry | undefined {
+  #onCommand(entry: Entry, request: CommandRequest, { ok, failed, pause }: Outcome<unknown>): PausedEntry | undefined {
     if (pause !== undefined) {
       return { rows: pause.rows, resume: () => this.#onCommand(entry, request, pause.resume()) }
     }
@@ -449,19 +449,17 @@ export class StateMachine {
   }
 
   /** A command's duration is measured from the end of the previous one, which needs only one clock read per command. */
-  #observe(index: number, request: CommandRequest | undefined, result: unknown, ok: boolean): void {
+  #observe(index: number, request: CommandRequest, result: unknown, ok: boolean): void {
     const nowMs = this.#nowMs()
     const startMs = this.#observedMs
-    const span = this.#hooks.spans?.onCommand(index, request?.case, result, startMs)
-    this.#hooks.onApplied(request?.case, ok, (nowMs - startMs) / 1000, span)
+    const span = this.#hooks.spans?.onCommand(index, request.case, result, startMs)
+    this.#hooks.onApplied(request.case, ok, (nowMs - startMs) / 1000, span)
     this.#observedMs = nowMs
   }
 
-  #applyCommand(request: CommandRequest | undefined, index: number): Outcome<unknown> {
-    // An unknown command, written by a newer release. The cluster version in the log decides when such commands may be
-    // proposed.
-    if (request === undefined) return { ok: undefined }
-    const { replica } = this.membership
+  #applyCommand(request: CommandRequest, index: number): Outcome<unknown> {
+    const { replica, protocolLevel } = this.membership
+    if (protocolLevel < rulesOf(request).minLevel) return { failed: 'NotCapable' }
     const rejection =
       (hasRemote(replica) ? checkReplicaPhase(replica, request) : undefined) ?? checkBlockingAlarm(this.alarms, request)
     if (rejection !== undefined) return { failed: rejection }
@@ -526,9 +524,15 @@ export class StateMachine {
         })
       case 'authenticate':
         return this.#applyAuthenticate(request, index)
+      case 'range':
+      case 'authStatus':
+      case 'authUserGet':
+      case 'authUserList':
+      case 'authRoleGet':
+      case 'authRoleList':
+        return { failed: 'NotCapable' }
       default: {
-        const { auth } = this
-        const failed = applyAuthCommand(auth, request, this.membership.protocolLevel)
+        const failed = applyAuthCommand(this.auth, request, protocolLevel)
         if (failed !== undefined) return { failed }
         this.#hooks.onAuthApplied(request, index)
         return { ok: { revision: this.store.revision } }
@@ -537,8 +541,7 @@ export class StateMachine {
   }
 
   /** Checks permissions as of apply time, not proposal time. As in etcd, an alarm takes precedence. */
-  #checkAuth(header: Command['header'], request: CommandRequest | undefined): Reason | undefined {
-    if (request === undefined) return undefined
+  #checkAuth(header: Command['header'], request: CommandRequest): Reason | undefined {
     const caller: Caller | undefined =
       header === undefined ? undefined : { username: header.username, revision: header.authRevision }
     return checkBlockingAlarm(this.alarms, request) ?? checkCommandPermission(this, caller, request)
@@ -578,19 +581,9 @@ export class StateMachine {
     }
   }
 
-  #exceededQuota(request: CommandRequest | undefined): boolean {
-    switch (request?.case) {
-      case 'put':
-        return this.#hooks.overQuota(putCost(request.value))
-      case 'txn': {
-        const cost = txnPutCost(request.value)
-        return cost > 0 && this.#hooks.overQuota(cost)
-      }
-      case 'leaseGrant':
-        return this.#hooks.overQuota(leaseGrantCost)
-      default:
-        return false
-    }
+  #exceededQuota(request: CommandRequest): boolean {
+    const costBytes = quotaCost(request)
+    return costBytes > 0 && this.#hooks.overQuota(costBytes)
   }
 
   /**

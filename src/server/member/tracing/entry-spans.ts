@@ -380,12 +380,12 @@ export class EntrySpans {
    * @param result its result, or undefined if it was rejected
    * @returns the command's span, if it is traced
    */
-  onCommand(index: number, kind: string | undefined, result: unknown, startMs: number): Span | undefined {
+  onCommand(index: number, kind: string, result: unknown, startMs: number): Span | undefined {
     if (this.#applying === undefined) return undefined
     this.#applying.txns++
     const parent = this.#applying.parents.get(index)
     if (parent === undefined) return undefined
-    const attributes = resultAttributes(kind ?? 'unknown', result)
+    const attributes = resultAttributes(kind, result)
     const span = parent.child('mvcc.txn', { startMs, attributes })
     span.end()
     return span

@@ -3,9 +3,9 @@
  */
 import { createHash } from 'node:crypto'
 import { hexId } from '../../../base/bytes.ts'
+import type { CompactionRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
-import type { RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../../state/mvcc/requests.ts'
 
 /** The values of `--trace-keys`. */
 export type TraceKeys = 'off' | 'hash' | 'plain'
@@ -25,23 +25,16 @@ export const keyFormatters: { readonly [K in TraceKeys]: KeyFormatter } = {
   plain: (key) => Buffer.from(key, 'latin1').toString(),
 }
 
-export function commandAttributes(request: CommandRequest, formatKey: KeyFormatter): Attributes {
-  switch (request.case) {
-    case 'put':
-      return { key: formatKey(request.value.key) }
-    case 'deleteRange':
-      return keyRangeAttributes(request.value, formatKey)
-    case 'txn':
-      return txnAttributes(request.value, false, formatKey)
-    case 'compaction':
-      return { is_physical: request.value.physical, rev: request.value.revision }
-    case 'leaseGrant':
-      return { id: hexId(request.value.id), ttl: request.value.ttl }
-    case 'leaseRevoke':
-      return { id: hexId(request.value.id) }
-    default:
-      return {}
-  }
+export function putAttributes({ key }: Pick<PutRequest, 'key'>, formatKey: KeyFormatter): Attributes {
+  return { key: formatKey(key) }
+}
+
+export function compactionAttributes({ physical, revision }: CompactionRequest): Attributes {
+  return { is_physical: physical, rev: revision }
+}
+
+export function leaseAttributes({ id }: { readonly id: bigint }): Attributes {
+  return { id: hexId(id) }
 }
 
 export function rangeAttributes(request: RangeRequest, formatKey: KeyFormatter): Attributes {
@@ -73,7 +66,7 @@ const typeNames = {
   requestTxn: 'txn',
 } as const
 
-function keyRangeAttributes(
+export function keyRangeAttributes(
   { key, rangeEnd }: Pick<RangeRequest, 'key' | 'rangeEnd'>,
   formatKey: KeyFormatter,
 ): Attributes {

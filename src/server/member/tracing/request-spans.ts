@@ -6,22 +6,14 @@ import type { Attributes, Span } from '../../../platform/telemetry/tracing.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
 import type { CommandRequest } from '../member-port.ts'
+import { rulesOf } from '../state/command-table.ts'
 import {
-  commandAttributes,
   type KeyFormatter,
   keyFormatters,
   rangeAttributes,
   type TraceKeys,
   txnAttributes,
 } from './request-attributes.ts'
-
-/** etcd's span names. Other commands use their own name. */
-const names: { readonly [K in CommandRequest['case']]?: string } = {
-  deleteRange: 'delete_range',
-  compaction: 'compact',
-  leaseGrant: 'lease_grant',
-  leaseRevoke: 'lease_revoke',
-}
 
 export class RequestSpans {
   readonly #formatKey: KeyFormatter
@@ -32,8 +24,10 @@ export class RequestSpans {
 
   /** Starts the span for a command, which lasts until the command is applied on this member. */
   begin(call: Span, request: CommandRequest, term: number): Span {
-    const attributes = { 'keelson.raft.term': term, ...commandAttributes(request, this.#formatKey) }
-    const span = call.child(names[request.case] ?? request.case, { attributes })
+    const { name, attributes } = rulesOf(request).span
+    const span = call.child(name, {
+      attributes: { 'keelson.raft.term': term, ...attributes?.(request.value, this.#formatKey) },
+    })
     span.event('Send raft proposal')
     return span
   }
