@@ -28,6 +28,7 @@ const long = [
   'test/chaos/archive',
   'test/chaos/chaos',
   'test/chaos/sudden-end',
+  'test/client-failover/',
   'test/clients/',
   'test/console/incident',
   'test/console/replica',

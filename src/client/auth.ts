@@ -5,7 +5,8 @@ import { PermissionType } from '../generated/authpb/auth.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import { checkArgument, checkOptions, checkPassword, must, oneOf } from './arguments.ts'
 import { type Bytes, type RangeOptions, rangeRules, wireRange } from './keys.ts'
-import { type CallOptions, callRules, type Transport } from './transport.ts'
+import { type CallOptions, callRules } from './options.ts'
+import type { Transport } from './transport.ts'
 
 export type Access = 'read' | 'write' | 'readwrite'
 

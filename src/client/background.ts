@@ -1,5 +1,6 @@
 /** Cancellation, retries and error reporting for work that outlives a single call. */
 import { toError } from '../base/error-message.ts'
+import { RequestError } from '../base/errors.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { isTransient } from './errors.ts'
 import { retryDelayMs } from './retry.ts'
@@ -51,6 +52,38 @@ export async function abortable<T>(promise: Promise<T>, signal: AbortSignal | un
     return await Promise.race([promise, aborted])
   } finally {
     signal.removeEventListener('abort', stop)
+  }
+}
+
+/**
+ * Waits for the promise until a time on the `performance.now` clock.
+ * @throws RequestError DeadlineExceeded
+ */
+export async function withDeadline<T>(promise: Promise<T>, deadlineMs: number): Promise<T> {
+  if (deadlineMs === Number.POSITIVE_INFINITY) return promise
+  const late = new AbortController()
+  const remainingMs = Math.max(0, deadlineMs - performance.now())
+  const timer = realClock.setTimer(remainingMs, () => late.abort(new RequestError('DeadlineExceeded')))
+  try {
+    return await abortable(promise, late.signal)
+  } finally {
+    timer.cancel()
+  }
+}
+
+/**
+ * Repeats a call that is safe to repeat, for as long as it fails because of an outage.
+ * @throws any other error, or the signal's reason
+ */
+export async function outlastOutage<T>(signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await call()
+    } catch (error) {
+      if (!isTransient(error)) throw error
+    }
+    await sleep(realClock, retryDelayMs(attempt), signal)
+    signal?.throwIfAborted()
   }
 }
 

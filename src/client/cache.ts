@@ -1,10 +1,11 @@
 /** A local copy of all keys under a prefix, which a watch keeps up to date. */
-import { RequestError } from '../base/errors.ts'
 import { checkArgument, must, type OptionRules } from './arguments.ts'
 import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted } from './background.ts'
-import { WatchCanceled } from './errors.ts'
+import { hasReason, WatchCanceled } from './errors.ts'
+import type { KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import { decodeJson, quoteKey } from './values.ts'
+import { toWatchEvents } from './watch.ts'
 
 export interface CacheChange {
   readonly key: string
@@ -38,6 +39,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   readonly #report: (error: unknown) => void
   #values = new Map<string, string>()
   #revision = 0
+  #lastWrite: Pick<KeyValue, 'key' | 'modRevision'> | undefined
   #done: Promise<void> | undefined
 
   private constructor(client: Namespace, prefix: string, options: CacheOptions, scope: AbortScope) {
@@ -142,9 +144,15 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
       requireLeader: true,
       signal: this.#scope.signal,
     })
-    for await (const { events } of watch) {
+    let connections = 0
+    for await (const { created, events } of watch.wire()) {
+      if (created) {
+        if (++connections > 1 && !(await this.#checkHistory())) return
+        continue
+      }
       onProgress()
-      const changes = events.map(({ kind, kv }) => {
+      const changes = events.flatMap(toWatchEvents).map(({ kind, kv }) => {
+        if (kind === 'put') this.#noteWrite(kv)
         const key = kv.key.toString()
         const change = { key, value: kind === 'put' ? kv.value.toString() : undefined, previous: this.#values.get(key) }
         if (change.value === undefined) this.#values.delete(key)
@@ -154,6 +162,35 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
       this.#revision = watch.nextRevision - 1
       for (const change of changes) this.#notify(change)
     }
+  }
+
+  /**
+   * Checks after a reconnect that the cluster still has the history that the cache was built from. A cluster that was
+   * restored or recreated may have passed the cache's revision already, so the revision alone proves nothing.
+   * @returns false if that history has been compacted
+   * @throws Error if the history differs
+   */
+  async #checkHistory(): Promise<boolean> {
+    const { kv } = this.#client
+    const options = { revision: this.#revision, signal: this.#scope.signal }
+    const { key, modRevision } = this.#lastWrite ?? {}
+    try {
+      const { count } = await kv.get(this.#prefix, { ...options, prefix: true, countOnly: true })
+      const expected = key && this.#values.get(key.toString())
+      const [found] = key === undefined || expected === undefined ? [] : (await kv.get(key, options)).kvs
+      const hasLastWrite =
+        expected === undefined || (found?.modRevision === modRevision && found?.value.toString() === expected)
+      if (count === this.#values.size && hasLastWrite) return true
+    } catch (error) {
+      if (hasReason(error, 'Compacted')) return false
+      if (!hasReason(error, 'FutureRevision')) throw error
+    }
+    throw new Error(`the cluster no longer has the data of revision ${this.#revision}: reloading the cache`)
+  }
+
+  #noteWrite({ key, modRevision }: KeyValue): void {
+    // Copy the key, because it shares memory with the response.
+    if (modRevision > (this.#lastWrite?.modRevision ?? 0)) this.#lastWrite = { key: Buffer.from(key), modRevision }
   }
 
   async #reload(): Promise<void> {
@@ -167,14 +204,18 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   async #load(): Promise<void> {
     const values = new Map<string, string>()
     let revision = 0
+    this.#lastWrite = undefined
     try {
       const options = { requireLeader: true, signal: this.#scope.signal }
       for await (const { header, kvs } of this.#client.kv.pages(this.#prefix, options)) {
         revision ||= header.revision
-        for (const { key, value } of kvs) values.set(key.toString(), value.toString())
+        for (const kv of kvs) {
+          values.set(kv.key.toString(), kv.value.toString())
+          this.#noteWrite(kv)
+        }
       }
     } catch (error) {
-      if (error instanceof RequestError && error.reason === 'Compacted') return this.#load()
+      if (hasReason(error, 'Compacted')) return this.#load()
       throw error
     }
     this.#values = values

@@ -7,7 +7,7 @@
  */
 
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
-import { checkOptions } from './arguments.ts'
+import { checkArgument, checkOptions, must, type Rule } from './arguments.ts'
 import { Auth } from './auth.ts'
 import { Cluster } from './cluster.ts'
 import type { Election } from './election.ts'
@@ -15,9 +15,20 @@ import { KeyPrefix } from './key-prefix.ts'
 import type { Bytes } from './keys.ts'
 import { Maintenance } from './maintenance.ts'
 import { Namespace } from './namespace.ts'
+import { type CallOptions, type ClientOptions, callRules } from './options.ts'
 import type { Session, SessionOptions } from './session.ts'
-import { type CallOptions, type ClientOptions, callRules, Transport } from './transport.ts'
+import { Transport } from './transport.ts'
 import type { Watch, WatchOptions } from './watch.ts'
+
+function methodRule(example: string): Rule {
+  return {
+    expected: `a method definition such as ${example}`,
+    accepts: (value) => must.object.accepts(value) && typeof value['path'] === 'string',
+  }
+}
+
+const unaryMethod = methodRule('KvService.methods.range')
+const streamingMethod = methodRule('KvService.methods.rangeStream')
 
 export class Client extends Namespace implements AsyncDisposable {
   // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because release 0.1
@@ -70,12 +81,18 @@ export class Client extends Namespace implements AsyncDisposable {
     request: RequestInitOf<M>,
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
+    checkArgument('the method of call', method, unaryMethod)
     return this.#transport.call(method, request, checkOptions('call', options, callRules))
   }
 
   /** Like `call`, for a server-streaming method. Leaving the loop cancels the stream. */
-  async *stream<M extends MethodDefinition>(method: M, request: RequestInitOf<M>): AsyncGenerator<ResponseOf<M>> {
-    yield* this.#transport.readStream(method, request)
+  async *stream<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    options: CallOptions = {},
+  ): AsyncGenerator<ResponseOf<M>> {
+    checkArgument('the method of stream', method, streamingMethod)
+    yield* this.#transport.readStream(method, request, checkOptions('stream', options, callRules))
   }
 
   /**

@@ -4,7 +4,8 @@ import { ClusterService, type Member } from '../generated/etcdserverpb/cluster.t
 import { checkArgument, checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { wireId } from './keys.ts'
-import { type CallOptions, callRules, type Transport } from './transport.ts'
+import { type CallOptions, callRules } from './options.ts'
+import type { Transport } from './transport.ts'
 
 export type { Member } from '../generated/etcdserverpb/cluster.ts'
 

@@ -4,13 +4,14 @@
  * part in the same election.
  */
 import { checkArgument, checkOptions, must } from './arguments.ts'
-import { NotLeading, WatchCanceled } from './errors.ts'
+import { outlastOutage } from './background.ts'
+import { isHistoryLost, NotLeading } from './errors.ts'
 import type { Header } from './header.ts'
 import type { Bytes, KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import type { Session } from './session.ts'
 import { op } from './txn.ts'
-import { oldestKeyOnly, QueueEntry, queuePrefix } from './wait-queue.ts'
+import { isQueued, QueueEntry, type QueueRead, queuePrefix, readQueue } from './wait-queue.ts'
 
 /** The current leader of an election. */
 export interface Leader {
@@ -44,7 +45,7 @@ export class Election {
     const leadership = new Leadership(session, entry)
     try {
       if (entry.earlierValue?.equals(Buffer.from(value)) === false) await leadership.proclaim(value)
-      if (!entry.first) await entry.waitForTurn(signal)
+      await entry.waitForTurn(signal)
       return leadership
     } catch (error) {
       await entry.abandon()
@@ -54,8 +55,7 @@ export class Election {
 
   /** Returns the current leader, or undefined if there is none. */
   async leader(): Promise<Leader | undefined> {
-    const { header, kvs } = await this.#client.kv.get(queuePrefix(this.#name), oldestKeyOnly)
-    const [kv] = kvs
+    const { header, kv } = await readQueue(this.#client, queuePrefix(this.#name))
     return kv === undefined ? undefined : { header, kv }
   }
 
@@ -67,27 +67,25 @@ export class Election {
   async *observe(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncGenerator<Leader> {
     const { signal } = checkOptions('observe', options, { signal: must.signal })
     const isAborted = () => signal?.aborted === true
-    while (!isAborted()) {
+    const read = () => readQueue(this.#client, queuePrefix(this.#name), { signal })
+    // Only the first read reports an outage, so that a wrong endpoint does not go unnoticed.
+    for (let isFirst = true; !isAborted(); isFirst = false) {
       try {
-        yield* this.#observeOneLeader(signal)
+        yield* this.#observeOneLeader(await (isFirst ? read() : outlastOutage(signal, read)), signal)
       } catch (error) {
         if (isAborted()) return
-        // If the watch's revision was compacted, read the leader again.
-        if (!(error instanceof WatchCanceled) || error.compactRevision === 0) throw error
+        if (!isHistoryLost(error)) throw error
       }
     }
   }
 
   /** Follows one leader until its key is deleted. */
-  async *#observeOneLeader(signal: AbortSignal | undefined): AsyncGenerator<Leader> {
-    const prefix = queuePrefix(this.#name)
-    const { header, kvs } = await this.#client.kv.get(prefix, { ...oldestKeyOnly, signal })
+  async *#observeOneLeader({ header, kv }: QueueRead, signal: AbortSignal | undefined): AsyncGenerator<Leader> {
     const nextRevision = header.revision + 1
-    const leader =
-      kvs[0] === undefined ? await this.#waitForFirstCandidate(prefix, nextRevision, signal) : { header, kv: kvs[0] }
+    const leader = kv === undefined ? await this.#waitForFirstCandidate(nextRevision, signal) : { header, kv }
     if (leader === undefined) return
     yield leader
-    const startRevision = kvs[0] === undefined ? leader.kv.modRevision + 1 : nextRevision
+    const startRevision = kv === undefined ? leader.kv.modRevision + 1 : nextRevision
     for await (const { header: watchHeader, events } of this.#client.watch(leader.kv.key, { startRevision, signal })) {
       for (const { kind, kv } of events) {
         if (kind === 'delete') return
@@ -97,14 +95,15 @@ export class Election {
   }
 
   /** Waits for the first candidate in an empty election. Returns undefined if the signal aborts. */
-  async #waitForFirstCandidate(
-    prefix: string,
-    startRevision: number,
-    signal: AbortSignal | undefined,
-  ): Promise<Leader | undefined> {
-    const watch = this.#client.watch(prefix, { prefix: true, startRevision, without: 'deletes', signal })
+  async #waitForFirstCandidate(startRevision: number, signal: AbortSignal | undefined): Promise<Leader | undefined> {
+    const watch = this.#client.watch(queuePrefix(this.#name), {
+      prefix: true,
+      startRevision,
+      without: 'deletes',
+      signal,
+    })
     for await (const { header, events } of watch) {
-      const [first] = events
+      const first = events.find(({ kv }) => isQueued(kv))
       if (first !== undefined) return { header: { ...header, revision: first.kv.modRevision }, kv: first.kv }
     }
     return undefined

@@ -1,6 +1,7 @@
 /** Parses client endpoints: `10.0.0.1:2379`, `:2379`, `http://…`, `https://…`, `unix:///run/x.sock`. */
 
 import { readFileSync } from 'node:fs'
+import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import * as grpc from '@grpc/grpc-js'
 import {
@@ -12,7 +13,7 @@ import {
   parseAddress,
 } from '../base/address.ts'
 import { normalizePem, type PemKind, pemProblem } from '../base/pem.ts'
-import { connectTls, type DialTlsOptions, dialTlsOptions } from '../platform/tls/connect.ts'
+import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
 import { checkOptions, must } from './arguments.ts'
 
 export interface TlsOptions {
@@ -73,9 +74,16 @@ export function parseEndpoint(endpoint: string, tls: TlsOptions | undefined): En
   return { target: formatHostPort(socketAddress), socketAddress, secure }
 }
 
-/** @throws TypeError naming the field of `tls` that is invalid */
-export function credentialsFor({ secure, socketAddress }: Endpoint, tls: TlsOptions = {}): grpc.ChannelCredentials {
-  if (!secure) return grpc.credentials.createInsecure()
+/**
+ * @param onSocket called with each TCP connection that the channel establishes
+ * @throws TypeError naming the field of `tls` that is invalid
+ */
+export function credentialsFor(
+  { secure, socketAddress }: Endpoint,
+  tls: TlsOptions = {},
+  onSocket: (socket: Socket) => void,
+): grpc.ChannelCredentials {
+  if (!secure) return withHandshake(grpc.credentials.createInsecure(), onSocket, async (socket) => socket)
   const host = 'host' in socketAddress ? socketAddress.host : localhost
   const readPem = (name: 'ca' | 'key' | 'cert', kind: PemKind): Buffer | undefined => {
     const file = tls[name]
@@ -88,23 +96,26 @@ export function credentialsFor({ secure, socketAddress }: Endpoint, tls: TlsOpti
   if ((key === undefined) !== (cert === undefined))
     throw new TypeError('tls.cert and tls.key must both be given, or neither')
   const { insecureSkipVerify } = tls
-  return channelCredentials(
-    dialTlsOptions({ ca, key, cert, insecureSkipVerify }, process.env['GRPC_SSL_CIPHER_SUITES']),
-    host,
+  const options = dialTlsOptions({ ca, key, cert, insecureSkipVerify }, process.env['GRPC_SSL_CIPHER_SUITES'])
+  const secureContext = createSecureContext(options)
+  return withHandshake(grpc.credentials.createFromSecureContext(secureContext), onSocket, (socket) =>
+    connectTls({ ...options, secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
   )
 }
 
-/** Makes grpc-js use Keelson's TLS handshake, because grpc-js has no public way to replace OpenSSL's verification. */
-function channelCredentials(options: DialTlsOptions, host: string): grpc.ChannelCredentials {
-  const secureContext = createSecureContext(options)
-  const credentials = grpc.credentials.createFromSecureContext(secureContext)
+/** Replaces the handshake, because grpc-js has no public way to observe a socket or to replace OpenSSL's verification. */
+function withHandshake(
+  credentials: grpc.ChannelCredentials,
+  onSocket: (socket: Socket) => void,
+  handshake: (socket: Socket) => Promise<Socket>,
+): grpc.ChannelCredentials {
   const createConnector = credentials._createSecureConnector.bind(credentials)
   credentials._createSecureConnector = (...given) => {
     const connector = createConnector(...given)
-    connector.connect = async (socket) => ({
-      socket: await connectTls({ ...options, secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
-      secure: true,
-    })
+    connector.connect = async (socket) => {
+      onSocket(socket)
+      return { socket: await handshake(socket), secure: credentials._isSecure() }
+    }
     return connector
   }
   return credentials

@@ -21,7 +21,7 @@ export class RpcError extends Error {
   }
 }
 
-/** The server canceled a watch, because it rejected the watch or the history has been compacted. */
+/** A watch cannot continue, because the server rejected it, or because its history has been compacted or lost. */
 export class WatchCanceled extends Error {
   override readonly name = 'WatchCanceled'
   /** Set if the server's message is in the error table. */
@@ -81,6 +81,11 @@ export function codeOf(error: unknown): Code | undefined {
   return undefined
 }
 
+/** True if the error is the etcd error with this name. */
+export function hasReason(error: unknown, reason: Reason): boolean {
+  return error instanceof RequestError && error.reason === reason
+}
+
 /** True if the status is `Unavailable`, so that the call may succeed on another endpoint. */
 export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable
@@ -106,6 +111,19 @@ export function wasNeverProcessed(error: unknown): boolean {
     'Channel closed before call started',
   ]
   return texts.some((text) => error.message.startsWith(text))
+}
+
+/** True if a watch cannot continue from its revision, so that its owner must read the keys again. */
+export function isHistoryLost(error: unknown): boolean {
+  return error instanceof WatchCanceled && (error.compactRevision !== 0 || error.reason === 'FutureRevision')
+}
+
+/** Starts the message of a call that the client itself has interrupted. */
+export const interruptionPrefix = 'call interrupted: '
+
+/** True if the client itself has interrupted the call, after deciding that no response can be expected. */
+export function isInterruption(error: unknown): boolean {
+  return error instanceof RpcError && error.message.startsWith(interruptionPrefix)
 }
 
 function isServiceError(error: unknown): error is grpc.ServiceError {

@@ -10,12 +10,13 @@ import { realClock, sleep } from '../platform/io/clock.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope } from './background.ts'
 import { isTransient, SessionExpired } from './errors.ts'
+import { waitUntilDeleted } from './key-events.ts'
 import type { Bytes } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import { retryDelayMs } from './retry.ts'
-import { shortTtlSeconds } from './session.ts'
+import { type Session, shortTtlSeconds } from './session.ts'
 import { quoteKey } from './values.ts'
-import { QueueEntry, waitUntilDeleted } from './wait-queue.ts'
+import { QueueEntry } from './wait-queue.ts'
 
 /** The argument of a function that runs under `lock` or `elect`. */
 export interface Ownership {
@@ -94,16 +95,13 @@ async function runOnce<T>(
   const { signal } = call
   await using session = await client.session({ ttlSeconds, signal })
   const entry = await QueueEntry.enqueue(session, name, value, signal)
-  const { revision } = entry.first ? entry.header : await entry.waitForTurn(signal)
+  const { revision } = await entry.waitForTurn(signal)
 
   using held = new AbortScope()
   const lose = (cause: unknown): void => held.abort(new SessionExpired({ cause }))
   using monitor = new AbortScope(session.lost)
   // The watch reports a revoked lease or a deleted key immediately, whereas the session only notices at a renewal.
-  waitUntilDeleted(client, entry.key, revision + 1, monitor.signal).then(
-    () => lose(new Error(`the key ${quoteKey(entry.key)} was deleted`)),
-    lose,
-  )
+  waitUntilDeleted(client, entry.key, revision + 1, monitor.signal).then(() => lose(deletionOf(entry)), lose)
   session.lost.addEventListener('abort', () => lose(session.lost.reason), { once: true })
   if (session.lost.aborted) throw new SessionExpired({ cause: session.lost.reason })
 
@@ -111,7 +109,24 @@ async function runOnce<T>(
   running.signal.throwIfAborted()
   const ownership = { signal: running.signal, fencingToken: entry.revision, isHeld: () => entry.stillExists() }
   const [result] = await Promise.allSettled([(async () => work(ownership))()])
-  return { result, loss: held.signal.reason }
+  return { result, loss: held.signal.reason ?? (await findLoss(session, entry)) }
+}
+
+/**
+ * Checks that the lock was still held when the work finished. Neither the watch nor the session has noticed a loss if the
+ * work blocked the event loop.
+ */
+async function findLoss(session: Session<Namespace>, entry: QueueEntry): Promise<SessionExpired | undefined> {
+  const { mayHaveExpired } = session
+  try {
+    return (await entry.confirm()) === undefined ? new SessionExpired({ cause: deletionOf(entry) }) : undefined
+  } catch (cause) {
+    return mayHaveExpired ? new SessionExpired({ cause }) : undefined
+  }
+}
+
+function deletionOf({ key }: QueueEntry): Error {
+  return new Error(`the key ${quoteKey(key)} was deleted`)
 }
 
 function unwrap<T>(result: PromiseSettledResult<T>): T {

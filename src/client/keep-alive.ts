@@ -5,16 +5,22 @@
  *   await work({ signal: alive.lost })
  */
 
-import { setTimeout as pause } from 'node:timers/promises'
+import type * as grpc from '@grpc/grpc-js'
 import { RequestError } from '../base/errors.ts'
-import { type LeaseKeepAliveResponse, LeaseService } from '../generated/etcdserverpb/lease.ts'
+import {
+  type LeaseKeepAliveRequestInit,
+  type LeaseKeepAliveResponse,
+  LeaseService,
+} from '../generated/etcdserverpb/lease.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
-import { AbortScope } from './background.ts'
-import { callError, isTransient } from './errors.ts'
+import { AbortScope, withDeadline } from './background.ts'
+import { callError, hasReason, isTransient } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
+import { rejectedTokensMax } from './login.ts'
+import type { CallOptions } from './options.ts'
 import { retryDelayMs } from './retry.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import type { OpenStream, Transport } from './transport.ts'
 
 export interface Renewal {
   readonly header: Header
@@ -40,6 +46,14 @@ const keepAliveRules: OptionRules<KeepAliveOptions> = {
 /** Node's maximum timer delay, 24 days. Longer delays fire immediately, so a longer TTL is treated as this value. */
 const timerMsMax = 2 ** 31 - 1
 
+/**
+ * A renewal without a response is sent again on a new stream, because a follower can wait longer than the TTL for a failed
+ * leader. The timeout grows with the round trip, so that a slow link still renews.
+ */
+const renewalTimeoutMsMin = 2000
+
+type RenewalStream = OpenStream<grpc.ClientDuplexStream<LeaseKeepAliveRequestInit, LeaseKeepAliveResponse>>
+
 export class KeepAlive implements AsyncDisposable {
   /**
    * Aborts when the lease no longer exists, or may have expired because no renewal got a response for a whole TTL. The
@@ -55,6 +69,8 @@ export class KeepAlive implements AsyncDisposable {
   readonly #options: KeepAliveOptions
   /** Fires when the lease has not been renewed for a whole TTL. Unset until the TTL is known. */
   #watchdog: NodeJS.Timeout | undefined
+  #expiresAtMs = Number.POSITIVE_INFINITY
+  #renewalTimeoutMs = renewalTimeoutMsMin
 
   constructor(transport: Transport, id: bigint, options: KeepAliveOptions) {
     this.#transport = transport
@@ -63,6 +79,11 @@ export class KeepAlive implements AsyncDisposable {
     if (options.ttlSeconds !== undefined) this.#resetWatchdog(Math.min(options.ttlSeconds * 1000, timerMsMax))
     this.lost = this.#lost.signal
     this.done = this.#run()
+  }
+
+  /** Like `lost.aborted`, but also true if the event loop was blocked past the TTL and no timer has run since. */
+  get mayHaveExpired(): boolean {
+    return this.lost.aborted || realClock.monotonicMs() >= this.#expiresAtMs
   }
 
   /** Stops renewing. The lease lives on for its remaining TTL. */
@@ -79,14 +100,19 @@ export class KeepAlive implements AsyncDisposable {
     const { closed } = this.#transport
     using scope = new AbortScope(this.#closed.signal, this.#lost.signal, closed)
     const { signal } = scope
-    let tokenRefreshed = false
+    let rejectedTokens = 0
     for (let attempt = 1; !signal.aborted; attempt++) {
+      let opened: RenewalStream | undefined
       try {
-        const responses = renewals(this.#transport, this.#id, signal, this.#options.requireLeader)
-        for await (const { renewal, roundTripMs } of responses) {
+        const { requireLeader } = this.#options
+        opened = await this.#transport.duplexStream(LeaseService.methods.leaseKeepAlive, { signal, requireLeader })
+        // A broken stream ends the wait for the next renewal, so that a failover does not use up the rest of the TTL.
+        using intact = new AbortScope(signal)
+        opened.stream.on('error', () => intact.abort())
+        for await (const { renewal, roundTripMs } of this.#renewals(opened, signal)) {
           if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
           attempt = 0
-          tokenRefreshed = false
+          rejectedTokens = 0
           const ttlMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
           // The server may have reset the TTL as soon as the request was sent, so count the TTL from then. Counting
           // from the response could let a lock's holder continue after the next holder has started. Only the first
@@ -94,13 +120,13 @@ export class KeepAlive implements AsyncDisposable {
           const elapsedMs = this.#watchdog === undefined ? 0 : roundTripMs
           this.#resetWatchdog(ttlMs, elapsedMs)
           this.#options.onRenewed?.(renewal)
-          await pause(Math.max(0, ttlMs / 3 - elapsedMs), undefined, { signal })
+          await sleep(realClock, Math.max(0, ttlMs / 3 - elapsedMs), intact.signal)
         }
       } catch (error) {
         if (signal.aborted) break
         if (!isTransient(error)) {
-          if (!tokenRefreshed && this.#transport.forgetToken(error)) tokenRefreshed = true
-          else this.#lost.abort(error)
+          if (!this.#transport.forgetToken(error, opened) || ++rejectedTokens === rejectedTokensMax)
+            this.#lost.abort(error)
           continue
         }
       }
@@ -110,7 +136,36 @@ export class KeepAlive implements AsyncDisposable {
     if (closed.aborted && !this.#closed.signal.aborted) this.#lost.abort(closed.reason)
   }
 
+  /** Sends one renewal per iteration. Throws the error that ends the stream. */
+  async *#renewals(
+    { stream }: RenewalStream,
+    signal: AbortSignal,
+  ): AsyncGenerator<{ readonly renewal: Renewal; readonly roundTripMs: number }> {
+    const cancel = () => stream.cancel()
+    const responses: AsyncIterator<LeaseKeepAliveResponse> = stream[Symbol.asyncIterator]()
+    signal.addEventListener('abort', cancel, { once: true })
+    try {
+      for (;;) {
+        signal.throwIfAborted()
+        const sentMs = realClock.monotonicMs()
+        stream.write({ id: this.#id })
+        const next = await withDeadline(responses.next(), sentMs + this.#renewalTimeoutMs)
+        if (next.done === true) return
+        const roundTripMs = realClock.monotonicMs() - sentMs
+        this.#renewalTimeoutMs = Math.max(renewalTimeoutMsMin, 2 * roundTripMs)
+        yield { renewal: toRenewal(next.value), roundTripMs }
+      }
+    } catch (error) {
+      if (hasReason(error, 'DeadlineExceeded')) this.#renewalTimeoutMs *= 2
+      throw callError(error)
+    } finally {
+      signal.removeEventListener('abort', cancel)
+      stream.cancel()
+    }
+  }
+
   #resetWatchdog(ttlMs: number, elapsedMs = 0): void {
+    this.#expiresAtMs = realClock.monotonicMs() + ttlMs - elapsedMs
     clearTimeout(this.#watchdog)
     this.#watchdog = setTimeout(
       () => {
@@ -122,55 +177,11 @@ export class KeepAlive implements AsyncDisposable {
   }
 }
 
-/** Renews a lease once, on a dedicated stream. */
+/** Renews a lease once, on a dedicated stream. A renewal is safe to repeat, so it is retried like a read. */
 export async function renewOnce(transport: Transport, id: bigint, options: CallOptions): Promise<Renewal> {
-  try {
-    return await renewOnStream(transport, id, options)
-  } catch (error) {
-    if (!transport.forgetToken(error)) throw error
-    return renewOnStream(transport, id, options)
-  }
-}
-
-async function renewOnStream(transport: Transport, id: bigint, options: CallOptions): Promise<Renewal> {
-  const { stream } = await transport.duplexStream(LeaseService.methods.leaseKeepAlive, { timeoutMs: 5000, ...options })
-  try {
-    stream.write({ id })
-    for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) return toRenewal(response)
-    throw new RequestError('Canceled')
-  } catch (error) {
-    throw callError(error)
-  } finally {
-    stream.cancel()
-  }
-}
-
-/** Sends one renewal per iteration. Throws the error that ends the stream. */
-async function* renewals(
-  transport: Transport,
-  id: bigint,
-  signal: AbortSignal,
-  requireLeader: boolean | undefined,
-): AsyncGenerator<{ readonly renewal: Renewal; readonly roundTripMs: number }> {
-  const { link, stream } = await transport.duplexStream(LeaseService.methods.leaseKeepAlive, { signal, requireLeader })
-  const cancel = () => stream.cancel()
-  signal.addEventListener('abort', cancel, { once: true })
-  try {
-    let sentMs = realClock.monotonicMs()
-    stream.write({ id })
-    if (signal.aborted) cancel()
-    for await (const response of stream as AsyncIterable<LeaseKeepAliveResponse>) {
-      yield { renewal: toRenewal(response), roundTripMs: realClock.monotonicMs() - sentMs }
-      sentMs = realClock.monotonicMs()
-      stream.write({ id })
-    }
-  } catch (error) {
-    if (!signal.aborted) transport.leave(link)
-    throw callError(error)
-  } finally {
-    signal.removeEventListener('abort', cancel)
-    stream.cancel()
-  }
+  const responses = transport.readStream(LeaseService.methods.leaseKeepAlive, { id }, { timeoutMs: 5000, ...options })
+  for await (const response of responses) return toRenewal(response)
+  throw new RequestError('Canceled')
 }
 
 function toRenewal({ header, id, ttl }: LeaseKeepAliveResponse): Renewal {

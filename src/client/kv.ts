@@ -23,7 +23,8 @@ import {
   putResult,
   putRules,
 } from './kv-messages.ts'
-import { type CallOptions, callRules, type Transport } from './transport.ts'
+import { type CallOptions, callRules } from './options.ts'
+import type { Transport } from './transport.ts'
 import { type Txn, type TxnResult, txnRequest, txnResult } from './txn.ts'
 
 export interface PageOptions extends Pick<GetOptions, 'revision' | 'keysOnly' | 'serializable'> {

@@ -8,7 +8,8 @@ import { type Header, headerOrDefault } from './header.ts'
 import { KeepAlive, type KeepAliveOptions, type Renewal, renewOnce } from './keep-alive.ts'
 import { KeyPrefix } from './key-prefix.ts'
 import { wireId, wireLease } from './keys.ts'
-import { type CallOptions, callRules, type Transport } from './transport.ts'
+import { type CallOptions, callRules } from './options.ts'
+import type { Transport } from './transport.ts'
 
 export interface Lease {
   readonly header: Header

@@ -11,8 +11,9 @@ import {
 import { checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { wireId, wireNumbers } from './keys.ts'
+import { type CallOptions, callRules } from './options.ts'
 import { Snapshot } from './snapshot.ts'
-import { type CallOptions, callRules, type Transport } from './transport.ts'
+import type { Transport } from './transport.ts'
 
 export { type AlarmMember, AlarmType, type HashKVResponse, type StatusResponse }
 

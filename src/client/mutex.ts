@@ -26,7 +26,6 @@ export class Mutex {
   async lock(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<Lock> {
     const { signal } = checkOptions('lock', options, { signal: must.signal })
     const entry = await QueueEntry.enqueue(this.#session, this.#name, '', signal)
-    if (entry.first) return new Lock(entry, entry.header)
     try {
       return new Lock(entry, await entry.waitForTurn(signal))
     } catch (error) {
@@ -38,8 +37,8 @@ export class Mutex {
   /** Acquires the lock only if no other session holds it or is waiting for it. */
   async tryLock(): Promise<Lock | undefined> {
     const entry = await QueueEntry.enqueue(this.#session, this.#name, '')
-    if (entry.first) return new Lock(entry, entry.header)
-    await entry.leave()
+    if (entry.headerIfFirst !== undefined) return new Lock(entry, entry.headerIfFirst)
+    await entry.abandon()
     return undefined
   }
 }

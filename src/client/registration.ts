@@ -3,11 +3,11 @@
 import { RequestError } from '../base/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope, type BackgroundOptions, createReporter, repeatUntilAborted } from './background.ts'
+import { waitUntilDeleted } from './key-events.ts'
 import type { Bytes } from './keys.ts'
 import type { Namespace } from './namespace.ts'
 import { type Session, shortTtlSeconds } from './session.ts'
 import { quoteKey } from './values.ts'
-import { waitUntilDeleted } from './wait-queue.ts'
 
 export interface RegisterOptions extends BackgroundOptions {
   /** How long the key outlives a dead process. Default 10. */
@@ -41,7 +41,7 @@ export class Registration implements AsyncDisposable {
     this.#scope = scope
   }
 
-  /** Resolves once the key is written. The first write is not retried, so a wrong endpoint or permission fails here. */
+  /** Resolves once the key is written. A wrong endpoint or a missing permission fails here, not in the background. */
   static async open(
     client: Namespace,
     key: Bytes,
@@ -95,7 +95,9 @@ export class Registration implements AsyncDisposable {
     }
     const session = this.#session
     try {
-      const { header } = await this.#client.kv.put(this.#key, this.#value, { leaseId: session.leaseId, signal })
+      // A late duplicate writes the same value, or fails because the lease has been revoked.
+      const options = { leaseId: session.leaseId, signal, idempotent: true }
+      const { header } = await this.#client.kv.put(this.#key, this.#value, options)
       return { revision: header.revision, lost: session.lost }
     } catch (error) {
       if (!(error instanceof RequestError && error.reason === 'LeaseNotFound')) throw error

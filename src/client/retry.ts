@@ -2,8 +2,8 @@
  * Decides which calls are retried automatically.
  *
  * After `Unavailable`, a write may or may not have been applied, so only the caller can decide whether to retry it.
- * Calls that are safe to repeat are retried on the next endpoint; the list matches etcd's client. It includes
- * LeaseGrant, because a duplicate lease simply expires.
+ * Calls that are safe to repeat are retried on the next endpoint. As in etcd's client, the list includes LeaseGrant,
+ * because a duplicate lease simply expires.
  */
 
 import { backOffMs } from '../base/back-off.ts'
@@ -20,23 +20,47 @@ const retryableMethods: readonly MethodDefinition[] = [
   LeaseService.methods.leaseLeases,
   LeaseService.methods.leaseGrant,
   LeaseService.methods.leaseRevoke,
+  LeaseService.methods.leaseKeepAlive,
   ClusterService.methods.memberList,
   MaintenanceService.methods.alarm,
   MaintenanceService.methods.status,
   MaintenanceService.methods.hash,
   MaintenanceService.methods.hashKv,
   MaintenanceService.methods.moveLeader,
+  AuthService.methods.authenticate,
+  AuthService.methods.authStatus,
   AuthService.methods.userList,
   AuthService.methods.userGet,
   AuthService.methods.roleGet,
   AuthService.methods.roleList,
 ]
 
-const retryablePaths = new Set(retryableMethods.map(({ path }) => path))
+/** What happens to a call in flight when its link is left or the leader changes. See `stranded-calls.ts`. */
+export type Recovery =
+  /** Safe to send again, even if the first attempt was executed. */
+  | 'repeat'
+  /** A stream that the member serves without the leader, and that its owner can continue on another link. */
+  | 'resume'
+  /** A write that is not safe to repeat, and that finishes quickly unless it was lost. */
+  | 'write'
+  /** A call that is not safe to repeat, and that may take long. */
+  | 'wait'
+  /** A finite stream that has delivered its first message. The member needs no leader to complete it. */
+  | 'download'
+  /** A call to one particular endpoint, which is never interrupted. */
+  | 'none'
 
-/** True if the call is safe to retry even if the first attempt may have been executed. */
-export function isRepeatable(method: MethodDefinition): boolean {
-  return retryablePaths.has(method.path)
+const recoveries = new Map<string, Recovery>([
+  ...retryableMethods.map(({ path }) => [path, 'repeat'] as const),
+  [KvService.methods.put.path, 'write'],
+  [KvService.methods.deleteRange.path, 'write'],
+  [KvService.methods.txn.path, 'write'],
+  [KvService.methods.rangeStream.path, 'download'],
+  [MaintenanceService.methods.snapshot.path, 'download'],
+])
+
+export function recoveryOf({ path, responseStream }: MethodDefinition): Recovery {
+  return recoveries.get(path) ?? (responseStream ? 'resume' : 'wait')
 }
 
 const firstPauseMs = 25

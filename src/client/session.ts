@@ -7,6 +7,7 @@
  *   await work({ signal: session.lost })
  */
 import { checkOptions, must, type OptionRules } from './arguments.ts'
+import { AbortScope } from './background.ts'
 import type { Client } from './client.ts'
 import { Election } from './election.ts'
 import { codeOf } from './errors.ts'
@@ -14,7 +15,7 @@ import type { KeepAlive } from './keep-alive.ts'
 import { wireId } from './keys.ts'
 import { Mutex } from './mutex.ts'
 import type { Namespace } from './namespace.ts'
-import { type CallOptions, callRules } from './transport.ts'
+import { type CallOptions, callRules } from './options.ts'
 
 export interface SessionOptions {
   /** How long the session's locks and leaderships outlive a dead owner. Default 60. */
@@ -36,12 +37,17 @@ export const shortTtlSeconds = 10
 export class Session<C extends Namespace = Client> implements AsyncDisposable {
   readonly client: C
   readonly leaseId: bigint
+  /** Aborts when the session stops renewing its lease: when it is lost, orphaned or closed. */
+  readonly ended: AbortSignal
   readonly #alive: KeepAlive
 
   private constructor(client: C, leaseId: bigint, ttlSeconds?: number) {
     this.client = client
     this.leaseId = leaseId
     this.#alive = client.leases.keepAlive(leaseId, { ttlSeconds })
+    const ended = new AbortScope(this.#alive.lost)
+    void this.#alive.done.then(() => ended.abort())
+    this.ended = ended.signal
   }
 
   static async open<C extends Namespace>(client: C, options: SessionOptions & CallOptions = {}): Promise<Session<C>> {
@@ -54,6 +60,11 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
   /** Aborts when the lease has expired or may have expired. The session then holds no locks or leaderships. */
   get lost(): AbortSignal {
     return this.#alive.lost
+  }
+
+  /** Like `lost.aborted`, but also true if the event loop was blocked past the TTL and no timer has run since. */
+  get mayHaveExpired(): boolean {
+    return this.#alive.mayHaveExpired
   }
 
   /** Returns a lock that at most one session can hold. All contenders must use the same `name`. */

@@ -7,7 +7,8 @@
 import { createHash } from 'node:crypto'
 import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
 import { SnapshotDamaged } from './errors.ts'
-import type { CallOptions, Transport } from './transport.ts'
+import type { CallOptions } from './options.ts'
+import type { Transport } from './transport.ts'
 
 export const digestBytes = 32
 

@@ -8,46 +8,92 @@ import * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
 import { Code } from '../base/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
-import { callError, RpcError } from './errors.ts'
+import { callError, interruptionPrefix, RpcError } from './errors.ts'
+import type { InFlight, Link } from './link.ts'
+import { toWallClockMs } from './metadata.ts'
+import type { Recovery } from './retry.ts'
 
-export interface UnaryOptions {
+export interface UnaryOptions extends Pick<InFlight, 'recovery' | 'patientUntilMs'> {
   readonly metadata: grpc.Metadata
-  /** In milliseconds since the epoch, or infinite. */
-  readonly deadline: number
-  readonly signal?: AbortSignal | undefined
+  /** On the `performance.now` clock, or infinite. */
+  readonly deadlineMs: number
+  readonly signal: AbortSignal | undefined
 }
 
 /** @throws RequestError or RpcError, with `Canceled` if the signal aborts */
 export function sendUnary<M extends MethodDefinition>(
-  channel: grpc.ChannelInterface,
+  link: Link,
   method: M,
   request: RequestInitOf<M>,
-  { metadata, deadline, signal }: UnaryOptions,
+  options: UnaryOptions,
 ): Promise<ResponseOf<M>> {
   return new Promise((resolve, reject) => {
     const message = convert('Request message serialization failure', () => method.request.encode(request))
-    const call = channel.createCall(method.path, deadline, null, null, null)
-    const cancel = (): void => call.cancelWithStatus(grpc.status.CANCELLED, 'Cancelled on client')
-    let response: Buffer | undefined
-    call.start(metadata, {
-      onReceiveMetadata: () => {},
-      onReceiveMessage: (bytes: Buffer) => {
-        response = bytes
-      },
-      onReceiveStatus: (status) => {
-        signal?.removeEventListener('abort', cancel)
-        try {
-          resolve(decodeResponse(method, status, response))
-        } catch (error) {
-          reject(error)
-        }
-      },
-    })
-    signal?.addEventListener('abort', cancel, { once: true })
-    call.startRead()
-    call.sendMessageWithContext({}, message)
-    call.halfClose()
+    new UnaryCall(link, method, options, resolve, reject).send(options.metadata, message)
   })
+}
+
+/** One object is the call's gRPC listener, its abort listener and its entry in the link, to save allocations. */
+class UnaryCall<M extends MethodDefinition> implements InFlight {
+  readonly recovery: Recovery
+  readonly patientUntilMs: number
+  readonly #link: Link
+  readonly #method: M
+  readonly #signal: AbortSignal | undefined
+  readonly #call: ReturnType<grpc.ChannelInterface['createCall']>
+  readonly #resolve: (response: ResponseOf<M>) => void
+  readonly #reject: (error: unknown) => void
+  #response: Buffer | undefined
+
+  constructor(
+    link: Link,
+    method: M,
+    options: UnaryOptions,
+    resolve: (response: ResponseOf<M>) => void,
+    reject: (error: unknown) => void,
+  ) {
+    this.recovery = options.recovery
+    this.patientUntilMs = options.patientUntilMs
+    this.#link = link
+    this.#method = method
+    this.#signal = options.signal
+    this.#resolve = resolve
+    this.#reject = reject
+    this.#call = link.grpc.getChannel().createCall(method.path, toWallClockMs(options.deadlineMs), null, null, null)
+  }
+
+  send(metadata: grpc.Metadata, message: Buffer): void {
+    this.#link.calls.add(this)
+    this.#call.start(metadata, this)
+    this.#signal?.addEventListener('abort', this, { once: true })
+    this.#call.startRead()
+    this.#call.sendMessageWithContext({}, message)
+    this.#call.halfClose()
+  }
+
+  interrupt(why: string): void {
+    this.#call.cancelWithStatus(grpc.status.UNAVAILABLE, interruptionPrefix + why)
+  }
+
+  handleEvent(): void {
+    this.#call.cancelWithStatus(grpc.status.CANCELLED, 'Cancelled on client')
+  }
+
+  onReceiveMetadata(): void {}
+
+  onReceiveMessage(bytes: Buffer): void {
+    this.#response = bytes
+  }
+
+  onReceiveStatus(status: grpc.StatusObject): void {
+    this.#link.calls.delete(this)
+    this.#signal?.removeEventListener('abort', this)
+    try {
+      this.#resolve(decodeResponse(this.#method, status, this.#response))
+    } catch (error) {
+      this.#reject(error)
+    }
+  }
 }
 
 function decodeResponse<M extends MethodDefinition>(

@@ -6,162 +6,180 @@
  * session instead of all. The key layout matches etcd's Go client, so sessions of both clients can share a queue.
  */
 import { realClock, sleep } from '../platform/io/clock.ts'
-import { AbortScope } from './background.ts'
-import { codeOf, isTransient, SessionExpired, WatchCanceled } from './errors.ts'
+import { AbortScope, outlastOutage } from './background.ts'
+import { isTransient, isUnavailable, SessionExpired } from './errors.ts'
 import type { Header } from './header.ts'
-import type { Bytes } from './keys.ts'
+import { waitForEvent } from './key-events.ts'
+import type { Bytes, KeyValue } from './keys.ts'
+import type { GetOptions } from './kv-messages.ts'
 import type { Namespace } from './namespace.ts'
+import { QueueKey } from './queue-key.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Session } from './session.ts'
-import { compare, op } from './txn.ts'
+import { compare, op, type TxnResult } from './txn.ts'
 
 /** Returns the prefix of all keys in a queue. */
 export function queuePrefix(name: string): string {
   return `${name}/`
 }
 
-/** Read options that select the head of a queue, given the queue's prefix. */
-export const oldestKeyOnly = { prefix: true, sortBy: 'createRevision', order: 'ascending', limit: 1 } as const
+/** A key without a lease is data that is stored under the queue's name. No session would ever delete it. */
+export function isQueued({ leaseId }: KeyValue): boolean {
+  return leaseId !== 0n
+}
 
+const oldestFirst = { prefix: true, sortBy: 'createRevision', order: 'ascending' } as const
+/** Enough attempts to outlast an election. */
+const enqueueAttemptsMax = 8
+
+export interface QueueRead {
+  readonly header: Header
+  /** Undefined if there is no such entry. */
+  readonly kv: KeyValue | undefined
+}
+
+/**
+ * Reads the head of a queue.
+ * @param options can select another entry, by changing the order or by bounding the create revision
+ */
+export async function readQueue(
+  client: Namespace,
+  prefix: string,
+  options: Pick<GetOptions, 'order' | 'maxCreateRevision'> & { readonly signal?: AbortSignal | undefined } = {},
+): Promise<QueueRead> {
+  for (let limit = 1; ; limit *= 16) {
+    const { header, kvs, more } = await client.kv.get(prefix, { ...oldestFirst, ...options, limit })
+    const kv = kvs.find(isQueued)
+    if (kv !== undefined || !more) return { header, kv }
+  }
+}
+
+const queueKeys = new WeakMap<Session<Namespace>, Map<string, QueueKey>>()
+
+function getQueueKey(session: Session<Namespace>, key: string): QueueKey {
+  const keys = queueKeys.get(session) ?? new Map<string, QueueKey>()
+  queueKeys.set(session, keys)
+  const queueKey: QueueKey =
+    keys.get(key) ??
+    new QueueKey(session.client, key, session.ended, () => keys.get(key) === queueKey && keys.delete(key))
+  keys.set(key, queueKey)
+  return queueKey
+}
+
+/** One call's place in a queue. Calls of the same session share a place. */
 export class QueueEntry {
   readonly #session: Session<Namespace>
   readonly #prefix: string
   readonly key: string
   /** The create revision of the key, which determines the position in the queue. */
-  readonly revision: number
-  /** True if this entry was at the head of the queue when it was enqueued. */
-  readonly first: boolean
+  revision = 0
+  /** Set if this entry was at the head of the queue when it was enqueued. */
+  headerIfFirst: Header | undefined
   /** The key's existing value, if the session was already in the queue. */
-  readonly earlierValue: Buffer | undefined
-  readonly header: Header
+  earlierValue: Buffer | undefined
 
-  private constructor(
-    session: Session<Namespace>,
-    prefix: string,
-    fields: Pick<QueueEntry, 'key' | 'revision' | 'first' | 'earlierValue' | 'header'>,
-  ) {
+  private constructor(session: Session<Namespace>, name: string) {
     this.#session = session
-    this.#prefix = prefix
-    this.key = fields.key
-    this.revision = fields.revision
-    this.first = fields.first
-    this.earlierValue = fields.earlierValue
-    this.header = fields.header
+    this.#prefix = queuePrefix(name)
+    this.key = this.#prefix + session.leaseId.toString(16)
   }
 
-  /** Adds the session to the end of the queue, unless it is already queued. */
+  /** Adds the session to the end of the queue, unless it is already queued. A failure leaves no key behind. */
   static async enqueue(
     session: Session<Namespace>,
     name: string,
     value: Bytes,
     signal?: AbortSignal,
   ): Promise<QueueEntry> {
-    const prefix = queuePrefix(name)
-    const key = prefix + session.leaseId.toString(16)
-    const head = op.get(prefix, oldestKeyOnly)
-    const { header, succeeded, results } = await session.client.kv.txn(
-      {
-        compare: [compare.createRevision(key, '=', 0)],
-        success: [op.put(key, value, { leaseId: session.leaseId }), head],
-        failure: [op.get(key), head],
-      },
-      { signal },
-    )
+    signal?.throwIfAborted()
+    const entry = new QueueEntry(session, name)
+    try {
+      await entry.#enqueue(value, signal)
+      return entry
+    } catch (error) {
+      await entry.abandon()
+      throw error
+    }
+  }
+
+  get #queueKey(): QueueKey {
+    return getQueueKey(this.#session, this.key)
+  }
+
+  async #enqueue(value: Bytes, signal: AbortSignal | undefined): Promise<void> {
+    await this.#queueKey.claim(this, signal)
+    const { header, succeeded, results } = await this.#writeKey(value, signal)
     const [own, oldest] = results.map((result) => (result.kind === 'get' ? result.kvs[0] : undefined))
-    const revision = succeeded ? header.revision : (own?.createRevision ?? 0)
-    const first = oldest === undefined || oldest.createRevision === revision
-    return new QueueEntry(session, prefix, { key, revision, first, earlierValue: own?.value, header })
+    this.revision = succeeded ? header.revision : (own?.createRevision ?? 0)
+    this.earlierValue = own?.value
+    const isData = oldest !== undefined && !isQueued(oldest)
+    const head = isData ? await readQueue(this.#session.client, this.#prefix, { signal }) : { header, kv: oldest }
+    if (head.kv?.createRevision === this.revision) this.headerIfFirst = head.header
+  }
+
+  /** Retries here instead of in the transport, because the key must know about every attempt that may still be applied. */
+  async #writeKey(value: Bytes, signal: AbortSignal | undefined): Promise<TxnResult> {
+    const { client, leaseId } = this.#session
+    const head = op.get(this.#prefix, { ...oldestFirst, limit: 1 })
+    const txn = {
+      compare: [compare.createRevision(this.key, '=', 0)],
+      success: [op.put(this.key, value, { leaseId }), head],
+      failure: [op.get(this.key), head],
+    }
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await client.kv.txn(txn, { signal, idempotent: true, triesMax: 1 })
+      } catch (error) {
+        if (signal?.aborted || isTransient(error)) this.#queueKey.noteUnknownWrite()
+        if (!isUnavailable(error) || attempt === enqueueAttemptsMax) throw error
+      }
+      await sleep(realClock, retryDelayMs(attempt), signal)
+    }
   }
 
   /**
-   * Waits until this entry is at the head of the queue.
+   * Waits until this entry is at the head of the queue, also during outages.
    * @returns the header of a read that confirmed that the key still exists
    * @throws SessionExpired if the key has been deleted, or the signal's reason
    */
   async waitForTurn(signal: AbortSignal | undefined): Promise<Header> {
+    if (this.headerIfFirst !== undefined) return this.headerIfFirst
     const { client, lost } = this.#session
     using scope = new AbortScope(signal, lost)
     const stopped = scope.signal
+    const before = { order: 'descending', maxCreateRevision: this.revision - 1, signal: stopped } as const
     try {
       for (;;) {
-        const { header, kvs } = await client.kv.get(this.#prefix, {
-          prefix: true,
-          sortBy: 'createRevision',
-          order: 'descending',
-          limit: 1,
-          maxCreateRevision: this.revision - 1,
-          signal: stopped,
-        })
-        const [ahead] = kvs
+        const { header, kv: ahead } = await outlastOutage(stopped, () => readQueue(client, this.#prefix, before))
         if (ahead === undefined) break
-        await waitForDeletion(client, ahead.key, header.revision + 1, stopped)
+        await waitForEvent(client, ahead.key, 'delete', header.revision + 1, stopped)
       }
-      const { header, kvs } = await client.kv.get(this.key, { signal: stopped })
-      if (kvs[0]?.createRevision !== this.revision) throw new SessionExpired()
+      const header = await outlastOutage(stopped, () => this.confirm(stopped))
+      if (header === undefined) throw new SessionExpired()
       return header
     } catch (error) {
       throw lost.aborted && signal?.aborted !== true ? new SessionExpired({ cause: lost.reason }) : error
     }
   }
 
-  /** Removes this entry from the queue, at any position. */
-  async leave(): Promise<Header> {
-    const { header } = await this.#session.client.kv.txn({
-      compare: [this.stillExists()],
-      success: [op.delete(this.key)],
-    })
-    return header
+  /** Returns the header of a read that found this entry's key, or undefined if the key has been deleted. */
+  async confirm(signal?: AbortSignal): Promise<Header | undefined> {
+    const { header, kvs } = await this.#session.client.kv.get(this.key, { signal })
+    return kvs[0]?.createRevision === this.revision ? header : undefined
   }
 
-  /** Best-effort removal after another error. If it fails, the key is deleted with the session's lease. */
-  async abandon(): Promise<void> {
-    if (this.#session.lost.aborted) return
-    try {
-      await this.leave()
-    } catch (error) {
-      if (codeOf(error) === undefined) throw error
-    }
+  /** Removes the session from the queue, at any position. */
+  leave(): Promise<Header> {
+    return this.#queueKey.release(this)
+  }
+
+  /** Removes the session from the queue after an error, unless another call still needs the place. Never rejects. */
+  abandon(): Promise<void> {
+    return this.#queueKey.withdraw(this)
   }
 
   /** A transaction comparison that is true as long as this entry's key exists with its original create revision. */
   stillExists() {
     return compare.createRevision(this.key, '=', this.revision)
   }
-}
-
-/**
- * Resolves when the key has been deleted, even across outages and compactions.
- * @param from the first revision at which the deletion may have happened
- * @throws the signal's reason
- */
-export async function waitUntilDeleted(
-  client: Namespace,
-  key: Bytes,
-  from: number,
-  signal: AbortSignal,
-): Promise<void> {
-  let revision = from
-  for (let attempt = 1; !(await waitForDeletion(client, key, revision, signal)); attempt++) {
-    try {
-      const { header, count } = await client.kv.get(key, { countOnly: true, signal })
-      if (count === 0) return
-      revision = header.revision + 1
-    } catch (error) {
-      if (!isTransient(error)) throw error
-      await sleep(realClock, retryDelayMs(attempt), signal)
-    }
-  }
-}
-
-/** Returns true once the key is deleted, or false if `from` is compacted and the caller must read the key again. */
-async function waitForDeletion(client: Namespace, key: Bytes, from: number, signal: AbortSignal): Promise<boolean> {
-  try {
-    for await (const { events } of client.watch(key, { startRevision: from, without: 'puts', signal })) {
-      if (events.length > 0) return true
-    }
-  } catch (error) {
-    if (!(error instanceof WatchCanceled) || error.compactRevision === 0) throw error
-  }
-  signal.throwIfAborted()
-  return false
 }

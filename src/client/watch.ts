@@ -1,16 +1,18 @@
 import type * as grpc from '@grpc/grpc-js'
-import { Code, RequestError } from '../base/errors.ts'
+import { Code, errorTable, RequestError } from '../base/errors.ts'
+import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } from '../generated/etcdserverpb/watch.ts'
 import { type Event, EventType } from '../generated/mvccpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules, oneOf } from './arguments.ts'
-import { AbortScope } from './background.ts'
-import { callError, codeOf, WatchCanceled } from './errors.ts'
+import { AbortScope, outlastOutage } from './background.ts'
+import { callError, codeOf, isInterruption, WatchCanceled } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
 import { type Bytes, type KeyValue, type RangeOptions, rangeRules, toKeyValue, wireRange } from './keys.ts'
+import { rejectedTokensMax } from './login.ts'
 import { retryDelayMs } from './retry.ts'
-import type { Link, Transport } from './transport.ts'
+import type { OpenStream, Transport } from './transport.ts'
 
 export interface WatchOptions extends RangeOptions {
   /** The first revision to deliver. 0 means the one after the current revision. */
@@ -73,7 +75,8 @@ const filters = { puts: [FilterType.NOPUT], deletes: [FilterType.NODELETE] } as 
  * Can be iterated once with `for await`. Leaving the loop closes the watch.
  *
  * Throws `WatchCanceled` if the server cancels the watch, with `compactRevision` set if the start revision has been
- * compacted. Throws `RequestError` for errors that reconnecting cannot fix.
+ * compacted, and with the reason `FutureRevision` if the cluster has returned with a lower revision. Throws
+ * `RequestError` for errors that reconnecting cannot fix.
  */
 export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   readonly #transport: Transport
@@ -113,8 +116,29 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch> {
+    let reachedRevision = 0
     for await (const { header, created, events } of this.wire()) {
+      if (created && header.revision < reachedRevision) await this.#checkNotRolledBack(reachedRevision)
+      reachedRevision = Math.max(reachedRevision, header.revision)
       if (!created) yield { header, events: events.flatMap(toWatchEvents) }
+    }
+  }
+
+  /**
+   * Tells a member that is merely behind from a cluster that has lost data. The server accepts a watch from a future
+   * revision, so the watch would miss all events until then.
+   */
+  async #checkNotRolledBack(reachedRevision: number): Promise<void> {
+    using scope = new AbortScope(this.#options.signal, this.#closed.signal)
+    const { signal } = scope
+    const request = { key: this.#range.key || '\0', countOnly: true }
+    const read = () => this.#transport.call(KvService.methods.range, request, { signal, token: this.#options.token })
+    try {
+      const header = headerOrDefault((await outlastOutage(signal, read)).header)
+      if (header.revision < reachedRevision) throw new WatchCanceled(errorTable.FutureRevision.text, 0, header)
+    } catch (error) {
+      // A rejected read proves nothing, and the watch reports by itself if it is rejected too.
+      if (!signal.aborted && codeOf(error) === undefined) throw error
     }
   }
 
@@ -125,41 +149,40 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     const { signal } = this.#options
     using scope = new AbortScope(signal, this.#closed.signal)
     const stopped = scope.signal
-    let tokenRefreshed = false
+    let rejectedTokens = 0
     for (let attempt = 1; !stopped.aborted; attempt++) {
-      let link: Link | undefined
+      let opened: OpenStream<WatchStream> | undefined
       try {
-        link = await this.#open(stopped)
+        opened = await this.#open(stopped)
         for await (const batch of this.#batches(stopped)) {
-          if (!batch.created) {
-            attempt = 0
-            tokenRefreshed = false
-          }
+          rejectedTokens = 0
+          if (!batch.created) attempt = 0
           yield batch
         }
+        this.#transport.leave(opened.link)
       } catch (error) {
         if (stopped.aborted) return
         this.#transport.closed.throwIfAborted()
+        if (isInterruption(error)) attempt = 0
         if (!this.#isRetryable(error)) {
-          if (tokenRefreshed || !this.#transport.forgetToken(error)) throw error
-          tokenRefreshed = true
+          const isStale = this.#options.token === undefined && this.#transport.forgetToken(error, opened)
+          if (!isStale || ++rejectedTokens === rejectedTokensMax) throw error
           continue
         }
       } finally {
         this.#stream?.cancel()
         this.#stream = undefined
       }
-      if (link !== undefined) this.#transport.leave(link)
       await sleep(realClock, retryDelayMs(Math.max(1, attempt)), stopped)
     }
   }
 
-  async #open(signal: AbortSignal): Promise<Link> {
+  async #open(signal: AbortSignal): Promise<OpenStream<WatchStream>> {
     const { requireLeader, token, prevKv, progressNotify, fragment, without } = this.#options
     const method = WatchService.methods.watch
-    const { link, stream } = await this.#transport.duplexStream(method, { signal, requireLeader, token })
-    this.#stream = stream
-    stream.write({
+    const opened = await this.#transport.duplexStream(method, { signal, requireLeader, token })
+    this.#stream = opened.stream
+    opened.stream.write({
       requestUnion: {
         case: 'createRequest',
         value: {
@@ -172,7 +195,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         },
       },
     })
-    return link
+    return opened
   }
 
   async *#batches(stopped: AbortSignal): AsyncGenerator<WireBatch> {
@@ -233,7 +256,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
 }
 
 /** Returns an empty list for an event without a key-value pair, which no server sends. */
-function toWatchEvents({ type, kv, prevKv }: Event): WatchEvent[] {
+export function toWatchEvents({ type, kv, prevKv }: Event): WatchEvent[] {
   if (kv === undefined) return []
   return [
     {

@@ -19,17 +19,20 @@ export class TestMember {
   readonly name: string
   clientUrl = ''
   peerUrl = ''
-  isPaused = false
+  isFrozen = false
+  /** True if the member's traffic with clients is dropped. */
+  isUnreachable = false
   /** The side of a network partition that this member is on. Only members in the same group reach each other. */
   group = 0
   /** The fatal error that stopped this member, if any. */
   failure: Error | undefined
-  readonly #clientRelay = new Relay(() => !this.isPaused)
+  readonly #clientRelay = new Relay(() => !this.isFrozen && !this.isUnreachable)
   readonly #peerRelay = new Relay((firstBytes) => this.#admitsPeer(firstBytes))
   readonly #cluster: readonly TestMember[]
   readonly #clock = new TestClock()
   readonly #started: RunningComponent[] = []
   #host: Host | undefined
+  #isKilled = false
   /** Resolves once `start` has added all components to `#started`, or has failed. */
   #opened: Promise<void> | undefined
   #stopped: Promise<void> | undefined
@@ -76,10 +79,16 @@ export class TestMember {
     })
   }
 
-  /** Applies changes of `isPaused` and `group` to the open connections. */
+  /** Applies changes of `isFrozen`, `isUnreachable` and `group` to the open connections. */
   applyFaults(): void {
     this.#clientRelay.refresh()
     this.#peerRelay.refresh()
+  }
+
+  /** Stops the member. Its last messages do not reach its peers, so a leader cannot transfer its leadership. */
+  kill(): void {
+    this.#isKilled = true
+    void this.stop()
   }
 
   /** Never rejects: an error is recorded in `failure`. */
@@ -101,11 +110,11 @@ export class TestMember {
   }
 
   #admitsPeer(firstBytes: Buffer): boolean {
-    if (this.isPaused) return false
+    if (this.isFrozen) return false
     const [, query = ''] = /^\w+ [^? ]*\?(\S*)/.exec(firstBytes.toString('latin1')) ?? []
     const callerId = parseHandshake(new URLSearchParams(query))?.memberId
     const caller = this.#cluster.find((member) => member.#host !== undefined && member.#host.memberId === callerId)
-    return caller === undefined || (!caller.isPaused && caller.group === this.group)
+    return caller === undefined || (!caller.isFrozen && !caller.#isKilled && caller.group === this.group)
   }
 
   /** Ignores the environment, because `ETCD_*` variables on a developer's machine are meant for another server. */

@@ -79,6 +79,21 @@ test('a cluster survives a paused or partitioned leader, and converges after hea
   for (const client of clients) assert.deepEqual(await keysOf(client, true), [])
 })
 
+test('a member whose traffic is dropped still replicates, and a killed member is replaced as the leader', async () => {
+  await using server = await TestServer.start({ members: 3 })
+  const client = server.client({ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  const killed = await server.leader()
+  server.kill(killed)
+  const dropped = await server.leader()
+  assert.notEqual(dropped, killed)
+  server.dropTraffic(dropped)
+  await client.put('needs both survivors', '', { idempotent: true })
+  const direct = server.client({ endpoints: server.endpoints[dropped] ?? '', dialTimeoutMs: 200 })
+  await assert.rejects(direct.get('key'), { reason: 'DeadlineExceeded' })
+  server.heal()
+  await eventually('the member is reachable again', () => direct.get('needs both survivors'))
+})
+
 test('invalid arguments are rejected with their value', async () => {
   const start = (options: unknown) => TestServer.start(options as never)
   await assert.rejects(start(3), /options must be an object .* but is 3/)

@@ -5,7 +5,7 @@
  *   await server.client().kv.put('greeting', 'hello')
  */
 import { Client } from '../client/client.ts'
-import type { ClientOptions } from '../client/transport.ts'
+import type { ClientOptions } from '../client/options.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import type { Member } from '../server/member/member.ts'
 import { checkOptions, invalid, type TestServerOptions, toMilliseconds } from './options.ts'
@@ -68,7 +68,7 @@ export class TestServer implements AsyncDisposable {
     return client
   }
 
-  /** Waits for a leader that is not paused and reaches a majority, and returns its index. */
+  /** Waits for a leader that is not frozen and reaches a majority, and returns its index. */
   leader(): Promise<number> {
     return this.#waitFor('a leader: a majority of the members must be running and connected', () => {
       const index = this.#members.findIndex((member) => this.#leadsMajority(member))
@@ -77,9 +77,31 @@ export class TestServer implements AsyncDisposable {
   }
 
   /** Makes a member unresponsive to clients and to the other members, like a frozen process, until `heal`. */
-  pause(index: number): void {
-    this.#member(index).isPaused = true
+  freeze(index: number): void {
+    this.#member(index).isFrozen = true
     this.#applyFaults()
+  }
+
+  /** The same as `freeze`. */
+  pause(index: number): void {
+    this.freeze(index)
+  }
+
+  /** Silently drops the traffic between a member and its clients until `heal`. The member still reaches its peers. */
+  dropTraffic(index: number): void {
+    this.#member(index).isUnreachable = true
+    this.#applyFaults()
+  }
+
+  /** Closes a member's ports and connections, like a crash. The member does not return. */
+  kill(index: number): void {
+    this.#member(index).kill()
+    this.#applyFaults()
+  }
+
+  /** Cuts one member off from all others until `heal`. Clients can still reach it. */
+  isolate(index: number): void {
+    this.partition([index])
   }
 
   /**
@@ -93,10 +115,11 @@ export class TestServer implements AsyncDisposable {
     this.#applyFaults()
   }
 
-  /** Undoes every `pause` and `partition`. */
+  /** Undoes every fault except `kill`. */
   heal(): void {
     for (const member of this.#members) {
-      member.isPaused = false
+      member.isFrozen = false
+      member.isUnreachable = false
       member.group = 0
     }
     this.#applyFaults()
@@ -148,11 +171,11 @@ export class TestServer implements AsyncDisposable {
     })
   }
 
-  /** A paused or isolated leader keeps its role for a while, but the other members are about to replace it. */
-  #leadsMajority({ running, isPaused, group }: TestMember): boolean {
-    if (running?.isLeader !== true || isPaused) return false
+  /** A frozen or isolated leader keeps its role for a while, but the other members are about to replace it. */
+  #leadsMajority({ running, isFrozen, group }: TestMember): boolean {
+    if (running?.isLeader !== true || isFrozen) return false
     const followers = this.#members.filter(
-      (other) => !other.isPaused && other.group === group && other.running?.consensus.leader === running.memberId,
+      (other) => !other.isFrozen && other.group === group && other.running?.consensus.leader === running.memberId,
     )
     return 2 * followers.length > running.machine.confState.voters.length
   }

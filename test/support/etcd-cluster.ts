@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import { EtcdProcess, etcdMissing } from './etcd-process.ts'
 import { type EtcdRelease, releaseProgram } from './etcd-programs.ts'
 import { freePorts } from './free-port.ts'
+import { TcpProxy } from './peer/proxy.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
 const run = promisify(execFile)
@@ -26,12 +27,16 @@ export interface EtcdClusterOptions {
   readonly scheme?: 'http' | 'https'
   /** Flags for every member. */
   readonly args?: readonly string[]
+  /** Each member advertises a proxy in front of it as its peer URL. */
+  readonly proxied?: boolean
 }
 
 interface EtcdMember {
   readonly name: string
   readonly clientPort: number
   readonly peerUrl: string
+  readonly listenPeerUrl: string
+  readonly proxy: TcpProxy | undefined
 }
 
 export class EtcdCluster implements AsyncDisposable {
@@ -52,13 +57,15 @@ export class EtcdCluster implements AsyncDisposable {
 
   /** Chooses the addresses without starting the members. */
   static async create(options: EtcdClusterOptions = {}): Promise<EtcdCluster> {
-    const { release = '3.7', members: count = 3, scheme = 'http', args = [] } = options
+    const { release = '3.7', members: count = 3, scheme = 'http', args = [], proxied = false } = options
     const members: EtcdMember[] = []
     for (let i = 1; i <= count; i++) {
       const [clientPort = 0, peerPort = 0] = await freePorts(2)
-      members.push({ name: `etcd-${i}`, clientPort, peerUrl: `http://127.0.0.1:${peerPort}` })
+      const proxy = proxied ? await TcpProxy.start({ host: '127.0.0.1', port: peerPort }) : undefined
+      const [peerUrl, listenPeerUrl] = [`http://127.0.0.1:${proxy?.port ?? peerPort}`, `http://127.0.0.1:${peerPort}`]
+      members.push({ name: `etcd-${i}`, clientPort, peerUrl, listenPeerUrl, proxy })
     }
-    return new EtcdCluster({ release, members: count, scheme, args }, members, await temporaryDirectory())
+    return new EtcdCluster({ release, members: count, scheme, args, proxied }, members, await temporaryDirectory())
   }
 
   /** `host:port` of each member. */
@@ -70,6 +77,7 @@ export class EtcdCluster implements AsyncDisposable {
     return this.endpoints.map((endpoint) => `${this.#options.scheme}://${endpoint}`)
   }
 
+  /** In the order of `members`. */
   get pids(): number[] {
     return this.#processes.map(({ pid }) => pid)
   }
@@ -88,12 +96,12 @@ export class EtcdCluster implements AsyncDisposable {
     const startMember = async (member: EtcdMember, i: number): Promise<void> => {
       const flags = [
         ...this.#identityFlags(member),
-        `--listen-peer-urls=${member.peerUrl}`,
+        `--listen-peer-urls=${member.listenPeerUrl}`,
         `--listen-client-urls=${this.urls[i]}`,
         `--advertise-client-urls=${this.urls[i]}`,
         ...args,
       ]
-      this.#processes.push(await EtcdProcess.start(this.#directory.path, flags, releaseProgram(release, 'etcd')))
+      this.#processes[i] = await EtcdProcess.start(this.#directory.path, flags, releaseProgram(release, 'etcd'))
     }
     await Promise.all(this.members.map(startMember))
   }
@@ -104,6 +112,7 @@ export class EtcdCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill()
+    await Promise.all(this.members.map(({ proxy }) => proxy?.close()))
     await this.#directory[Symbol.asyncDispose]()
   }
 

@@ -2,7 +2,8 @@
 
 import { Code, RequestError } from '../../base/errors.ts'
 import { callError, RpcError } from '../../client/errors.ts'
-import type { CallOptions, Transport } from '../../client/transport.ts'
+import type { CallOptions } from '../../client/options.ts'
+import type { Transport } from '../../client/transport.ts'
 import type { MethodDefinition, RequestOf, ResponseOf, ServiceDefinition } from '../../generated/runtime/service.ts'
 import {
   type CallContext,

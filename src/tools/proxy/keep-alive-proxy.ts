@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Code, RequestError } from '../../base/errors.ts'
 import { callError, codeOf } from '../../client/errors.ts'
 import { retryDelayMs } from '../../client/retry.ts'
-import type { Link, Transport } from '../../client/transport.ts'
+import type { Transport } from '../../client/transport.ts'
 import {
   type LeaseKeepAliveRequest,
   type LeaseKeepAliveResponse,
@@ -138,14 +138,11 @@ class UpstreamKeepAlive {
     this.#running = true
     const { signal } = this.#closed
     for (let attempt = 1; !signal.aborted; attempt++) {
-      let link: Link | undefined
       try {
-        const opened = await this.#transport.duplexStream(LeaseService.methods.leaseKeepAlive, {
+        const { stream } = await this.#transport.duplexStream(LeaseService.methods.leaseKeepAlive, {
           ...this.#identity,
           signal,
         })
-        link = opened.link
-        const { stream } = opened
         const cancel = (): void => stream.cancel()
         signal.addEventListener('abort', cancel, { once: true })
         try {
@@ -166,7 +163,6 @@ class UpstreamKeepAlive {
           for (const id of [...this.#waiting.keys()]) this.#complete(id, callError(error), undefined)
         }
       }
-      if (link !== undefined) this.#transport.leave(link)
       // Nothing is pending, so the next renewal opens a new stream.
       if (this.#waiting.size === 0) break
       await pause(retryDelayMs(Math.max(1, attempt)))

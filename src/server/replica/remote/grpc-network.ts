@@ -7,8 +7,9 @@ import { formatByteSize } from '../../../base/format-size.ts'
 import { hardMaxRequestBytes } from '../../../base/request-size.ts'
 import { readTlsFiles, type TlsOptions } from '../../../client/endpoint.ts'
 import { callError, RpcError, wasNeverProcessed } from '../../../client/errors.ts'
+import type { Link } from '../../../client/link.ts'
 import { Snapshot } from '../../../client/snapshot.ts'
-import { isReady, type Link, Transport } from '../../../client/transport.ts'
+import { Transport } from '../../../client/transport.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { errorCode } from '../../../platform/io/files.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../../../tools/backup/snapshot-store.ts'
@@ -79,7 +80,7 @@ class GrpcConnection implements Connection {
   }
 
   get isReady(): boolean {
-    return !this.#transport.closed.aborted && isReady(this.#link)
+    return !this.#transport.closed.aborted && this.#link.isReady
   }
 
   async call<M extends MethodDefinition>(

@@ -1,0 +1,224 @@
+/**
+ * Owns the links, and knows which one is in use. Every call and stream is sent on that link, and follows when it is
+ * replaced. Only a call that names its endpoint is exempt.
+ *
+ * With more than one endpoint, a link is probed before it is used, and then once per second while it is in use. Calls
+ * pay nothing for this except setting a flag.
+ */
+import { setImmediate as immediate, setTimeout as pause } from 'node:timers/promises'
+import { AbortScope, abortable, withDeadline } from './background.ts'
+import { dial } from './dial.ts'
+import { checkLink, selectLink, type Verdict } from './health.ts'
+import { Link } from './link.ts'
+import { type CallOptions, type ClientOptions, parseEndpointList } from './options.ts'
+import { ProbeToken, Survey } from './probe.ts'
+import { drainCalls, expireForwardedCalls, moveCalls } from './stranded-calls.ts'
+
+const checkIntervalMs = 1000
+/** How long a check continues after the last call, so that a program whose calls time out quickly fails over too. */
+const lingerMs = 3000
+/**
+ * A link that cannot connect for this long is replaced. While packets are dropped, the kernel retries a TCP handshake with
+ * pauses of up to a minute, so the link would not notice that the network has returned.
+ */
+const redialMsMin = 2000
+
+export class Balancer {
+  readonly #options: ClientOptions
+  readonly #dialTimeoutMs: number
+  readonly #closed: AbortSignal
+  readonly #token: ProbeToken
+  readonly #links = new Map<string, Link>()
+  /** Endpoints in the order in which they are to be tried. */
+  #order: string[]
+  #current: Link | undefined
+  /** True if a call has failed on the current link, so that further calls must wait for a selection. */
+  #hasFailed = false
+  #isHealthy = false
+  /** Aborts when the current link is replaced. */
+  #tenure: AbortScope
+  /** The selection in progress, shared by all calls that start during it. */
+  #selecting: Promise<Link> | undefined
+  /** The Raft term that the latest probe reported. */
+  #term = 0
+  #wasUsed = false
+  #isMonitoring = false
+
+  /** @param token returns the token for probes, without logging in */
+  constructor(options: ClientOptions, closed: AbortSignal, token: () => string | undefined) {
+    this.#options = options
+    this.#dialTimeoutMs = options.dialTimeoutMs ?? 2000
+    this.#closed = closed
+    this.#token = new ProbeToken(token)
+    this.#order = parseEndpointList(options.endpoints, options.tls)
+    this.#tenure = new AbortScope(closed)
+    closed.addEventListener('abort', () => {
+      for (const link of this.#links.values()) link.close()
+      this.#links.clear()
+    })
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#order
+  }
+
+  /** True if the latest probe of the current link found a quorum. */
+  get isHealthy(): boolean {
+    return this.#isHealthy
+  }
+
+  setEndpoints(endpoints: readonly string[] | string): void {
+    const order = parseEndpointList(endpoints, this.#options.tls)
+    // Report invalid TLS options here, because the monitor has no caller to report them to.
+    if (this.#current !== undefined && !this.#closed.aborted) for (const endpoint of order) this.#linkTo(endpoint)
+    this.#order = order
+    for (const [endpoint, link] of this.#links) {
+      if (this.#order.includes(endpoint)) continue
+      this.#links.delete(endpoint)
+      link.close()
+      moveCalls(link)
+    }
+    if (this.#current?.isBusy) this.#noteUse()
+  }
+
+  /** Returns the link on which a call must be sent now, or undefined if the call must `connect` first. */
+  pick({ endpoint }: CallOptions): Link | undefined {
+    const link = endpoint === undefined ? this.#current : this.#links.get(endpoint)
+    if (link === undefined || !link.isReady) return undefined
+    if (endpoint !== undefined) return link
+    if (this.#hasFailed) return undefined
+    this.#noteUse()
+    return link
+  }
+
+  /**
+   * Waits for the link on which a call must be sent.
+   * @param deadlineMs a deadline on the `performance.now` clock, which applies if it is earlier than the dial timeout
+   * @throws RequestError DeadlineExceeded, or the signal's reason
+   */
+  async connect(options: CallOptions, deadlineMs: number): Promise<Link> {
+    const { endpoint, signal } = options
+    signal?.throwIfAborted()
+    this.#closed.throwIfAborted()
+    const picked = this.pick(options)
+    if (picked !== undefined) return picked
+    if (endpoint !== undefined) return this.#dial([endpoint], signal, deadlineMs)
+    // The shared selection has no deadline, so it would not explain why this call could not connect.
+    if (deadlineMs !== Number.POSITIVE_INFINITY) await this.#dial(this.#order, signal, deadlineMs)
+    // Start the dial timeout only after the caller has synchronously started all its calls.
+    this.#selecting ??= immediate()
+      .then(() => this.#select())
+      .finally(() => {
+        this.#selecting = undefined
+      })
+    return withDeadline(abortable(this.#selecting, signal), deadlineMs)
+  }
+
+  /** Records that a call has failed on the link. Further calls prefer any other healthy endpoint. */
+  leave(link: Link): void {
+    if (link !== this.#current) return
+    this.#hasFailed = true
+    this.#demote(link.endpoint)
+  }
+
+  #demote(endpoint: string): void {
+    if (this.#order.includes(endpoint)) this.#order = [...this.#order.filter((each) => each !== endpoint), endpoint]
+  }
+
+  #dial(endpoints: readonly string[], signal?: AbortSignal, deadlineMs = Number.POSITIVE_INFINITY): Promise<Link> {
+    const options = { dialTimeoutMs: this.#dialTimeoutMs, deadlineMs, signal, closed: this.#closed }
+    return dial(endpoints, (endpoint) => this.#linkTo(endpoint), options)
+  }
+
+  async #select(): Promise<Link> {
+    const first = await this.#dial(this.#order)
+    // The endpoint was removed during the dial.
+    if (!this.#order.includes(first.endpoint)) return this.#select()
+    const links = this.#order.map((endpoint) => this.#linkTo(endpoint))
+    using survey = new Survey({ token: this.#token, signal: this.#closed, linearizable: true })
+    const failed = this.#hasFailed ? this.#current : undefined
+    const verdict =
+      links.length === 1 ? { link: first, reading: survey.read(first) } : await selectLink(survey, links, first, failed)
+    // The endpoints have changed or the client was closed in the meantime.
+    if (verdict.link.isClosed) return this.#select()
+    this.#apply(verdict)
+    this.#noteUse()
+    return verdict.link
+  }
+
+  #noteUse(): void {
+    this.#wasUsed = true
+    if (!this.#isMonitoring && this.#order.length > 1) void this.#monitor() // never rejects
+  }
+
+  async #monitor(): Promise<void> {
+    this.#isMonitoring = true
+    do {
+      await pause(checkIntervalMs, undefined, { ref: false })
+      this.#wasUsed = false
+      if (this.#current !== undefined && !this.#current.isClosed) await this.#check(this.#current)
+    } while (!this.#closed.aborted && this.#order.length > 1 && (this.#wasUsed || this.#current?.isBusy))
+    this.#isMonitoring = false
+  }
+
+  async #check(link: Link): Promise<void> {
+    let spare: Link | undefined
+    let neededUntilMs = performance.now() + lingerMs
+    const isNeeded = (): boolean => {
+      if (this.#wasUsed || link.isBusy) neededUntilMs = performance.now() + lingerMs
+      this.#wasUsed = false
+      return !link.isClosed && performance.now() < neededUntilMs
+    }
+    const alternatives = {
+      spare: () => (spare ??= new Link(link.endpoint, this.#options)),
+      others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
+    }
+    using survey = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: true })
+    const verdict = await checkLink(survey, link, alternatives, isNeeded)
+    const isValid = verdict !== undefined && link === this.#current && !link.isClosed && !verdict.link.isClosed
+    if (isValid && verdict.link !== link) this.#apply(verdict, spare)
+    else {
+      spare?.close()
+      if (isValid) this.#observe(verdict, link)
+    }
+  }
+
+  /** @param spare a second connection to the endpoint that was in use, which the balancer now owns */
+  #apply(verdict: Verdict, spare?: Link): void {
+    const previous = this.#current
+    this.#current = verdict.link
+    this.#hasFailed = false
+    this.#observe(verdict, previous)
+    if (previous === undefined || previous === verdict.link || previous.isClosed) return
+    this.#tenure.abort()
+    this.#tenure = new AbortScope(this.#closed)
+    if (previous.endpoint !== verdict.link.endpoint) this.#demote(previous.endpoint)
+    // The previous connection may be dead without having been closed, so it is never used again.
+    const successor = spare ?? new Link(previous.endpoint, this.#options)
+    this.#links.set(previous.endpoint, successor)
+    previous.close()
+    moveCalls(previous)
+    void drainCalls(previous, successor, { token: this.#token, signal: this.#closed }) // never rejects
+  }
+
+  /** @param used the link on which calls were sent before this verdict */
+  #observe({ reading }: Verdict, used: Link | undefined): void {
+    this.#isHealthy = reading.state === 'healthy'
+    if (!this.#isHealthy) return
+    const isNewTerm = this.#term !== 0 && reading.term !== 0 && reading.term !== this.#term
+    this.#term = reading.term || this.#term
+    if (used !== undefined && (isNewTerm || reading.hasLostLeader)) expireForwardedCalls(used)
+  }
+
+  #linkTo(endpoint: string): Link {
+    // A dial that was scheduled before the client was closed must not open a new connection.
+    this.#closed.throwIfAborted()
+    let link = this.#links.get(endpoint)
+    if (link === undefined || link.hasDialedFor(Math.max(redialMsMin, this.#dialTimeoutMs))) {
+      link?.close()
+      link = new Link(endpoint, this.#options)
+      this.#links.set(endpoint, link)
+    }
+    return link
+  }
+}

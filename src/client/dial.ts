@@ -1,0 +1,97 @@
+/** Connects to the first of several endpoints that accepts a connection. */
+import * as grpc from '@grpc/grpc-js'
+import { RequestError } from '../base/errors.ts'
+import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
+import { abortable } from './background.ts'
+import { diagnoseConnection } from './diagnose-connection.ts'
+import type { Link } from './link.ts'
+
+export interface DialOptions {
+  readonly dialTimeoutMs: number
+  /** A deadline on the `performance.now` clock, which applies if it is earlier than the dial timeout. */
+  readonly deadlineMs: number
+  readonly signal: AbortSignal | undefined
+  /** Aborts when the links are closed. */
+  readonly closed: AbortSignal
+}
+
+/** The time limit of a DNS lookup. It equals the default timeout of one query in resolv.conf(5). */
+const lookupMsMax = 5_000
+
+/**
+ * Returns the first link that is connected already. Otherwise dials all links, and returns the first to connect.
+ * @param linkTo returns the link to an endpoint, which may be replaced during the wait
+ * @throws RequestError DeadlineExceeded, whose cause names the endpoints, or the reason of either signal
+ */
+export async function dial(
+  endpoints: readonly string[],
+  linkTo: (endpoint: string) => Link,
+  options: DialOptions,
+): Promise<Link> {
+  const { dialTimeoutMs, deadlineMs, signal, closed } = options
+  const links = endpoints.map(linkTo)
+  const connected = links.find(({ isReady }) => isReady)
+  if (connected !== undefined) return connected
+  const limit = (ms: number): number => Math.max(0, Math.min(ms, deadlineMs - performance.now()))
+  const waitMs = limit(dialTimeoutMs)
+  // The dial timeout starts after the DNS lookup, which has its own limit.
+  let isDone = false
+  const connect = async (first: Link, at: number): Promise<Link> => {
+    await waitForLookup(first.address.target, limit(lookupMsMax))
+    const deadline = Date.now() + limit(dialTimeoutMs)
+    let link = first
+    while (!(await waitUntilReady(link, deadline))) {
+      if (isDone) throw new Error('the connection was closed')
+      link = linkTo(link.endpoint)
+      links[at] = link
+    }
+    return link
+  }
+  try {
+    return await abortable(Promise.any(links.map(connect)), signal)
+  } catch (error) {
+    signal?.throwIfAborted()
+    closed.throwIfAborted()
+    const names = links.map(({ endpoint }) => endpoint).join(', ')
+    const why = await describeFailures(links)
+    const cause = new Error(`cannot connect to ${names} within ${Math.round(waitMs)} ms${why}`, { cause: error })
+    throw new RequestError('DeadlineExceeded', { cause })
+  } finally {
+    isDone = true
+  }
+}
+
+/** Returns the reasons why the endpoints are unreachable, as a suffix for the error message. */
+async function describeFailures(links: readonly Link[]): Promise<string> {
+  const found = await Promise.all(
+    links.map(async (link) => {
+      const reason = link.isClosed ? undefined : await diagnoseConnection(link.grpc, link.address.secure)
+      return reason === undefined ? [] : [{ endpoint: link.endpoint, reason }]
+    }),
+  )
+  const reasons = found.flat()
+  const [first] = reasons
+  if (first === undefined) return ''
+  const allSame = reasons.length === links.length && reasons.every(({ reason }) => reason === first.reason)
+  return `: ${allSame ? first.reason : reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`).join('; ')}`
+}
+
+/**
+ * Replaces grpc-js's `waitForReady`, which reconnects a channel that is closed during the wait and so keeps the process
+ * alive.
+ * @returns false if the link is closed
+ */
+async function waitUntilReady(link: Link, deadline: number): Promise<boolean> {
+  const channel = link.grpc.getChannel()
+  for (;;) {
+    const state = channel.getConnectivityState(false)
+    if (state === grpc.connectivityState.READY) return true
+    if (state === grpc.connectivityState.SHUTDOWN) return false
+    // Starts connecting, which may change the state immediately.
+    channel.getConnectivityState(true)
+    if (channel.getConnectivityState(false) !== state) continue
+    await new Promise<void>((resolve, reject) => {
+      channel.watchConnectivityState(state, deadline, (error) => (error === undefined ? resolve() : reject(error)))
+    })
+  }
+}

@@ -1,0 +1,124 @@
+/** The connection to one endpoint, and the calls that are in flight on it. */
+import type { Socket } from 'node:net'
+import * as grpc from '@grpc/grpc-js'
+import { grpcTarget } from '../platform/io/dns/grpc-resolver.ts'
+import { credentialsFor, type Endpoint, parseEndpoint } from './endpoint.ts'
+import type { ClientOptions } from './options.ts'
+import type { Recovery } from './retry.ts'
+
+/** A call or stream that has been sent and has not finished. */
+export interface InFlight {
+  readonly recovery: Recovery
+  /** Until this time on the `performance.now` clock, a call that cannot be repeated is not given up. */
+  readonly patientUntilMs: number
+  /** Fails the call with `Unavailable`. */
+  interrupt(why: string): void
+}
+
+/**
+ * The HTTP/2 receive window of the connection and of each stream. A download moves at most one window per round trip,
+ * and a stream that is not read buffers at most one window.
+ */
+const windowBytes = 4 * 1024 * 1024
+/** gRPC servers close connections that ping more often than this. */
+const keepAliveMsMin = 10_000
+/** Node's maximum timer delay. */
+const neverMs = 2 ** 31 - 1
+const silenceTickMs = 1000
+
+export class Link {
+  readonly endpoint: string
+  readonly address: Endpoint
+  readonly grpc: grpc.Client
+  readonly calls = new Set<InFlight>()
+  readonly #sockets = new Set<Socket>()
+  #bytesOfClosedSockets = 0
+  #dialingSinceMs: number | undefined
+
+  /** Does not connect yet. */
+  constructor(endpoint: string, options: ClientOptions) {
+    const { tls, keepAliveTimeoutMs = 6000, keepAliveIdle = false, requestBytesMax, responseBytesMax } = options
+    const keepAliveMs = Math.max(keepAliveMsMin, options.keepAliveMs ?? 0)
+    this.endpoint = endpoint
+    this.address = parseEndpoint(endpoint, tls)
+    const credentials = credentialsFor(this.address, tls, (socket) =>
+      this.#monitorSocket(socket, keepAliveMs + keepAliveTimeoutMs, keepAliveIdle),
+    )
+    this.grpc = new grpc.Client(grpcTarget(this.address.target), credentials, {
+      'grpc.max_send_message_length': requestBytesMax ?? 2 * 1024 * 1024,
+      'grpc.max_receive_message_length': responseBytesMax ?? -1,
+      'grpc-node.flow_control_window': windowBytes,
+      'grpc.keepalive_time_ms': keepAliveMs,
+      // `#monitorSocket` enforces the timeout.
+      'grpc.keepalive_timeout_ms': neverMs,
+      'grpc.keepalive_permit_without_calls': keepAliveIdle ? 1 : 0,
+      'grpc.initial_reconnect_backoff_ms': 100,
+      'grpc.max_reconnect_backoff_ms': 2000,
+      // The transport handles retries, because it knows which calls are safe to repeat.
+      'grpc.enable_retries': 0,
+      'grpc.service_config_disable_resolution': 1,
+      // Connect to members directly and ignore HTTP proxies configured in the environment.
+      'grpc.enable_http_proxy': 0,
+      // Channelz records statistics for every call, and nothing reads them.
+      'grpc.enable_channelz': 0,
+      'grpc.use_local_subchannel_pool': 1,
+    })
+  }
+
+  get isReady(): boolean {
+    return this.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.READY
+  }
+
+  get isClosed(): boolean {
+    return this.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.SHUTDOWN
+  }
+
+  /** True if a call is in flight that depends on the health of this link. */
+  get isBusy(): boolean {
+    for (const { recovery } of this.calls) if (recovery !== 'none') return true
+    return false
+  }
+
+  /** Includes the bytes of messages that are not complete yet. */
+  get bytesReceived(): number {
+    let bytes = this.#bytesOfClosedSockets
+    for (const { bytesRead } of this.#sockets) bytes += bytesRead
+    return bytes
+  }
+
+  /** True if the link has been trying to establish a TCP connection for `ms`, counted from the first call that saw it try. */
+  hasDialedFor(ms: number): boolean {
+    const state = this.grpc.getChannel().getConnectivityState(false)
+    if (state === grpc.connectivityState.IDLE || this.#sockets.size > 0) return false
+    this.#dialingSinceMs ??= performance.now()
+    return performance.now() - this.#dialingSinceMs >= ms
+  }
+
+  /** Rejects new calls. The connection closes once the calls in flight have finished. */
+  close(): void {
+    this.grpc.close()
+  }
+
+  /**
+   * Closes a socket that delivers nothing for `silenceMsMax`, although grpc-js pings it. grpc-js itself would accept only
+   * the response to its ping, which on a slow link waits behind a whole window of data.
+   */
+  #monitorSocket(socket: Socket, silenceMsMax: number, isPingedWhenIdle: boolean): void {
+    let bytes = 0
+    // Counted in ticks, so that a blocked event loop does not count as silence.
+    let silenceMs = 0
+    const timer = setInterval(() => {
+      const isPinged = isPingedWhenIdle || this.calls.size > 0
+      silenceMs = isPinged && socket.bytesRead === bytes ? silenceMs + silenceTickMs : 0
+      bytes = socket.bytesRead
+      if (silenceMs > silenceMsMax) socket.destroy()
+    }, silenceTickMs).unref()
+    this.#sockets.add(socket)
+    this.#dialingSinceMs = undefined
+    socket.once('close', () => {
+      clearInterval(timer)
+      this.#sockets.delete(socket)
+      this.#bytesOfClosedSockets += socket.bytesRead
+    })
+  }
+}

@@ -1,0 +1,112 @@
+/** The options of a client and of a call. */
+import { checkArgument, checkOptions, checkPassword, describeArgument, must, type OptionRules } from './arguments.ts'
+import { parseEndpoint, type TlsOptions } from './endpoint.ts'
+
+export interface ClientOptions {
+  /**
+   * At least one of `host:port`, `http://…`, `https://…` or `unix://…`. A single string may list several, separated by
+   * commas.
+   */
+  readonly endpoints: readonly string[] | string
+  readonly tls?: TlsOptions | undefined
+  /** A user and password, exchanged for a token that is renewed when it expires. */
+  readonly credentials?: { readonly user: string; readonly password: string } | undefined
+  /** A pre-issued token to send with each call, such as a signed JWT. */
+  readonly token?: string | undefined
+  /** How long a call waits for a connection to any endpoint. Default 2000. */
+  readonly dialTimeoutMs?: number | undefined
+  /** The timeout of a call once it is sent, including all retries. Default 5000. 0 disables it. */
+  readonly requestTimeoutMs?: number | undefined
+  /**
+   * Idle time after which a connection with open streams is pinged. The connection is closed if it then delivers
+   * nothing for `keepAliveTimeoutMs`.
+   */
+  readonly keepAliveMs?: number | undefined
+  readonly keepAliveTimeoutMs?: number | undefined
+  /** Also pings connections without open streams. */
+  readonly keepAliveIdle?: boolean | undefined
+  /** Maximum request size. The default is 2 MiB, above the server's default limit of 1.5 MiB. */
+  readonly requestBytesMax?: number | undefined
+  /** Maximum response size. Unlimited by default. */
+  readonly responseBytesMax?: number | undefined
+}
+
+export interface CallOptions {
+  /** Overrides the client's `requestTimeoutMs`. */
+  readonly timeoutMs?: number | undefined
+  /** Aborts the call with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** Maximum number of attempts. By default only the timeout limits them. */
+  readonly triesMax?: number | undefined
+  /** Sends the call only to this endpoint. */
+  readonly endpoint?: string | undefined
+  /** Overrides the client's token, for callers that act on behalf of other users. */
+  readonly token?: string | undefined
+  /** Bypasses the limit on in-flight calls. Used by proxies, whose callers must not wait for each other. */
+  readonly atOnce?: boolean | undefined
+  /** Fails immediately with `NoLeader` if the contacted member has no leader, instead of waiting for one. */
+  readonly requireLeader?: boolean | undefined
+  /**
+   * Retries a write like a read, even if its outcome is unknown. An earlier attempt may still be applied afterwards, so
+   * the write must be harmless then, as a transaction that compares a revision is.
+   */
+  readonly idempotent?: boolean | undefined
+}
+
+const clientRules: OptionRules<ClientOptions> = {
+  endpoints: must.unchecked,
+  tls: must.object,
+  credentials: must.unchecked,
+  token: must.string,
+  dialTimeoutMs: must.number,
+  requestTimeoutMs: must.number,
+  keepAliveMs: must.number,
+  keepAliveTimeoutMs: must.number,
+  keepAliveIdle: must.boolean,
+  requestBytesMax: must.number,
+  responseBytesMax: must.number,
+}
+
+const tlsRules: OptionRules<TlsOptions> = {
+  ca: must.bytes,
+  cert: must.bytes,
+  key: must.bytes,
+  insecureSkipVerify: must.boolean,
+}
+
+export const callRules: OptionRules<CallOptions> = {
+  timeoutMs: must.number,
+  signal: must.signal,
+  triesMax: must.number,
+  endpoint: must.string,
+  token: must.string,
+  atOnce: must.boolean,
+  requireLeader: must.boolean,
+  idempotent: must.boolean,
+}
+
+/** @throws TypeError */
+export function checkClientOptions(options: ClientOptions): void {
+  const { tls, credentials } = checkOptions('Client', options, clientRules)
+  if (tls !== undefined) checkOptions('tls', tls, tlsRules)
+  if (credentials === undefined) return
+  // These messages omit the value, which may contain the password.
+  if (!must.object.accepts(credentials)) {
+    throw new TypeError(`credentials must be { user, password }, got ${typeof credentials}`)
+  }
+  checkOptions('credentials', credentials, { user: must.string, password: must.unchecked })
+  checkArgument('credentials.user', credentials.user, must.string)
+  checkPassword(credentials.password)
+}
+
+/** @throws TypeError unless `given` is a string or a non-empty list of valid endpoints */
+export function parseEndpointList(given: unknown, tls: TlsOptions | undefined): string[] {
+  const endpoints: unknown = typeof given === 'string' ? given.split(',').map((each) => each.trim()) : given
+  if (!Array.isArray(endpoints))
+    throw new TypeError(`endpoints must be a list of strings, got ${describeArgument(given)}`)
+  for (const endpoint of endpoints) checkArgument('an endpoint', endpoint, must.string)
+  const list = [...new Set(endpoints as string[])]
+  if (list.length === 0) throw new TypeError('a client needs at least one endpoint')
+  for (const endpoint of list) parseEndpoint(endpoint, tls)
+  return list
+}
