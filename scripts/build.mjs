@@ -14,6 +14,7 @@ import { copyPrebuiltModules } from '../deploy/rocksdb/native-modules.mjs'
 import { scratchProject } from '../deploy/rocksdb/scratch-project.mjs'
 import { bundlePage, pagePackages } from './bundle-page.mjs'
 import { bundlePrograms } from './bundle-programs.mjs'
+import { writeCommonJsEntries } from './commonjs-entries.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -80,6 +81,7 @@ if (!process.argv.includes('--if-changed') || !existsSync(stamp) || readFileSync
   dropOrphans()
   bundlePage(from)
   await bundlePrograms(from)
+  writeCommonJsEntries(join(from, 'dist'))
   if (!isHere) cpSync(join(from, 'dist'), join(root, 'dist'), { recursive: true })
   copyPrebuiltModules(from)
   // npx sets the mode only when it first links a directory, so it would fail in a new clone at the same path.

@@ -6,12 +6,13 @@
  * and `require` would have two copies of each error class, and `instanceof` would fail.
  */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { copyDeclarations, write } from '../commonjs-entries.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const project = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -38,11 +39,6 @@ const manifest = {
   dependencies: { [dependency]: project.dependencies[dependency] },
 }
 
-function write(path, text) {
-  mkdirSync(dirname(path), { recursive: true })
-  writeFileSync(path, text)
-}
-
 async function writeCode(staged) {
   const options = {
     entryPoints: [join(root, 'src/client/index.ts')],
@@ -64,19 +60,8 @@ async function writeCode(staged) {
   )
 }
 
-/** Copies the declarations that the entry point reaches. Their `.ts` specifiers become `.js`, which any TypeScript accepts. */
 function writeTypes(staged) {
-  const modules = new Set(['client/index'])
-  for (const module of modules) {
-    const source = readFileSync(join(root, 'dist', `${module}.d.ts`), 'utf8')
-    const text = source.replaceAll(/(from |import ?\(?)(['"])(\.[^'"]+)\.ts\2/g, (_, keyword, quote, path) => {
-      modules.add(join(dirname(module), path))
-      return `${keyword}${quote}${path}.js${quote}`
-    })
-    write(join(staged, 'types', `${module}.d.ts`), text)
-  }
-  const references = '/// <reference types="node" />\n/// <reference lib="esnext.disposable" />\n'
-  write(join(staged, 'index.d.ts'), `${references}export * from './types/client/index.js'\n`)
+  write(join(staged, 'index.d.ts'), copyDeclarations(join(root, 'dist'), 'client', staged))
   write(join(staged, 'index.d.mts'), "export * from './index.js'\n")
 }
 

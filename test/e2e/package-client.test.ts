@@ -1,6 +1,6 @@
 /** Packs `keelson-client` as a release does, and installs the tarball into an empty project. */
 import assert from 'node:assert/strict'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import * as source from '../../src/client/index.ts'
@@ -8,9 +8,7 @@ import { readFirstSnippet } from '../support/client-guide.ts'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
 import { emptyProject, machineWithoutCompiler, projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
-
-/** Installed by this test instead of as development dependencies, because nothing else uses them. */
-const packageLinters = ['publint@0.3.25', '@arethetypeswrong/cli@0.18.5']
+import { checkTypes, lintPackage } from '../support/package-checks.ts'
 
 const bothLoaders = `
 const required = require('keelson-client')
@@ -62,19 +60,7 @@ test('the client package installs into an empty project', async (t) => {
     await runFirstExample(etcd.endpoint)
   })
 
-  await t.test('its types compile in ES modules and in CommonJS', async () => {
-    const files = ['typed.mts', 'typed.cts']
-    for (const file of files) await writeFile(join(project, file), typedProgram)
-    const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022']
-    await run(project, 'node', join(projectRoot, 'node_modules/typescript/bin/tsc'), ...options, ...files)
-  })
+  await t.test('its types compile in ES modules and in CommonJS', () => checkTypes(machine, project, typedProgram))
 
-  await t.test('it passes publint and are-the-types-wrong', async () => {
-    const linters = join(home, 'linters')
-    await mkdir(linters)
-    await writeFile(join(linters, 'package.json'), '{}')
-    await run(linters, 'npm', 'install', '--ignore-scripts', ...packageLinters)
-    await run(linters, 'node_modules/.bin/publint', 'run', '--strict', packed)
-    await run(linters, 'node_modules/.bin/attw', '--no-definitely-typed', packed)
-  })
+  await t.test('it passes publint and are-the-types-wrong', () => lintPackage(machine, packed))
 })
