@@ -80,6 +80,7 @@ const groups: Readonly<Record<string, Group>> = {
       http2: ['test/rpc/fuzz-cli.ts', 'malformed HTTP/2 frames against the gRPC host'],
       rpcs: ['test/fuzz/rpc-fuzz-cli.ts', 'malformed requests against a three-member cluster'],
       ports: ['test/fuzz/port-fuzz-cli.ts', 'malformed connections to every port of a member'],
+      certificates: ['test/tls/fuzz/fuzz-cli.ts', "mutated certificate chains, compared with Go's verdicts (needs Go)"],
     },
   },
   bench: {

@@ -110,18 +110,25 @@ export interface Template {
   /** Signs with RSASSA-PSS and SHA-256. */
   readonly pssSaltBytes?: number
   readonly extensions?: readonly Extension[]
+  /** Changes both copies of the encoded signature algorithm. */
+  readonly editAlgorithm?: (algorithm: Buffer) => Buffer
+  /** Changes the encoded body before it is signed. */
+  readonly editBody?: (body: Buffer) => Buffer
 }
+
+const unchanged = (encoded: Buffer): Buffer => encoded
 
 /** Without an issuer the certificate is self-signed. */
 export function issue(issuer: Omit<Issued, 'encoded'> | undefined, template: Template): Issued {
   const { name = nameOf(randomBytes(8).toString('hex')), keys = ecKeys(), hash = 'sha256', pssSaltBytes } = template
   const signer = issuer ?? { name, keys }
   const key = signer.keys.privateKey
-  const algorithm = pssSaltBytes === undefined ? algorithmOf(key, hash) : pssAlgorithm(pssSaltBytes)
+  const { editAlgorithm = unchanged, editBody = unchanged } = template
+  const algorithm = editAlgorithm(pssSaltBytes === undefined ? algorithmOf(key, hash) : pssAlgorithm(pssSaltBytes))
   const extensions = (template.extensions ?? []).map((each) =>
     sequence(oid(each.id), ...(each.critical ? [isTrue] : []), der(0x04, each.value)),
   )
-  const body = sequence(
+  const fields = sequence(
     ...(template.version === 1 ? [] : [der(0xa0, small(0x02, 2))]),
     der(0x02, template.serial ?? Buffer.concat([Buffer.of(1), randomBytes(8)])),
     algorithm,
@@ -131,6 +138,7 @@ export function issue(issuer: Omit<Issued, 'encoded'> | undefined, template: Tem
     keys.publicKey.export({ type: 'spki', format: 'der' }),
     ...(template.version === 1 || extensions.length === 0 ? [] : [der(0xa3, sequence(...extensions))]),
   )
+  const body = editBody(fields)
   const padding =
     pssSaltBytes === undefined ? {} : { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: pssSaltBytes }
   const signature = sign(key.asymmetricKeyType?.startsWith('ed') ? null : hash, body, { key, ...padding })
@@ -180,8 +188,8 @@ function withDefaults(template: Template, defaults: readonly Extension[]): Templ
   return { ...template, extensions: [...kept, ...extensions] }
 }
 
-export function toPem(certificates: readonly Issued[]): string {
-  const block = ({ encoded }: Issued): string =>
+export function toPem(certificates: readonly Pick<Issued, 'encoded'>[]): string {
+  const block = ({ encoded }: Pick<Issued, 'encoded'>): string =>
     `-----BEGIN CERTIFICATE-----\n${encoded.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END CERTIFICATE-----\n`
   return certificates.map(block).join('')
 }

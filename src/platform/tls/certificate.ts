@@ -2,8 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import { CertificateError, DerReader, type Element, malformed, Tag } from './der.ts'
 import { type NameConstraints, parseNameConstraints } from './name-constraints.ts'
-import { type CertificateNames, noNames, parseAlternativeNames } from './names.ts'
-import { type PublicKey, parsePublicKey, type Signature } from './signature.ts'
+import { type CertificateNames, nameTags, noNames, parseAlternativeNames } from './names.ts'
+import { type PublicKey, parseAlgorithmIdentifier, parsePublicKey, type Signature } from './signature.ts'
 
 export interface Certificate extends Extensions {
   readonly encoded: Buffer
@@ -49,7 +49,7 @@ export function parseCertificate(encoded: Buffer): Certificate {
   if (!input.isEmpty) throw new CertificateError('x509: trailing data')
   const body = outer.element(Tag.sequence)
   const fields = new DerReader(body.content)
-  const version = 1 + Number(fields.enterIfNext(Tag.contextConstructed)?.integer() ?? 0)
+  const version = 1 + (fields.optionalExplicitInt64(Tag.contextConstructed) ?? 0)
   if (version < 1 || version > 3) throw malformed('version')
   const serial = fields.integer()
   if (serial < 0n) throw new CertificateError('x509: negative serial number')
@@ -74,7 +74,11 @@ export function parseCertificate(encoded: Buffer): Certificate {
     notBeforeMs: validity.time(),
     notAfterMs: validity.time(),
     publicKey,
-    signature: { algorithm, signed: body.encoded, value: signature.isWholeBytes ? signature.bytes : Buffer.alloc(0) },
+    signature: {
+      algorithm: parseAlgorithmIdentifier(new DerReader(algorithm)),
+      signed: body.encoded,
+      value: signature.isWholeBytes ? signature.bytes : Buffer.alloc(0),
+    },
     ...parseExtensions(version === 3 ? fields.enterIfNext(Tag.contextConstructed + 3)?.enter() : undefined),
   }
 }
@@ -155,7 +159,7 @@ function parseExtension(oid: string, bytes: Buffer): Partial<Extensions> | undef
     case oids.basicConstraints: {
       const fields = value.enter()
       const isCa = fields.optionalBoolean()
-      const pathLengthMax = fields.isNext(Tag.integer) ? Number(fields.integer()) : Number.POSITIVE_INFINITY
+      const pathLengthMax = fields.isNext(Tag.integer) ? fields.int64() : Number.POSITIVE_INFINITY
       if (pathLengthMax < 0) throw malformed('basic constraints')
       return { basicConstraints: { isCa, pathLengthMax } }
     }
@@ -186,17 +190,23 @@ function parseExtension(oid: string, bytes: Buffer): Partial<Extensions> | undef
     }
     case oids.policyConstraints: {
       const fields = value.enter()
-      const count = (tag: number) => (fields.isNext(tag) ? skipCount(fields.integer(tag)) : undefined)
+      const count = (tag: number) => (fields.isNext(tag) ? skipCount(fields.int64(tag)) : undefined)
       return { requireExplicitPolicy: count(Tag.context), inhibitPolicyMapping: count(Tag.context + 1) }
     }
     case oids.inhibitAnyPolicy:
-      return { inhibitAnyPolicy: skipCount(value.integer()) }
+      return { inhibitAnyPolicy: skipCount(value.int64()) }
     // These two are only checked for their form: nothing is fetched from the locations in them.
     case oids.crlDistributionPoints:
-      value.enter().all((list) => list.enter().enterIfNext(Tag.contextConstructed)?.enter(Tag.contextConstructed))
+      for (const point of value.enter().all((list) => list.enter())) {
+        const locations = point.enterIfNext(Tag.contextConstructed)?.enter(Tag.contextConstructed)
+        while (locations?.isNext(nameTags.uris)) locations.element()
+      }
       return {}
     case oids.authorityInfoAccess:
-      value.enter().all((list) => list.enter().oid())
+      for (const description of value.enter().all((list) => list.enter())) {
+        description.oid()
+        description.enterIfNext(nameTags.uris)
+      }
       return {}
     default:
       return undefined
@@ -204,8 +214,8 @@ function parseExtension(oid: string, bytes: Buffer): Partial<Extensions> | undef
 }
 
 /** Go ignores a negative count. */
-function skipCount(value: bigint): number | undefined {
-  return value < 0n ? undefined : Number(value)
+function skipCount(value: number): number | undefined {
+  return value < 0 ? undefined : value
 }
 
 function isEnforceable(parsed: Partial<Extensions> | undefined): boolean {

@@ -93,6 +93,21 @@ export class DerReader {
     return BigInt.asIntN(8 * content.length, BigInt(`0x${content.toString('hex')}`))
   }
 
+  /** Reads an integer that Go stores in an `int`. A value beyond 53 bits loses precision. */
+  int64(tag: number = Tag.integer): number {
+    const value = this.integer(tag)
+    if (BigInt.asIntN(64, value) !== value) throw malformed('integer')
+    return Number(value)
+  }
+
+  /** Reads the integer in an explicitly tagged field, or returns undefined if the next element has another tag. */
+  optionalExplicitInt64(tag: number): number | undefined {
+    const field = this.enterIfNext(tag)
+    const value = field?.int64()
+    if (field?.isEmpty === false) throw malformed('integer')
+    return value
+  }
+
   /** Unused bits at the end are zero. */
   bitString(): { readonly bytes: Buffer; readonly isWholeBytes: boolean } {
     const { content } = this.element(Tag.bitString)
@@ -128,7 +143,7 @@ export class DerReader {
     const century = Number(text.slice(0, 2)) < 50 ? '20' : '19'
     const full = tag === Tag.utcTime ? century + text.replace(/^(\d{10})(?=\D)/, (head) => `${head}00`) : text
     const [, year, month, day, hour, minute, second, zone] =
-      /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(Z|[+-]\d{4})$/.exec(full) ?? []
+      /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(Z|[+-](?!0000)\d{4})$/.exec(full) ?? []
     const local = `${year}-${month}-${day}T${hour}:${minute}:${second}`
     const ms = Date.parse(local + zone?.replace(/\d\d$/, ':$&'))
     const isTime = tag === Tag.utcTime || tag === Tag.generalizedTime

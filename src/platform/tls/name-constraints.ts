@@ -1,8 +1,9 @@
 /** Name constraints (RFC 5280, 4.2.1.10). As in Go, they apply to subject alternative names, not to the subject. */
 import { isIP } from 'node:net'
-import { stripPort } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
-import { type CertificateNames, formatIp, groupNames, isDomain, uriAuthority } from './names.ts'
+import { type CertificateNames, formatIp, groupNames, isDomain } from './names.ts'
+import { containsAddress, isNetwork, isPermittedAddress } from './networks.ts'
+import { parseUriHost } from './uri.ts'
 
 export interface NameConstraints {
   readonly permitted: CertificateNames
@@ -29,12 +30,6 @@ export function parseNameConstraints(extension: DerReader): NameConstraints {
   return { permitted: groupNames(permitted), excluded: groupNames(excluded) }
 }
 
-/** An address followed by a prefix mask. */
-function isNetwork(bytes: Buffer): boolean {
-  const mask = [...bytes.subarray(bytes.length / 2)].map((byte) => byte.toString(2).padStart(8, '0')).join('')
-  return (bytes.length === 8 || bytes.length === 32) && /^1*0*$/.test(mask)
-}
-
 /** Checks the names of a certificate against the constraints of a CA above it. @throws CertificateError */
 export function checkNameConstraints(names: CertificateNames, { permitted, excluded }: NameConstraints): void {
   const check = <T>(what: string, pick: (set: CertificateNames) => readonly T[], matches: Matcher<T>): void => {
@@ -43,7 +38,12 @@ export function checkNameConstraints(names: CertificateNames, { permitted, exclu
     }
     if (pick(excluded).some((subtree) => matches(subtree, true))) throw violation(`${what} is excluded by a constraint`)
   }
-  for (const ip of names.ips) check(`IP address "${formatIp(ip)}"`, ({ ips }) => ips, networkMatcher(ip))
+  for (const ip of names.ips) {
+    const isPermitted = isPermittedAddress(permitted.ips, ip)
+    const matches: Matcher<Buffer> = (network, isExclusion) =>
+      isExclusion ? containsAddress(network, ip) : isPermitted
+    check(`IP address "${formatIp(ip)}"`, ({ ips }) => ips, matches)
+  }
   for (const name of names.dns) {
     const what = `DNS name ${JSON.stringify(name)}`
     if (!isDomain(name)) throw violation(`${what} cannot be parsed`)
@@ -51,8 +51,8 @@ export function checkNameConstraints(names: CertificateNames, { permitted, exclu
   }
   for (const uri of names.uris) {
     const what = `URI ${JSON.stringify(uri)}`
-    const host = stripPort(uriAuthority(uri))
-    const isName = host !== '' && isDomain(host) && !host.startsWith('[') && isIP(host) === 0
+    const host = /^([^:[\]]*)(?::\d*)?$/.exec(parseUriHost(uri) ?? '')?.[1] ?? ''
+    const isName = host !== '' && isDomain(host) && isIP(host) === 0
     if (!isName) throw violation(`${what} cannot be matched against constraints`)
     check(what, ({ uris }) => uris, domainMatcher(host))
   }
@@ -65,12 +65,6 @@ export function checkNameConstraints(names: CertificateNames, { permitted, exclu
 }
 
 type Matcher<T> = (subtree: T, isExclusion: boolean) => boolean
-
-function networkMatcher(ip: Buffer): Matcher<Buffer> {
-  return (network) =>
-    network.length === 2 * ip.length &&
-    ip.every((byte, i) => ((byte ^ network.readUInt8(i)) & network.readUInt8(ip.length + i)) === 0)
-}
 
 /** `example.com` matches itself and its subdomains, `.example.com` only subdomains, and '' every name. */
 function domainMatcher(given: string): Matcher<string> {

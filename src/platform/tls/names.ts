@@ -2,6 +2,7 @@
 import { isIP, SocketAddress } from 'node:net'
 import { stripBrackets } from '../../base/address.ts'
 import { CertificateError, type DerReader, malformed, Tag } from './der.ts'
+import { parseUriHost } from './uri.ts'
 
 /** Subject alternative names, or the subtrees of a name constraint. */
 export interface CertificateNames {
@@ -16,7 +17,8 @@ export interface CertificateNames {
 
 export const noNames: CertificateNames = { dns: [], emails: [], uris: [], ips: [], hasOthers: false }
 
-const nameTags = { emails: Tag.context + 1, dns: Tag.context + 2, uris: Tag.context + 6, ips: Tag.context + 7 }
+/** The tags of the supported types of GeneralName. */
+export const nameTags = { emails: Tag.context + 1, dns: Tag.context + 2, uris: Tag.context + 6, ips: Tag.context + 7 }
 
 /** Sorts GeneralName elements (RFC 5280, 4.2.1.6) by type. @throws CertificateError */
 export function groupNames(elements: readonly { readonly tag: number; readonly content: Buffer }[]): CertificateNames {
@@ -41,18 +43,11 @@ export function parseAlternativeNames(extension: DerReader): CertificateNames {
   const names = groupNames(extension.enter().all((list) => list.element()))
   if (names.ips.some(({ length }) => length !== 4 && length !== 16)) throw malformed('IP address')
   for (const uri of names.uris) {
-    const authority = uriAuthority(uri)
-    const port =
-      authority.endsWith(']') || !authority.includes(':') ? '' : authority.slice(authority.lastIndexOf(':') + 1)
-    const hasBadPart = /^:|[^ -~]|^[^?]*%(?![0-9a-f]{2})/i.test(uri) || /[\\^`{|}]/.test(authority) || /\D/.test(port)
-    if (hasBadPart || !isDomain(authority)) throw new CertificateError(`x509: cannot parse URI ${JSON.stringify(uri)}`)
+    const host = parseUriHost(uri)
+    if (host === undefined || !isDomain(host))
+      throw new CertificateError(`x509: cannot parse URI ${JSON.stringify(uri)}`)
   }
   return names
-}
-
-/** The host and port of a URI; empty if it has none. */
-export function uriAuthority(uri: string): string {
-  return /^(?:[a-z][a-z0-9+.-]*:)?\/\/(?:[^/?#]*@)?([^/?#]*)/i.exec(uri)?.[1] ?? ''
 }
 
 /** True for the empty string, and for non-empty labels of printable ASCII. */

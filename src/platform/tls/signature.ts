@@ -1,5 +1,5 @@
 /** The public keys and certificate signature algorithms that Go supports. */
-import { constants, createPublicKey, type KeyObject, verify } from 'node:crypto'
+import { constants, createPublicKey, ECDH, type KeyObject, verify } from 'node:crypto'
 import { CertificateError, DerReader, malformed, Tag } from './der.ts'
 
 type KeyType = 'rsa' | 'ecdsa' | 'ed25519'
@@ -13,9 +13,14 @@ export interface PublicKey {
   readonly encoded: Buffer
 }
 
+export interface AlgorithmIdentifier {
+  readonly oid: string
+  /** One encoded element, or empty. */
+  readonly parameters: Buffer
+}
+
 export interface Signature {
-  /** The content of the AlgorithmIdentifier. */
-  readonly algorithm: Buffer
+  readonly algorithm: AlgorithmIdentifier
   readonly signed: Buffer
   readonly value: Buffer
 }
@@ -24,36 +29,65 @@ export const rsaBitsMin = 1024
 /** Bounds the CPU time that one signature of an unauthenticated peer can cost. */
 export const rsaBitsMax = 8192
 
-/** P-224, P-256, P-384 and P-521. */
-const curves = new Set(['1.3.132.0.33', '1.2.840.10045.3.1.7', '1.3.132.0.34', '1.3.132.0.35'])
+/** P-224, P-256, P-384 and P-521, with their names in OpenSSL. */
+const curves: ReadonlyMap<string, string> = new Map([
+  ['1.3.132.0.33', 'secp224r1'],
+  ['1.2.840.10045.3.1.7', 'prime256v1'],
+  ['1.3.132.0.34', 'secp384r1'],
+  ['1.3.132.0.35', 'secp521r1'],
+])
+const derNull = Buffer.of(5, 0)
 const ed25519Oid = '1.3.101.112'
 const rsaPssOid = '1.2.840.113549.1.1.10'
 const mgf1Oid = '1.2.840.113549.1.1.8'
 
 /** @throws CertificateError */
+export function parseAlgorithmIdentifier(fields: DerReader): AlgorithmIdentifier {
+  return { oid: fields.oid(), parameters: fields.isEmpty ? Buffer.alloc(0) : fields.element().encoded }
+}
+
+/** @throws CertificateError */
 export function parsePublicKey(encoded: Buffer): PublicKey {
   const info = new DerReader(encoded).enter()
-  const algorithm = info.enter()
-  const key = info.bitString().bytes
-  switch (algorithm.oid()) {
+  const { oid, parameters } = parseAlgorithmIdentifier(info.enter())
+  const { bytes, isWholeBytes } = info.bitString()
+  const key = isWholeBytes ? bytes : Buffer.alloc(0)
+  switch (oid) {
     case '1.2.840.113549.1.1.1': {
-      if (algorithm.isEmpty || algorithm.element().encoded.toString('hex') !== '0500') throw malformed('RSA parameters')
+      if (!parameters.equals(derNull)) throw malformed('RSA parameters')
       const numbers = new DerReader(key).enter()
-      const [modulus, exponent] = [numbers.integer(), numbers.integer()]
-      if (modulus <= 0n || exponent <= 0n) throw malformed('RSA public key')
-      const isUsable = exponent > 1n && exponent < 2n ** 31n && exponent % 2n === 1n
+      const [modulus, exponent] = [numbers.integer(), numbers.int64()]
+      if (modulus <= 0n || exponent <= 0) throw malformed('RSA public key')
+      const isUsable = exponent > 1 && exponent < 2 ** 31 && exponent % 2 === 1
       return { type: isUsable ? 'rsa' : undefined, rsaBits: modulus.toString(2).length, encoded }
     }
     case '1.2.840.10045.2.1':
-      if (!algorithm.isNext(Tag.oid)) throw new CertificateError('x509: invalid ECDSA parameters')
-      if (!curves.has(algorithm.oid())) throw new CertificateError('x509: unsupported elliptic curve')
-      if (key[0] !== 4) throw new CertificateError('x509: ECDSA public key is not an uncompressed point')
+      checkPoint(key, new DerReader(parameters))
       return { type: 'ecdsa', rsaBits: 0, encoded }
     case ed25519Oid:
-      if (!algorithm.isEmpty || key.length !== 32) throw malformed('Ed25519 public key')
+      if (parameters.length > 0 || key.length !== 32) throw malformed('Ed25519 public key')
       return { type: 'ed25519', rsaBits: 0, encoded }
+    // Go parses a DSA key, but verifies nothing with it.
+    case '1.2.840.10040.4.1': {
+      const group = new DerReader(parameters).enter()
+      const numbers = [new DerReader(key).integer(), group.integer(), group.integer(), group.integer()]
+      if (numbers.some((number) => number <= 0n)) throw malformed('DSA public key')
+      return { type: undefined, rsaBits: 0, encoded }
+    }
     default:
       return { type: undefined, rsaBits: 0, encoded }
+  }
+}
+
+function checkPoint(point: Buffer, parameters: DerReader): void {
+  if (!parameters.isNext(Tag.oid)) throw new CertificateError('x509: invalid ECDSA parameters')
+  const curve = curves.get(parameters.oid())
+  if (curve === undefined) throw new CertificateError('x509: unsupported elliptic curve')
+  if (point[0] !== 4) throw new CertificateError('x509: ECDSA public key is not an uncompressed point')
+  try {
+    ECDH.convertKey(point, curve)
+  } catch (cause) {
+    throw new CertificateError('x509: ECDSA public key is not a point on its curve', { cause })
   }
 }
 
@@ -90,7 +124,7 @@ const imported = new WeakMap<PublicKey, KeyObject>()
 
 /** @throws CertificateError unless `key` made the signature with a secure algorithm */
 export function checkSignature({ algorithm, signed, value }: Signature, key: PublicKey): void {
-  const { keyType, hash, pssSaltBytes } = parseAlgorithm(new DerReader(algorithm))
+  const { keyType, hash, pssSaltBytes } = findAlgorithm(algorithm)
   if (key.type !== keyType) throw new CertificateError('x509: the signature algorithm does not match the public key')
   if (keyType === 'rsa' && key.rsaBits < rsaBitsMin) {
     throw new CertificateError(`crypto/rsa: ${key.rsaBits}-bit keys are insecure`)
@@ -107,13 +141,12 @@ export function checkSignature({ algorithm, signed, value }: Signature, key: Pub
   if (!isValid) throw new CertificateError('x509: signature verification failure')
 }
 
-function parseAlgorithm(identifier: DerReader): Algorithm {
-  const oid = identifier.oid()
+function findAlgorithm({ oid, parameters }: AlgorithmIdentifier): Algorithm {
   const insecure = insecureAlgorithms.get(oid)
   if (insecure !== undefined)
     throw new CertificateError(`x509: cannot verify signature: insecure algorithm ${insecure}`)
-  const algorithm = oid === rsaPssOid ? parsePss(identifier.enter()) : algorithms.get(oid)
-  if (algorithm === undefined || (oid === ed25519Oid && !identifier.isEmpty)) {
+  const algorithm = oid === rsaPssOid ? parsePss(new DerReader(parameters).enter()) : algorithms.get(oid)
+  if (algorithm === undefined || (oid === ed25519Oid && parameters.length > 0)) {
     throw new CertificateError('x509: cannot verify signature: algorithm unimplemented')
   }
   return algorithm
@@ -121,13 +154,25 @@ function parseAlgorithm(identifier: DerReader): Algorithm {
 
 /** Go supports one hash for both the message and the mask, with a salt as long as that hash (RFC 4055, 3.1). */
 function parsePss(parameters: DerReader): Algorithm | undefined {
-  const field = (number: number): DerReader | undefined => parameters.enterIfNext(Tag.contextConstructed + number)
-  const hashOid = field(0)?.enter().oid() ?? ''
-  const mask = field(1)?.enter()
-  const saltBytes = Number(field(2)?.integer())
-  const trailer = field(3)?.integer() ?? 1n
+  const hashOid = parsePssHash(parameters.enter(Tag.contextConstructed))
+  const mask = parsePssField(parameters.enter(Tag.contextConstructed + 1))
+  const saltBytes = parameters.optionalExplicitInt64(Tag.contextConstructed + 2)
+  const trailer = parameters.optionalExplicitInt64(Tag.contextConstructed + 3) ?? 1
   const bits = pssHashBits.get(hashOid)
-  const hasSameHash = mask?.oid() === mgf1Oid && mask.enter().oid() === hashOid
-  if (bits === undefined || !hasSameHash || saltBytes !== bits / 8 || trailer !== 1n) return undefined
+  const hasSameHash = mask.oid === mgf1Oid && parsePssHash(new DerReader(mask.parameters)) === hashOid
+  if (bits === undefined || !hasSameHash || saltBytes !== bits / 8 || trailer !== 1 || !parameters.isEmpty)
+    return undefined
   return { keyType: 'rsa', hash: `sha${bits}`, pssSaltBytes: saltBytes }
+}
+
+function parsePssField(field: DerReader): AlgorithmIdentifier {
+  const identifier = parseAlgorithmIdentifier(field.enter())
+  if (!field.isEmpty) throw malformed('RSA-PSS parameters')
+  return identifier
+}
+
+function parsePssHash(field: DerReader): string {
+  const { oid, parameters } = parsePssField(field)
+  if (parameters.length > 0 && !parameters.equals(derNull)) throw malformed('RSA-PSS parameters')
+  return oid
 }

@@ -1,0 +1,3 @@
+module keelson.invalid/go-verifier
+
+go 1.26.0
