@@ -4,7 +4,8 @@ import { isIP } from 'node:net'
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { checkChain, contextOptions, handshakeTimeoutMs } from './context.ts'
 import { checkPresentedChain } from './presented-chain.ts'
-import { systemTrustStore, TrustStore } from './trust-store.ts'
+import { systemTrustStore } from './system-trust.ts'
+import { TrustStore } from './trust-store.ts'
 
 /**
  * Options for `connectTls` and `TlsAgent`. Node's own functions ignore `verifyServer` and fall back to OpenSSL's
