@@ -2,6 +2,7 @@
 
 import { type Agent, type ClientRequest, request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
+import { trackAddressTimeouts } from '../../platform/io/dns/address-order.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import { isSelfConnection } from '../../platform/io/listen.ts'
 import { TlsAgent } from '../../platform/tls/connect.ts'
@@ -48,6 +49,7 @@ export function dial(url: PeerUrl, { method, path, headers, tls, agent, addressO
   request.setSocketKeepAlive(true, keepAliveProbeMs)
   request.once('socket', (socket) => {
     if (!socket.connecting) return
+    trackAddressTimeouts(socket)
     socket.once('connect', () => {
       if (isSelfConnection(socket)) socket.resetAndDestroy()
     })

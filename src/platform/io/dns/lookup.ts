@@ -3,6 +3,7 @@ import dns, { type LookupAddress, type LookupOptions } from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'
 import { isIP, type LookupFunction } from 'node:net'
 import { realClock } from '../clock.ts'
+import { orderAddresses } from './address-order.ts'
 import { CachingResolver } from './caching-resolver.ts'
 import { libcNameService, lookupError } from './name-service.ts'
 import { StubResolver } from './stub-resolver.ts'
@@ -54,7 +55,7 @@ export async function lookupAll(
   const wanted = family === 'IPv4' ? 4 : family === 'IPv6' ? 6 : family
   const isLiteral = isIP(host) !== 0
   const addresses = isLiteral ? [host] : await resolver.addressesToDial(host)
-  const [first, ...rest] = addresses
+  const [first, ...rest] = orderAddresses(addresses)
     .map((address) => ({ address, family: isIP(address) }))
     .filter((each) => isLiteral || wanted === 0 || each.family === wanted)
   if (first === undefined) throw lookupError(host, 'ENOTFOUND', `no IPv${wanted} address`)
