@@ -124,3 +124,30 @@ test('the JSON parser accepts exactly the texts that JSON.parse accepts', () => 
     { numRuns: 2000 },
   )
 })
+
+for (const lines of [
+  ['{"key": "/a", "value": "1"}', '{"key": "/b", "value": "2", "comment": "extra"}'],
+  ['{"key": "/a", "value": "1", "lease": {"ttl": 5}}'],
+  ['{"keyBase64": "L2E=", "value": "1", "comment": null}', '{"key": "/b", "valueBase64": "Mg==", "id": 2}'],
+  ['{"key": "/a", "value": "1"}', '{"key": "/b"}'],
+  ['{"Key": "/a", "Value": "1"}', '{"key": "/b", "value": "2"}'],
+  ['{"key": "/a", "value": "1", "valueBase64": "MQ=="}'],
+  ['{"key": "L2E=", "value": "MQ==", "flags": 0}'],
+]) {
+  test(`JSON Lines are read like a list: ${lines.join(' ')}`, () => {
+    const outcome = (text: string): unknown => {
+      try {
+        return readKeyFile(Buffer.from(text))
+      } catch (error) {
+        return String(error).replace(/\d+/g, 'N')
+      }
+    }
+    assert.deepEqual(outcome(`${lines.join('\n')}\n`), outcome(`[${lines.join()}]`))
+  })
+}
+
+test('a mapping that could be one entry or several keys is rejected', () => {
+  const file = Buffer.from('key: a\nvalue: b\nother: c\n')
+  assert.throws(() => readKeyFile(file), /Put it in a list if it is one entry, or flatten it/)
+  assert.equal(readKeyFile(file, { flatten: true }).length, 3)
+})

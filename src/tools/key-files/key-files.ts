@@ -137,7 +137,29 @@ function flattenFields(fields: FieldsByName): Entry[] {
   return entries
 }
 
-function readDocument(document: SyntaxNode, flatten: boolean): Entry[] {
+/** True for a mapping that names both a key and a value, or is a row of etcdctl's output. */
+function resemblesEntry(document: SyntaxNode): boolean {
+  if (document.kind !== 'mapping') return false
+  const has = (...names: string[]): boolean => document.fields.some(([{ text }]) => names.includes(text))
+  return has('key', 'keyBase64') && has('value', 'valueBase64', 'mod_revision')
+}
+
+/**
+ * True if each document of the file is an entry, as in JSON Lines. One entry decides this for the whole file, so that a
+ * malformed entry is an error, as in a list, and is not read as a mapping of keys to values.
+ */
+function holdsEntries(documents: readonly SyntaxNode[], text: string, flatten: boolean): boolean {
+  const entry = documents.find(resemblesEntry)
+  if (entry?.kind !== 'mapping') return false
+  if (documents.length > 1) return true
+  if (flatten) return false
+  const isJsonLine = /^\{.*\}$/.test(text.trim())
+  if (isJsonLine || entry.fields.length === 2 || readFields(entry).has('mod_revision')) return true
+  const advice = 'Put it in a list if it is one entry, or flatten it if each field is a key.'
+  throw new PositionError(entry.at, `the mapping has a key, a value and further fields. ${advice}`)
+}
+
+function readDocument(document: SyntaxNode, { flatten, isEntry }: { flatten: boolean; isEntry: boolean }): Entry[] {
   const { at } = document
   if (document.kind === 'list') return document.items.map(readEntry)
   if (document.kind !== 'mapping') {
@@ -145,9 +167,8 @@ function readDocument(document: SyntaxNode, flatten: boolean): Entry[] {
   }
   const fields = readFields(document)
   if (isEtcdctlOutput(fields)) return readEtcdctlOutput(fields.get('kvs'), at)
+  if (isEntry) return [readEntry(document)]
   if (flatten) return flattenFields(fields)
-  const isOneEntry = /^key(Base64)?,value(Base64)?$/.test([...fields.keys()].sort().join())
-  if (isOneEntry || (fields.has('key') && fields.has('mod_revision'))) return [readEntry(document)]
   return [...fields].map(([key, node]) => ({ at: node.at, key, value: readText(node, key) }))
 }
 
@@ -167,7 +188,8 @@ export function readKeyFile(file: Uint8Array, { format, flatten = false }: ReadO
   try {
     const documents = parseDocuments(text, format)
     if (documents.length === 0) throw new Error('The file is empty.')
-    return checkKeys(documents.flatMap((document) => readDocument(document, flatten)))
+    const isEntry = holdsEntries(documents, text, flatten)
+    return checkKeys(documents.flatMap((document) => readDocument(document, { flatten, isEntry })))
   } catch (error) {
     throw error instanceof PositionError ? new Error(error.describe(text)) : error
   }
