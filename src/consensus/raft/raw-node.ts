@@ -278,6 +278,11 @@ export class RawNode {
     return this.#core.fast.offerSender?.lastIndex ?? 0
   }
 
+  /** Returns an entry of the log, durable or not. Undefined if it is compacted or beyond the end. */
+  entry(index: Index): Entry | undefined {
+    return this.#core.log.entry(index)
+  }
+
   basicStatus(): BasicStatus {
     const { id, term, vote, log, leader, role, state } = this.#core
     return {

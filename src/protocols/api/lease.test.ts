@@ -69,7 +69,7 @@ test('time to live: returns keys only on request, and -1 for a missing lease', a
 })
 
 test("leases are listed in the backend's order", async () => {
-  const { response } = await ask('leaseLeases', {}, { ids: () => [7n, -3n] })
+  const { response } = await ask('leaseLeases', {}, { ids: async () => [7n, -3n] })
   assert.deepEqual(response, { header, leases: [{ id: 7n }, { id: -3n }] })
 })
 

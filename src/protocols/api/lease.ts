@@ -58,7 +58,10 @@ export function leaseHandlers(backend: MemberPort): Handlers<typeof LeaseService
     },
 
     leaseLeases(_request, call) {
-      call.reply({ header: header(backend), leases: backend.leases.ids(call).map((id) => ({ id })) })
+      replyWhenResolved(call, backend.leases.ids(call), (ids) => ({
+        header: header(backend),
+        leases: ids.map((id) => ({ id })),
+      }))
     },
   }
 }

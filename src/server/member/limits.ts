@@ -134,10 +134,10 @@ export const limits = {
     why: 'responses over a megabyte that clients have not yet received; further ranges are read again in chunks',
   },
   leaseRevokes: {
-    bound: 16,
+    bound: 256,
     unit: 'requests',
     whenFull: 'wait',
-    why: 'concurrent revokes of expired leases, as in etcd; this spreads out 50,000 simultaneous expiries',
+    why: 'concurrent revokes of expired leases; other writes take turns with a backlog of expiries',
   },
 } as const satisfies Record<string, Limit>
 

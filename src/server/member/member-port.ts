@@ -187,7 +187,7 @@ export interface LeasesPort {
   /** Undefined if the lease does not exist. `withKeys` also returns its keys, and needs permission to read them. */
   timeToLive(id: bigint, withKeys: boolean, call: Call): Promise<LeaseTimeToLive | undefined>
   /** Returns all lease ids, sorted by remaining TTL. */
-  ids(call: Call): readonly bigint[]
+  ids(call: Call): Promise<readonly bigint[]>
 }
 
 export interface ClusterPort {

@@ -393,14 +393,15 @@ export class Member implements MemberPort {
   }
 
   /**
-   * Resolves once a quorum has confirmed the leader and everything committed at that point is applied here.
+   * Resolves once a quorum has confirmed the leader and, unless `quorumOnly` is set, everything committed at that point
+   * is applied here.
    * @throws RequestError
    */
-  confirmLeader(): Promise<void> {
+  confirmLeader(options?: Pick<ReadOptions, 'quorumOnly'>): Promise<void> {
     // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
     // the concurrency limit, and the initial members could no longer query each other.
     if (this.#timers.length === 0) return Promise.reject(new RequestError('NoLeader'))
-    return toPromise((finish) => this.consensus.linearize(finish))
+    return toPromise((finish) => this.consensus.linearize(finish, options))
   }
 
   /** The first index of the in-memory log. */

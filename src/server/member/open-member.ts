@@ -378,7 +378,7 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     linearize: (done) => consensus.linearize(done),
     downgradeCheckMs: config.downgradeCheckMs,
   })
-  const confirmLeader = (): Promise<void> => running().confirmLeader()
+  const confirmLeader: Member['confirmLeader'] = (options) => running().confirmLeader(options)
   const stopping = (): boolean => running().stopping
   const source = (): ReplicaPort | undefined => (running().acceptsWrites ? undefined : running().replica)
   return {

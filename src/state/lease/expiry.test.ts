@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { LeaseExpiryTracker } from './expiry.ts'
 import { ExpiryHeap, type ExpiryHeapEntry } from './expiry-heap.ts'
-import { ExpirySpreader } from './expiry-spreader.ts'
 import type { Lease } from './leases.ts'
 
 function lease(id: number, ttlSeconds: number, remainingTtlSeconds = 0): Lease {
@@ -72,13 +71,6 @@ test('a renewal right after a primary change keeps the time that the previous pr
   assert.deepEqual(clock.expired(52_000), [1n])
 })
 
-test('a renewal drops the extra time that a lease gained from spreading expiries', () => {
-  const clock = primary(Array.from({ length: 3000 }, (_, i) => lease(i + 1, 2)))
-  clock.renew(3000n, 0)
-  const due = clock.expired(2000, 3000)
-  assert.deepEqual([due.includes(2999n), due.includes(3000n)], [false, true])
-})
-
 test('a member that is not primary tracks no leases', () => {
   const clock = primary([lease(1, 1)])
   clock.demote()
@@ -96,14 +88,10 @@ test('expired leases are returned up to the limit, earliest first', () => {
   assert.deepEqual(clock.expired(10_000, 2), [5n])
 })
 
-test('a new primary spreads out simultaneous expiries and never shortens a lease', () => {
-  const many = Array.from({ length: 2000 }, (_, i) => lease(i + 1, 10))
-  const clock = primary([...many, lease(5000, 60)])
-  assert.equal(clock.expired(10_000, 10_000).length, 750)
-  assert.equal(clock.expired(10_999, 10_000).length, 0)
-  assert.equal(clock.expired(11_000, 10_000).length, 750)
-  assert.equal(clock.expired(12_000, 10_000).length, 500)
-  assert.equal(clock.remainingMs(5000n, 0), 60_000)
+test('a new primary does not delay a lease because many others expire with it', () => {
+  const clock = primary(Array.from({ length: 2000 }, (_, i) => lease(i + 1, 10)))
+  assert.equal(clock.expired(9_999, 10_000).length, 0)
+  assert.equal(clock.expired(10_000, 10_000).length, 2000)
 })
 
 test('only leases with over five minutes left and no renewal for five minutes are checkpointed', () => {
@@ -130,13 +118,6 @@ test('a new primary loads leases incrementally and on demand', () => {
   clock.granted(granted, 2000)
   assert.equal(clock.loadInherited(100), true)
   assert.deepEqual(clock.expired(100_000), [5n, 2n, 3n, 1n])
-})
-
-test('100,000 simultaneous expiries are spread over consecutive seconds', () => {
-  const spread = new ExpirySpreader()
-  const placed = Array.from({ length: 100_000 }, () => spread.place(10_500))
-  assert.deepEqual([placed[0], placed[749], placed[750], placed.at(-1)], [10_500, 10_500, 11_000, 143_000])
-  assert.equal(spread.place(50_000), 143_000)
 })
 
 /** A reference model that scans every lease on every call. */

@@ -12,7 +12,6 @@
  * delay does not affect it.
  */
 import { ExpiryHeap, type ExpiryHeapEntry } from './expiry-heap.ts'
-import { ExpirySpreader } from './expiry-spreader.ts'
 import type { Lease, Leases } from './leases.ts'
 
 /** An expired lease is returned again after this interval, in case the revoke proposal was lost. */
@@ -34,7 +33,6 @@ interface InheritedLeases {
   readonly rest: Iterator<Lease>
   /** The time at which their TTLs restart. */
   readonly fromMs: number
-  readonly spread: ExpirySpreader
 }
 
 export class LeaseExpiryTracker {
@@ -52,8 +50,7 @@ export class LeaseExpiryTracker {
 
   /**
    * Makes this member the primary. Each lease gets its full TTL, or the remainder from its last checkpoint, plus
-   * `extendMs`. Large numbers of simultaneous expiries are spread out so that revocation can keep up. The caller must
-   * then call `loadInherited`.
+   * `extendMs`. The caller must then call `loadInherited`.
    * @param leases the replicated leases; report each change through `granted` and `revoked` as it is made
    * @param extendMs one election timeout, for clients that could not renew while there was no primary
    */
@@ -61,7 +58,7 @@ export class LeaseExpiryTracker {
     this.demote()
     this.#primary = true
     this.#overlapEndMs = nowMs + extendMs
-    this.#inherited = { leases, rest: leases.list(), fromMs: nowMs + extendMs, spread: new ExpirySpreader() }
+    this.#inherited = { leases, rest: leases.list(), fromMs: nowMs + extendMs }
   }
 
   /**
@@ -121,11 +118,8 @@ export class LeaseExpiryTracker {
     const entry = this.#find(id)
     if (entry === undefined) return 'unknown'
     if (entry.expiresMs <= nowMs) return 'expired'
-    const ttlMs = entry.ttlSeconds * 1000
-    // A renewal cancels any delay added by `ExpirySpreader`, but the lease must not expire before a renewal that the
-    // previous primary could still grant.
-    entry.expiresMs = Math.max(nowMs + ttlMs, Math.min(entry.expiresMs, this.#overlapEndMs + ttlMs))
-    if (entry.expiresMs < entry.at) this.#heap.move(entry, entry.expiresMs)
+    // An inherited lease keeps its extra time, because the previous primary could still grant a renewal.
+    entry.expiresMs = Math.max(nowMs + entry.ttlSeconds * 1000, entry.expiresMs)
     return { renewed: entry.ttlSeconds }
   }
 
@@ -185,8 +179,8 @@ export class LeaseExpiryTracker {
     return lease === undefined ? undefined : this.#loadInheritedLease(lease, this.#inherited)
   }
 
-  #loadInheritedLease(lease: Lease, { fromMs, spread }: InheritedLeases): TrackedLease {
-    const entry = newTrackedLease(lease, spread.place(fromMs + leftMs(lease)))
+  #loadInheritedLease(lease: Lease, { fromMs }: InheritedLeases): TrackedLease {
+    const entry = newTrackedLease(lease, fromMs + leftMs(lease))
     this.#add(entry)
     return entry
   }

@@ -148,8 +148,12 @@ export class Leases {
   }
 
   hasKeys(id: bigint): boolean {
+    return this.keyCount(id) > 0
+  }
+
+  keyCount(id: bigint): number {
     const keys = this.#entriesById.get(id)?.keys
-    return keys instanceof LeaseKeys ? keys.size > 0 : keys !== undefined
+    return keys instanceof LeaseKeys ? keys.size : Number(keys !== undefined)
   }
 
   /** A live, unordered view of the keys attached to a lease. Empty for an unknown lease. */

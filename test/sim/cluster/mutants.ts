@@ -62,15 +62,15 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'renewal-misses-early-commit': [
     patch(
       'server/member/leases/lessor.ts',
-      'this.#options.mayHaveUnappliedWrites?.()',
-      '(!BROKEN && this.#options.mayHaveUnappliedWrites?.())',
+      'this.#options.mayBeRevoked(id)',
+      '(!BROKEN && this.#options.mayBeRevoked(id))',
     ),
   ],
   'time-to-live-misses-early-commit': [
     patch(
       'server/member/leases/lease-calls.ts',
-      '|| mayHaveUnappliedWrites?.()',
-      '|| (!BROKEN && mayHaveUnappliedWrites?.())',
+      '|| mayHaveUnappliedWrites()',
+      '|| (!BROKEN && mayHaveUnappliedWrites())',
     ),
   ],
   'read-misses-early-commit': [

@@ -114,7 +114,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       newId: () => 0x11n,
       renew: async () => ({ ttlSeconds: 60 }),
       timeToLive: async () => undefined,
-      ids: () => [],
+      ids: async () => [],
       ...overrides,
     },
     cluster: {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { ForwardedRenewals, handleRenewalBatch } from './forwarded-renewals.ts'
 
@@ -7,6 +8,7 @@ import { ForwardedRenewals, handleRenewalBatch } from './forwarded-renewals.ts'
 const lessor = {
   renew: (id: bigint) => Promise.resolve(id < 100n ? Number(id) : 0),
   isExpired: (id: bigint) => id >= 100n && id < 200n,
+  waitsForApply: (id: bigint) => id >= 200n,
 }
 
 function setUp() {
@@ -16,7 +18,7 @@ function setUp() {
   const renewals = new ForwardedRenewals({
     callLeader: (body) =>
       new Promise((resolve, reject) => {
-        const answer = async () => resolve(await handleRenewalBatch(body, lessor))
+        const answer = async () => resolve(await handleRenewalBatch(body, lessor, new SimulatedClock()))
         calls.push({ ids: body.length / 8, answer, fail: reject })
       }),
     soon: (step) => steps.push(step),
@@ -77,4 +79,19 @@ test('ten thousand concurrent renewals need only a few calls', async () => {
   }
   assert.equal((await all).length, 10_000)
   assert.equal(calls.length, 5)
+})
+
+test("a renewal that waits for the leader's disk leaves its batch", async () => {
+  const clock = new SimulatedClock()
+  const stalled = {
+    ...lessor,
+    renew: (id: bigint) => (id >= 200n ? new Promise<number>(() => undefined) : lessor.renew(id)),
+  }
+  const ids = Buffer.alloc(16)
+  ids.writeBigInt64BE(200n, 0)
+  ids.writeBigInt64BE(7n, 8)
+  const response = handleRenewalBatch(ids, stalled, clock)
+  clock.advance(500)
+  const seconds = await response
+  assert.deepEqual([seconds.readBigInt64BE(0), seconds.readBigInt64BE(8)], [-1n, 7n])
 })

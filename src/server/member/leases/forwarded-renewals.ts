@@ -4,17 +4,22 @@
  * per second.
  *
  *   request:   | id i64be | ...
- *   response:  | seconds i64be | ...      in the same order: 0 for an unknown lease, -1 for an expired lease
+ *   response:  | seconds i64be | ...      in the same order: 0 for an unknown lease, -1 to renew it separately
  *
- * Renewing an expired lease blocks until the lease is revoked. To avoid delaying the batch, such a lease is retried in
- * a separate call.
+ * Renewing an expired lease blocks until the lease is revoked, and a few other renewals wait for the leader's disk. To
+ * avoid delaying the batch, such a lease is retried in a separate call.
  */
+import type { Clock, Timer } from '../../../platform/io/clock.ts'
+import type { Lessor } from './lessor.ts'
+
+/** How long a batch waits for the renewals that depend on the leader's disk. */
+const applyWaitMs = 500
 /** Maximum number of leases per call. */
 const batchMax = 2000
 /** Two calls can be in flight while the next batch accumulates. */
 const callsInFlight = 2
 const numberBytes = 8
-export const leaseExpiredTtl = -1
+export const renewSeparatelyTtl = -1
 
 interface PendingRenewal {
   readonly id: bigint
@@ -36,7 +41,7 @@ export class ForwardedRenewals {
   }
 
   /**
-   * Returns the renewed TTL in seconds, 0 if the lease does not exist, or `leaseExpiredTtl` if it must be renewed in a
+   * Returns the renewed TTL in seconds, 0 if the lease does not exist, or `renewSeparatelyTtl` if it must be renewed in a
    * separate call. Rejects if the call fails.
    */
   renew(id: bigint): Promise<number> {
@@ -79,13 +84,27 @@ export class ForwardedRenewals {
   }
 }
 
-/** Handles a batch on the leader. Renews each lease unless it has expired. */
+/** Handles a batch on the leader. */
 export async function handleRenewalBatch(
   body: Buffer,
-  lessor: { renew(id: bigint): Promise<number>; isExpired(id: bigint): boolean },
+  lessor: Pick<Lessor, 'renew' | 'isExpired' | 'waitsForApply'>,
+  clock: Pick<Clock, 'setTimer'>,
 ): Promise<Buffer> {
-  const renewed = decodeNumbers(body).map((id) => (lessor.isExpired(id) ? leaseExpiredTtl : lessor.renew(id)))
-  return encodeNumbers((await Promise.all(renewed)).map(BigInt))
+  let timer: Timer | undefined
+  let timeout: Promise<number> | undefined
+  const renewed = decodeNumbers(body).map((id) => {
+    if (lessor.isExpired(id)) return renewSeparatelyTtl
+    if (!lessor.waitsForApply(id)) return lessor.renew(id)
+    timeout ??= new Promise((resolve) => {
+      timer = clock.setTimer(applyWaitMs, () => resolve(renewSeparatelyTtl))
+    })
+    return Promise.race([lessor.renew(id), timeout])
+  })
+  try {
+    return encodeNumbers((await Promise.all(renewed)).map(BigInt))
+  } finally {
+    timer?.cancel()
+  }
 }
 
 function encodeNumbers(numbers: readonly bigint[]): Buffer {

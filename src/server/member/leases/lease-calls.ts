@@ -9,17 +9,19 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../generated/etcdserverpb/lease.ts'
+import { limits } from '../limits.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
-import { ForwardedRenewals, leaseExpiredTtl } from './forwarded-renewals.ts'
+import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
 
 /** After these errors, the call is retried as soon as the leader changes, or after `retryMs`. */
 const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged'])
 const retryMs = 50
 
-export interface LeaseCallsOptions
-  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'mayHaveUnappliedWrites' | 'source'> {
+export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {
+  /** Whether clients may know of writes that this leader has not applied. */
+  readonly mayHaveUnappliedWrites: () => boolean
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
@@ -31,6 +33,7 @@ export interface LeaseCallsOptions
 export class LeaseCalls {
   readonly #options: LeaseCallsOptions
   readonly #renewals: ForwardedRenewals
+  #separateRenewals = 0
 
   constructor(options: LeaseCallsOptions) {
     this.#options = options
@@ -45,10 +48,20 @@ export class LeaseCalls {
     return this.#retryOnLeaderChange(async () => {
       if (leadership.isLeader) return { ttlSeconds: await lessor.renew(id) }
       const ttlSeconds = await this.#renewals.renew(id)
-      if (ttlSeconds !== leaseExpiredTtl) return { ttlSeconds }
-      const response = await leadership.callLeader('leaseRenew', LeaseKeepAliveRequest.encode({ id }))
-      return { ttlSeconds: LeaseKeepAliveResponse.decode(response).ttl }
+      return { ttlSeconds: ttlSeconds === renewSeparatelyTtl ? await this.#renewSeparately(id) : ttlSeconds }
     })
+  }
+
+  /** These calls can block for long, so they leave half of the peer calls to the batches. The excess is retried. */
+  async #renewSeparately(id: bigint): Promise<number> {
+    if (this.#separateRenewals >= limits.peerCalls.bound / 2) throw new RequestError('NoLeader')
+    this.#separateRenewals++
+    try {
+      const response = await this.#options.leadership.callLeader('leaseRenew', LeaseKeepAliveRequest.encode({ id }))
+      return LeaseKeepAliveResponse.decode(response).ttl
+    } finally {
+      this.#separateRenewals--
+    }
   }
 
   /** Undefined if the lease does not exist. Its keys are listed only on request, since there may be millions. */
@@ -80,6 +93,11 @@ export class LeaseCalls {
     }
   }
 
+  /** Serves a batch of renewals that another member forwarded. */
+  localRenewBatch(body: Buffer): Promise<Buffer> {
+    return handleRenewalBatch(body, this.#options.lessor, this.#options.clock)
+  }
+
   /**
    * Serves a TTL query on the primary, including queries forwarded by other members.
    * @throws RequestError NoLeader if this member is not the primary
@@ -87,7 +105,7 @@ export class LeaseCalls {
   async localTimeToLive(id: bigint, withKeys: boolean): Promise<LeaseTimeToLive | undefined> {
     const { leases, lessor, waitForLeaseAttachments, confirmLeader, mayHaveUnappliedWrites } = this.#options
     // A new leader may not have applied the grant yet, and a deposed leader misses grants and renewals.
-    if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites?.()) await confirmLeader()
+    if (!leases.exists(id) || lessor.isExpired(id) || mayHaveUnappliedWrites()) await confirmLeader()
     const source = this.#options.source?.()
     if (source !== undefined) return source.timeToLive(id, withKeys)
     await waitForLeaseAttachments()

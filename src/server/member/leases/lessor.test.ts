@@ -4,8 +4,9 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
+import { limits } from '../limits.ts'
 import type { CommandRequest } from '../member-port.ts'
-import { Lessor } from './lessor.ts'
+import { Lessor, type LessorOptions } from './lessor.ts'
 
 /** Creates a lessor whose revokes are applied under the test's control. */
 function setUp({ checkpoints = false } = {}) {
@@ -13,14 +14,16 @@ function setUp({ checkpoints = false } = {}) {
   const leases = new Leases(new RowCounter())
   const open: { readonly request: CommandRequest; readonly finish: (error: RequestError | undefined) => void }[] = []
   let expired = 0
-  const leadership = { confirmLeader: () => Promise.resolve(), appliesEarlierTerm: false }
+  const confirmLeader: LessorOptions['confirmLeader'] = () => Promise.resolve()
+  const leadership = { confirmLeader, appliesEarlierTerm: false, unappliedRevokes: new Set<bigint>() }
   const lessor = new Lessor({
     clock,
     leases,
     electionTimeoutMs: 1_000,
     checkpoints,
     propose: (request, finish) => open.push({ request, finish }),
-    confirmLeader: () => leadership.confirmLeader(),
+    confirmLeader: (options) => leadership.confirmLeader(options),
+    mayBeRevoked: (id) => leadership.unappliedRevokes.has(id),
     appliesEarlierTerm: () => leadership.appliesEarlierTerm,
     onExpired: () => expired++,
   })
@@ -99,15 +102,15 @@ test('a checkpoint that the previous primary cleared is ignored, even if the cle
   assert.equal(lessor.remainingMs(7n), 3_601_000)
 })
 
-test('leases that expire together are revoked a few at a time', () => {
-  const { clock, lessor, grant, apply, open } = setUp()
+test('leases with many keys are revoked a few at a time', () => {
+  const { clock, leases, lessor, grant, apply } = setUp()
   lessor.onLeader(true)
-  for (let id = 1n; id <= 100n; id++) grant(id, 2)
+  for (let id = 1n; id <= 5n; id++) {
+    grant(id, 2)
+    for (let i = 0; i < 3_000; i++) leases.attach(id, `${id}/${i}`)
+  }
   clock.advance(2_500)
-  assert.equal(open.length, 16)
-  const revoked = new Set<bigint>()
-  for (let turn = 0; turn < 10 && revoked.size < 100; turn++) for (const id of apply()) revoked.add(id)
-  assert.equal(revoked.size, 100)
+  assert.deepEqual([apply().length, apply().length, apply().length], [2, 2, 1])
 })
 
 test('a renewal restores the granted TTL, and returns 0 for an unknown lease', async () => {
@@ -164,22 +167,41 @@ test('a new primary catches up before it reports a lease as not found', async ()
   assert.equal(await lessor.renew(7n), 10)
 })
 
-test('5,000 leases that expire together are revoked at a limited rate, each once', () => {
-  const { clock, leases, lessor, grant, apply, expired } = setUp()
+test('a new primary applies an entry of its own term before it renews a lease', async () => {
+  const { leases, lessor, grant, leadership } = setUp()
+  grant(7n, 10)
+  lessor.onLeader(true)
+  leadership.appliesEarlierTerm = true
+  leadership.confirmLeader = async (options) => {
+    if (options?.quorumOnly === true) return
+    leases.revoke(7n) // the previous leader's last entry
+    lessor.onRevoked(7n)
+  }
+  assert.equal(await lessor.renew(7n), 0)
+})
+
+test('a primary that cannot apply entries renews every lease except those that may be revoked', async () => {
+  const { lessor, grant, leadership } = setUp()
+  lessor.onLeader(true)
+  for (const id of [7n, 8n]) grant(id, 10)
+  leadership.unappliedRevokes.add(8n)
+  leadership.confirmLeader = async (options) => {
+    if (options?.quorumOnly !== true) throw new RequestError('Timeout')
+  }
+  assert.deepEqual(
+    [7n, 8n, 9n].map((id) => lessor.waitsForApply(id)),
+    [false, true, true],
+  )
+  assert.equal(await lessor.renew(7n), 10)
+  await assert.rejects(lessor.renew(8n), { reason: 'Timeout' })
+})
+
+test('a backlog of expired leases is revoked as fast as the log accepts revokes, each lease once', () => {
+  const { clock, leases, lessor, grant, apply, open, expired } = setUp()
   lessor.onLeader(true)
   for (let id = 1n; id <= 5_000n; id++) grant(id, 2)
-  clock.advance(2_000)
-  for (let second = 1; second <= 4; second++) {
-    for (let half = 0; half < 2; half++) {
-      clock.advance(500)
-      for (let revoked = apply(); revoked.length > 0; revoked = apply());
-    }
-    assert.ok(leases.size <= 5_000 - second * 1_000 && leases.size >= 4_500 - second * 1_000, `${leases.size}`)
-  }
-  for (let half = 0; half < 2; half++) {
-    clock.advance(500)
-    for (let revoked = apply(); revoked.length > 0; revoked = apply());
-  }
+  clock.advance(2_500)
+  while (open.length > 0) assert.ok(apply().length <= limits.leaseRevokes.bound)
   assert.deepEqual([leases.size, expired()], [0, 5_000])
 })
 

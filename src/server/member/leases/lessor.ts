@@ -8,6 +8,8 @@
  * 2. The primary's proposals are bound to its term, so a deposed primary cannot revoke a lease.
  * 3. A renewal is acknowledged only if a quorum recently confirmed this leader (`RecentQuorum`).
  * 4. A renewal clears the lease's checkpoint through the log before it is acknowledged.
+ *
+ * A renewal waits for this member's disk only if the log must change or reveal the state of that one lease.
  */
 import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
@@ -30,13 +32,13 @@ export interface LessorOptions {
   /** Proposes a command that takes effect in the current term or not at all. */
   readonly propose: (request: CommandRequest, finish: (error: RequestError | undefined) => void) => void
   /**
-   * Resolves once a quorum has confirmed the leader and all its committed entries are applied.
+   * Resolves once a quorum has confirmed the leader and, unless `quorumOnly` is set, all its committed entries are applied.
    * @throws RequestError
    */
-  readonly confirmLeader: () => Promise<void>
-  /** Whether clients may know of writes that this leader has not applied. */
-  readonly mayHaveUnappliedWrites?: (() => boolean) | undefined
-  /** Whether the entry being applied was proposed in an earlier term. */
+  readonly confirmLeader: (options?: { readonly quorumOnly: boolean }) => Promise<void>
+  /** Whether clients may know of a revoke of this lease that this leader has not applied. */
+  readonly mayBeRevoked: (id: bigint) => boolean
+  /** True until this member has applied an entry that was proposed in the current term. */
   readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
   readonly source?: LeaseSource | undefined
@@ -47,11 +49,12 @@ const scanMs = 500
 /** How many inherited leases a new primary loads before it yields to the event loop (about 2 ms of work). */
 const inheritBatchSize = 1000
 const checkpointMs = 5 * 60 * 1000
-/**
- * The maximum number of leases that one scan queues for revocation, and also the maximum that it checkpoints. At two
- * scans per second, each is limited to 1,000 per second.
- */
-const perScanMax = 500
+/** The most expired leases that are queued for revocation. The queue is refilled as soon as it is empty. */
+const dueMax = 500
+/** No further revoke is proposed while those in flight delete this many keys, so that other writes get their turn. */
+const revokingKeysMax = 4096
+/** At two scans per second, this limits checkpoints to 1,000 leases per second. */
+const checkpointsPerScanMax = 500
 /** Maximum number of checkpoints cleared in one entry. */
 const clearsMax = 1000
 
@@ -77,6 +80,7 @@ export class Lessor {
   /** Expired leases whose revoke has not been proposed yet, in order. */
   readonly #due = new Set<bigint>()
   #revoking = 0
+  #revokingKeys = 0
   /** The span and lease count of the current round of revocations, if any. */
   #expiring: { readonly span: Span | undefined; leases: number } | undefined
   /** Leases that are due for a checkpoint, which records their remaining TTL in the log for the next primary. */
@@ -165,7 +169,7 @@ export class Lessor {
    * @throws RequestError `NoLeader` if this member is not the primary
    */
   async renew(id: bigint): Promise<number> {
-    const { clock, leases } = this.#options
+    const { clock, leases, appliesEarlierTerm } = this.#options
     const requestedMs = clock.monotonicMs()
     for (let confirmed = false; ; ) {
       const source = this.#options.source?.()
@@ -179,7 +183,7 @@ export class Lessor {
         continue
       }
       const renewed = this.#expiry.renew(id, clock.monotonicMs())
-      if (!confirmed && (renewed === 'unknown' || this.#options.mayHaveUnappliedWrites?.())) {
+      if (!confirmed && (renewed === 'unknown' || appliesEarlierTerm() || this.#options.mayBeRevoked(id))) {
         // A new leader may not have applied the grant yet, and a lagging leader may not have applied the revoke.
         await this.#quorum.confirmNow()
         confirmed = true
@@ -203,6 +207,14 @@ export class Lessor {
     }
   }
 
+  /** True if renewing this lease, unlike renewing others, waits until this member has applied an entry. */
+  waitsForApply(id: bigint): boolean {
+    const { leases, source, mayBeRevoked } = this.#options
+    if (source?.() !== undefined) return false
+    const lease = leases.get(id)
+    return lease === undefined || lease.remainingTtlSeconds > 0 || this.#checkpointing.has(id) || mayBeRevoked(id)
+  }
+
   /** True if the lease has expired and awaits its revoke, in which case a renewal would block. */
   isExpired(id: bigint): boolean {
     return (this.remainingMs(id) ?? 1) <= 0
@@ -220,17 +232,20 @@ export class Lessor {
 
   #scan(): void {
     if (!this.#expiry.primary) return
-    const remaining = perScanMax - this.#due.size
-    for (const id of this.#expiry.expired(this.#options.clock.monotonicMs(), remaining)) this.#due.add(id)
-    if (this.#due.size > 0) {
-      this.#expiring ??= { span: this.#options.tracer?.start('lease.expire', { always: true }), leases: 0 }
-    }
+    this.#queueExpired()
     this.#revokeNext()
     this.#checkpointNext()
   }
 
+  #queueExpired(): void {
+    for (const id of this.#expiry.expired(this.#options.clock.monotonicMs(), dueMax - this.#due.size)) this.#due.add(id)
+    if (this.#due.size > 0) {
+      this.#expiring ??= { span: this.#options.tracer?.start('lease.expire', { always: true }), leases: 0 }
+    }
+  }
+
   #revokeNext(): void {
-    while (this.#revoking < limits.leaseRevokes.bound) {
+    while (this.#revoking < limits.leaseRevokes.bound && this.#revokingKeys < revokingKeysMax) {
       const [id] = this.#due
       if (id === undefined) {
         this.#endExpirySpan()
@@ -238,10 +253,13 @@ export class Lessor {
       }
       this.#due.delete(id)
       if (!this.#options.leases.exists(id)) continue
+      const keys = this.#options.leases.keyCount(id)
       this.#revoking++
+      this.#revokingKeys += keys
       // A failed revoke can be ignored, because a later scan finds the lease again.
       this.#options.propose({ case: 'leaseRevoke', value: { id } }, (error) => {
         this.#revoking--
+        this.#revokingKeys -= keys
         if (error === undefined) this.#onExpired()
         this.#revokeNext()
       })
@@ -251,6 +269,7 @@ export class Lessor {
   #onExpired(): void {
     if (this.#expiring !== undefined) this.#expiring.leases++
     this.#options.onExpired()
+    if (this.#due.size === 0) this.#queueExpired()
   }
 
   #endExpirySpan(): void {
@@ -269,7 +288,7 @@ export class Lessor {
 
   #checkpointNext(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    const checkpoints = this.#toCheckpoint.splice(0, perScanMax).flatMap((id) => {
+    const checkpoints = this.#toCheckpoint.splice(0, checkpointsPerScanMax).flatMap((id) => {
       const remainingTtl = Math.ceil((this.#expiry.remainingMs(id, nowMs) ?? 0) / 1000)
       return remainingTtl > 0 ? [{ id, remainingTtl }] : []
     })

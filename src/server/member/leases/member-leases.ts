@@ -4,13 +4,14 @@ import type { Call, LeasesPort, LeaseTimeToLive } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import { LeaseCalls } from './lease-calls.ts'
-import { type LeaseSource, Lessor } from './lessor.ts'
+import { type LeaseSource, Lessor, type LessorOptions } from './lessor.ts'
+import { UnappliedRevokes } from './unapplied-revokes.ts'
 
 export interface MemberLeasesOptions {
   readonly auth: Access
   readonly leadership: Leadership
   readonly requestSpans: RequestSpans
-  readonly confirmLeader: () => Promise<void>
+  readonly confirmLeader: LessorOptions['confirmLeader']
   readonly stopping: () => boolean
   readonly source: LeaseSource
 }
@@ -24,6 +25,7 @@ export class MemberLeases implements LeasesPort {
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #source: LeaseSource
+  readonly #catchUpAsNewLeader: () => Promise<void> | undefined
 
   constructor(
     parts: MemberParts,
@@ -34,9 +36,17 @@ export class MemberLeases implements LeasesPort {
     this.#auth = auth
     this.#requestSpans = requestSpans
     this.#source = source
+    // A new leader has its predecessor's last entries, which may have been acknowledged, before it applies them.
+    const appliesEarlierTerm = (): boolean => machine.lastEmptyEntryTerm < consensus.term
     // With early commit, a client may know of a revoke or a put that this leader has not applied yet.
-    const mayHaveUnappliedWrites =
+    const isBehindEarlyCommit =
       parts.regions?.mayHaveUnappliedWrites ?? ((): boolean => consensus.earlyCommitIndex > machine.appliedIndex)
+    const revokes = new UnappliedRevokes({
+      appliedIndex: () => machine.appliedIndex,
+      visibleIndex: () => Math.max(consensus.status().commit, consensus.earlyCommitIndex),
+      entry: (index) => consensus.entry(index),
+    })
+    this.#catchUpAsNewLeader = () => (leadership.isLeader && appliesEarlierTerm() ? confirmLeader() : undefined)
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
@@ -44,8 +54,9 @@ export class MemberLeases implements LeasesPort {
       checkpoints: config.leaseCheckpoints,
       propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.internalCaller),
       confirmLeader,
-      mayHaveUnappliedWrites,
-      appliesEarlierTerm: () => machine.lastEmptyEntryTerm < consensus.term,
+      // The entries that regions commit early are not in this member's log yet.
+      mayBeRevoked: (id) => parts.regions?.mayHaveUnappliedWrites() === true || revokes.has(id, consensus.term),
+      appliesEarlierTerm,
       onExpired: () => {
         this.expired++
       },
@@ -60,7 +71,7 @@ export class MemberLeases implements LeasesPort {
       requestTimeoutMs: memberRequestTimeoutMs(parts),
       waitForLeaseAttachments: () => machine.store.waitForLeaseAttachments(),
       confirmLeader,
-      mayHaveUnappliedWrites,
+      mayHaveUnappliedWrites: () => appliesEarlierTerm() || isBehindEarlyCommit(),
       stopping,
       source,
     })
@@ -94,7 +105,8 @@ export class MemberLeases implements LeasesPort {
     return query()
   }
 
-  ids(call: Call): readonly bigint[] {
+  async ids(call: Call): Promise<readonly bigint[]> {
+    await this.#catchUpAsNewLeader()
     const ids = this.lessor.listByExpiry()
     if (this.#auth.enabled) this.#auth.checkLeases(call, ids)
     return ids

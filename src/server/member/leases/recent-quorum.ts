@@ -26,11 +26,11 @@ export class RecentQuorum {
   }
 
   /**
-   * Confirms leadership. Concurrent callers share one round.
+   * Confirms leadership without waiting for this member's disk. Concurrent callers share one round.
    * @throws RequestError
    */
   confirmShared(): Promise<void> {
-    this.#pendingRound ??= this.confirmNow().finally(() => {
+    this.#pendingRound ??= this.#confirm({ quorumOnly: true }).finally(() => {
       this.#pendingRound = undefined
     })
     return this.#pendingRound
@@ -40,10 +40,14 @@ export class RecentQuorum {
    * Starts a new round. When it resolves, everything committed before the call is applied.
    * @throws RequestError
    */
-  async confirmNow(): Promise<void> {
+  confirmNow(): Promise<void> {
+    return this.#confirm({ quorumOnly: false })
+  }
+
+  async #confirm(options: { readonly quorumOnly: boolean }): Promise<void> {
     const { clock, electionTimeoutMs, confirmLeader } = this.#options
     const requestedMs = clock.monotonicMs()
-    await confirmLeader()
+    await confirmLeader(options)
     this.#coveredUntilMs = Math.max(this.#coveredUntilMs, requestedMs + electionTimeoutMs)
   }
 }

@@ -112,6 +112,15 @@ export function decodeCommandBody(data: Buffer): Pick<Command, 'header' | 'reque
   return Command.decode(data, prefixBytes(data))
 }
 
+const leaseRevokeTag = 0x4a
+
+/** Returns the lease that a command revokes, or undefined without decoding any other command. */
+export function readRevokedLease(data: Buffer): bigint | undefined {
+  if (data[prefixBytes(data)] !== leaseRevokeTag) return undefined
+  const { request } = decodeCommandBody(data)
+  return request?.case === 'leaseRevoke' ? request.value.id : undefined
+}
+
 /**
  * Overhead in etcd's envelope: the tag and length of the header, which is always present, and the tag of the id inside
  * it.

@@ -132,6 +132,10 @@ export class Consensus {
     return this.#node.basicStatus()
   }
 
+  entry(index: number): ReturnType<RawNode['entry']> {
+    return this.#node.entry(index)
+  }
+
   /** Starts processing the log loaded at startup and the messages received since. */
   start(): void {
     const early = this.#early ?? []

@@ -128,3 +128,14 @@ test('250,000 pending reads survive a leader change and complete over many event
   assert.equal(finished.length, count)
   assert.equal(reads.count, 0)
 })
+
+test('a read that needs only the quorum does not wait for its index to be applied', () => {
+  const { reads, finished, add, startRound } = setUp()
+  let confirmations = 0
+  add('a')
+  reads.add(() => confirmations++, 0, { quorumOnly: true })
+  reads.onReadState({ context: startRound(), index: 5 })
+  assert.deepEqual([confirmations, finished.length], [1, 0])
+  reads.release(5)
+  assert.deepEqual([confirmations, finished.length], [1, 1])
+})

@@ -15,6 +15,8 @@ export interface ReadOptions {
   readonly deadlineMs?: number | undefined
   /** Set if the read is traced. */
   readonly span?: Span | undefined
+  /** Finish as soon as a quorum has confirmed the leader, without waiting for the read index to be applied. */
+  readonly quorumOnly?: boolean
 }
 
 interface PendingRead {
@@ -23,6 +25,7 @@ interface PendingRead {
   /** The error to report after `untilMs`. */
   readonly timeoutReason: 'Timeout' | 'DeadlineExceeded'
   readonly span: Span | undefined
+  readonly quorumOnly: boolean
 }
 
 interface Round {
@@ -73,10 +76,14 @@ export class LinearizableReads {
     return count
   }
 
-  add(finish: Finish, nowMs: number, { deadlineMs = Number.POSITIVE_INFINITY, span }: ReadOptions = {}): void {
+  add(
+    finish: Finish,
+    nowMs: number,
+    { deadlineMs = Number.POSITIVE_INFINITY, span, quorumOnly = false }: ReadOptions = {},
+  ): void {
     const lastMs = nowMs + this.#timeoutMs
     const timeoutReason = deadlineMs < lastMs ? 'DeadlineExceeded' : 'Timeout'
-    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span })
+    this.#queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, quorumOnly })
   }
 
   /**
@@ -106,8 +113,9 @@ export class LinearizableReads {
       span?.set('keelson.raft.read_index', state.index)
       span?.set('keelson.rounds', attempts)
     }
-    this.#confirmed.push({ index: state.index, waiting })
+    this.#confirmed.push({ index: state.index, waiting: waiting.filter(({ quorumOnly }) => !quorumOnly) })
     this.#inFlightRound = undefined
+    for (const { finish, quorumOnly } of waiting) if (quorumOnly) finish(undefined, undefined)
   }
 
   /**

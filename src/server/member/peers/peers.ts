@@ -21,7 +21,6 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Tracer } from '../../../platform/telemetry/tracing.ts'
 import type { Member as MemberRow } from '../../../state/cluster/membership.ts'
 import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { handleRenewalBatch } from '../leases/forwarded-renewals.ts'
 import { peerLimits } from '../limits.ts'
 import type { Member } from '../member.ts'
 import type { MemberIdentity } from '../start/bootstrap.ts'
@@ -259,7 +258,7 @@ export class Peers implements PeerLink {
       },
       leaseRenewMany: {
         from: 'members',
-        handle: async (_from, body) => handleRenewalBatch(body, member().leases.lessor),
+        handle: async (_from, body) => member().leases.calls.localRenewBatch(body),
       },
       leaseTimeToLive: {
         from: 'members',
