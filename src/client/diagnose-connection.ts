@@ -3,6 +3,7 @@
  * this module makes a health check call. The call is harmless if the connection has come up in the meantime.
  */
 import * as grpc from '@grpc/grpc-js'
+import { isPeerPort } from './peer-port.ts'
 
 /** Can be short: a failed connection reports its error immediately, and a pending connection has no error to report. */
 const probeTimeoutMs = 100
@@ -39,6 +40,10 @@ export async function diagnoseConnection(client: grpc.Client, secure: boolean): 
       (error) => resolve(error?.code === grpc.status.UNAVAILABLE ? error.details : ''),
     )
   })
+  const wasReached = details !== '' && !/ECONNREFUSED|ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(details)
+  if (wasReached && (await isPeerPort(client.getChannel().getTarget(), secure))) {
+    return "this is a peer port: use the member's client port, which is 2379 by default"
+  }
   return explainConnectError(details, secure)
 }
 

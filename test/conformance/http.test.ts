@@ -162,7 +162,7 @@ section('5.3 /version, /metrics, /debug/vars', {}, (behaviour) => {
   behaviour('anything else is not found', async ({ http }) => {
     for (const path of ['/', '/v2/keys', '/debug/pprof/', '/members']) {
       const { status, text } = await http(path)
-      assert.deepEqual([path, status, text], [path, 404, '404 page not found\n'])
+      assert.deepEqual([path, status, text.split('\n')[0]], [path, 404, '404 page not found'])
     }
   })
 })

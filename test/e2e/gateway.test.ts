@@ -132,7 +132,6 @@ const rows: readonly Row[] = [
   { path: '/debug/requests', method: 'GET' },
   { path: '/config/local/log', method: 'PUT', body: '{"Level":"DEBUG"}' },
   { path: '/v2/keys', method: 'GET' },
-  { path: '/', method: 'GET' },
 ]
 
 /** Fields that differ between clusters. */

@@ -7,6 +7,7 @@ import { methods } from '../support/client.ts'
 import type { ClusterMember } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 
 const put = (member: ClusterMember, key: string) => eventually('a put succeeds', () => member.client.put(key, 'v'))
 
@@ -84,4 +85,30 @@ test('--force-new-cluster does not take the word of an outdated peer that the me
   const forced = added.spawn(['--force-new-cluster'])
   assert.equal((await added.ended()).code, 2)
   assert.match(forced.transcript(), /keep this data directory/)
+})
+
+test('the wrong port, a name instead of an ID and an outdated --initial-cluster each get a remedy', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  const member = cluster.member(0)
+
+  const joining = await cluster.newMember()
+  const join = joining.spawn([`--join=http://${member.endpoint}`])
+  assert.equal((await joining.ended()).code, 2)
+  assert.match(join.transcript(), /"failed to start".*is a client URL.*keelsonctl member list/)
+
+  for (const name of ['first', 'db1']) {
+    const { stderr } = await runKeelsonctl([`--endpoints=${member.endpoint}`, 'member', 'remove', name])
+    assert.match(stderr, /^Error: .*\nUse the member's ID, not its name/)
+  }
+
+  await eventually('the peer port is recognized', async () => {
+    const { stderr } = await runKeelsonctl([`--endpoints=${member.peerUrl}`, 'get', 'k'], {
+      env: { KEELSONCTL_DIAL_TIMEOUT: '1s' },
+    })
+    return stderr.includes("this is a peer port: use the member's client port")
+  })
+
+  await member.stop()
+  const running = await member.start([`--initial-cluster=${member.name}=${member.peerUrl},other=${joining.peerUrl}`])
+  await running.waitForLine(({ msg }) => msg.startsWith('ignoring --initial-cluster'))
 })

@@ -322,7 +322,7 @@ test('unusable TLS files fail startup, naming the flag and the file', async () =
   ]
   for (const { args, error } of rows) {
     await using server = KeelsonProcess.spawn({ dataDir: at.data, args: serverArgs(at, ...args) })
-    const line = await server.waitForLine(({ msg }) => msg === 'discovery failed')
+    const line = await server.waitForLine(({ msg }) => msg === 'failed to start')
     assert.ok(String(line['error']).includes(error), String(line['error']))
     assert.equal((await server.ended()).code, 1)
   }

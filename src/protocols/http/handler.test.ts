@@ -244,6 +244,11 @@ test('the gateway is offered each path first', async (t) => {
   assert.equal((await ask('/nothing')).body.toString(), '404 page not found\n')
 })
 
+test('the root path is not found, and points to the console', async (t) => {
+  const { status, body } = await (await serving(t))('/')
+  assert.deepEqual([status, body.toString()], [404, '404 page not found\nThe web console is at /ui.\n'])
+})
+
 test('CORS: all origins are allowed by default, and OPTIONS succeeds on any path', async (t) => {
   const ask = await serving(t)
   const { headers } = await ask('/nothing')

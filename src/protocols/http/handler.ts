@@ -102,7 +102,8 @@ export function createHttpHandler(options: HttpHandlerOptions): RequestListener 
     if (options.mount === 'client' && options.gateway?.serve(path, request, response) === true) return
     const route = routeOf(path)
     if (route === undefined) {
-      redirectOrNotFound(request, response)
+      if (path === '/' && options.mount === 'client') sendNotFound(response, consoleHint)
+      else redirectOrNotFound(request, response)
       return
     }
     // As in etcd, `/metrics` accepts every method. With the plain key API enabled, it accepts only GET and HEAD,
@@ -252,6 +253,9 @@ function decodeUnreserved(request: IncomingMessage): void {
   })
   request.url = decoded + request.url?.slice(path.length)
 }
+
+/** For a person who opens the client URL in a browser. */
+const consoleHint = 'The web console is at /ui.\n'
 
 /** Redirects a path such as `//health` to its clean form, as Go's router does. */
 function redirectOrNotFound(request: IncomingMessage, response: ServerResponse): void {

@@ -10,8 +10,8 @@ export function sendJson(response: ServerResponse, status: number, body: string)
   send(response, status, 'application/json', Buffer.from(body))
 }
 
-export function sendNotFound(response: ServerResponse): void {
-  sendText(response, 404, '404 page not found\n')
+export function sendNotFound(response: ServerResponse, hint = ''): void {
+  sendText(response, 404, `404 page not found\n${hint}`)
 }
 
 export function sendMethodNotAllowed(response: ServerResponse, allowed: string): void {

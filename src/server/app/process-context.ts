@@ -20,6 +20,7 @@ import { memberObserver } from './metrics/member-metrics.ts'
 import type { CRaftRuntime } from './regions.ts'
 import { replicaOptions } from './replica.ts'
 import type { ShutdownSignals } from './shutdown-signals.ts'
+import { DiscoveryError } from './startup-log.ts'
 
 /** How long a removed member keeps running. */
 const removedLingerMs = 1_000
@@ -99,7 +100,11 @@ export function hostOptions(
     onFatal,
     bootstrapProblem: () => checkBootstrapConfig(config),
     discover:
-      discovery && (async () => (await import('./discover-cluster.ts')).discoverCluster(config, discovery, logger)),
+      discovery &&
+      (async () =>
+        (await import('./discover-cluster.ts'))
+          .discoverCluster(config, discovery, logger)
+          .catch((cause: unknown) => Promise.reject(new DiscoveryError(cause)))),
   }
 }
 

@@ -8,6 +8,7 @@ import { serverVersion } from '../config/version.ts'
 import { Host, type HostOptions } from '../member/host.ts'
 import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
+import { warnOfOtherMembers } from './initial-cluster-warning.ts'
 import { Listeners, serveEarlyProbes } from './listeners.ts'
 import { connectMetrics } from './metrics/connect-metrics.ts'
 import { hostOptions, openProcessContext, type ProcessContext, type RunningComponent } from './process-context.ts'
@@ -53,6 +54,7 @@ export async function start(startOptions: StartOptions): Promise<void> {
   const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
   started.push({ name: 'the member', stop: () => host.stop() })
   checkFollowFlag(host, config, logger)
+  warnOfOtherMembers(config, host.member.machine.membership.members(), logger)
   await removeDownloads(options.files, config)
   await defragmentAtStart(host, config, logger)
   logger.info('starting etcd server', {

@@ -3,6 +3,7 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
 import type { Config } from '../config/config.ts'
+import { failedStartMessage } from '../config/config-error.ts'
 import { keelsonVersion } from '../config/version.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
@@ -17,12 +18,20 @@ export function logStart({ log: { format }, effective }: Config, logger: Logger)
   logger.debug('effective settings', all)
 }
 
+/** Marks a failure to discover the initial members. Its message is etcd's. */
+export class DiscoveryError extends Error {
+  constructor(cause: unknown) {
+    super('discovery failed', { cause })
+  }
+}
+
 /** Logs one line. The stack trace is included only for bugs, not for expected errors such as a port in use. */
 export function logFailedStart({ log: { format } }: Config, logger: Logger, error: unknown): void {
-  if (!(error instanceof Error) || isProgrammingError(error)) logger.fatal('discovery failed', { error })
-  // etcd logs this message whatever the cause, and tools may search for it.
-  else if (format !== 'text') logger.fatal('discovery failed', { error: errorText(error) })
-  else logger.fatal(`cannot start: ${errorText(error)}`)
+  const isDiscovery = error instanceof DiscoveryError
+  const [msg, cause] = isDiscovery ? [error.message, error.cause] : [failedStartMessage, error]
+  if (!(cause instanceof Error) || isProgrammingError(cause)) logger.fatal(msg, { error: cause })
+  else if (format !== 'text') logger.fatal(msg, { error: errorText(cause) })
+  else logger.fatal(`cannot start: ${isDiscovery ? `${msg}: ` : ''}${errorText(cause)}`)
 }
 
 function isProgrammingError(error: Error): boolean {

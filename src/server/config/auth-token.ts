@@ -5,7 +5,7 @@
  */
 
 import { invalidConfigError } from './config-error.ts'
-import { parseDuration } from './go-values.ts'
+import { durationRemedy, parseDuration } from './go-values.ts'
 
 export type AuthTokenConfig =
   | { readonly type: 'none' }
@@ -37,6 +37,8 @@ export function parseAuthToken(text: string, simpleTtlSeconds: number): AuthToke
   return { type, signMethod, pubKey, privKey, ttlSeconds: parseTtl(options.get('ttl') || '5m') }
 }
 
+const formRemedy = 'Use --auth-token=simple, or --auth-token=jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=10m.'
+
 function splitPair(pair: string): [string, string] {
   const [name, value, ...more] = pair.split('=')
   if (name === undefined || value === undefined || more.length > 0) throw invalid()
@@ -47,10 +49,10 @@ function parseTtl(text: string): number {
   try {
     return parseDuration(text) / 1000
   } catch (cause) {
-    throw invalid({ cause })
+    throw invalid({ cause }, durationRemedy(text))
   }
 }
 
-function invalid(options?: ErrorOptions): Error {
-  return invalidConfigError('auth: invalid auth options', options)
+function invalid(options?: ErrorOptions, remedy = formRemedy): Error {
+  return invalidConfigError(`auth: invalid auth options\n${remedy}`, options)
 }

@@ -16,7 +16,7 @@ export function parseAutoCompaction(
 ): { autoCompaction: AutoCompaction; log: readonly DeferredLogLine[] } {
   if (mode === '') throw invalidConfigError('undefined auto-compaction-mode')
   if (mode !== 'periodic' && mode !== 'revision') {
-    throw invalidConfigError(`unknown auto-compaction-mode ${JSON.stringify(mode)}`)
+    throw invalidConfigError(`unknown auto-compaction-mode ${JSON.stringify(mode)}\nUse one of: periodic, revision.`)
   }
   const bare = /^\+?\d+$/.test(retention) ? Number(retention) : undefined
   if (bare === 0) return { autoCompaction: { mode: 'off' }, log: [] }

@@ -19,7 +19,9 @@ const peers = (urls: string): string[] => [`--listen-peer-urls=${urls}`]
 
 // Settings that prevent startup, with etcd's error text and the log message that precedes it.
 const verify = 'failed to verify flags'
-const discovery = 'discovery failed'
+const invalidAuth =
+  'auth: invalid auth options\nUse --auth-token=simple, or --auth-token=jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=10m.'
+const atStart = 'failed to start'
 const refused: [argv: string[], want: string, msg?: string][] = [
   [
     ['--initial-cluster=a=http://a:1', '--discovery-srv=example.com'],
@@ -49,17 +51,17 @@ const refused: [argv: string[], want: string, msg?: string][] = [
   [
     listen('https://127.0.0.1:1'),
     'TLS key/cert (--cert-file, --key-file) must be provided for client url https://127.0.0.1:1 with HTTPS scheme',
-    discovery,
+    atStart,
   ],
   [
     peers('https://127.0.0.1:1'),
     'TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for peer url https://127.0.0.1:1 with HTTPS scheme',
-    discovery,
+    atStart,
   ],
   [
     ['--listen-metrics-urls=https://127.0.0.1:1'],
     'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url https://127.0.0.1:1',
-    discovery,
+    atStart,
   ],
   [['--cert-file=c'], '--key-file= and --cert-file=c must both be given, or neither'],
   [
@@ -78,10 +80,16 @@ const refused: [argv: string[], want: string, msg?: string][] = [
   ],
   [['--election-timeout=60000'], '--election-timeout[60000ms] is too long, and should be set less than 50000ms'],
   [['--max-request-bytes=134217729'], '--max-request-bytes=134217729 is too large: the maximum is 134217728 bytes'],
-  [['--auto-compaction-mode=foo'], 'unknown auto-compaction-mode "foo"'],
+  [['--auto-compaction-mode=foo'], 'unknown auto-compaction-mode "foo"\nUse one of: periodic, revision.'],
   [['--auto-compaction-mode='], 'undefined auto-compaction-mode'],
-  [['--auto-compaction-retention=abc'], 'error parsing CompactionRetention: time: invalid duration "abc"'],
-  [['--auto-compaction-retention=5x'], 'error parsing CompactionRetention: time: unknown unit "x" in duration "5x"'],
+  [
+    ['--auto-compaction-retention=abc'],
+    'error parsing CompactionRetention: time: invalid duration "abc"\nUse a number with one of the units ns, us, ms, s, m and h, such as 30s or 1h30m.',
+  ],
+  [
+    ['--auto-compaction-retention=5x'],
+    'error parsing CompactionRetention: time: unknown unit "x" in duration "5x"\nUse a number with one of the units ns, us, ms, s, m and h, such as 30s or 1h30m.',
+  ],
   [['--compact-hash-check-time=0'], '--compact-hash-check-time must be >0 (set to 0s)'],
   [
     ['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'],
@@ -97,12 +105,15 @@ const refused: [argv: string[], want: string, msg?: string][] = [
     ['--peer-cert-allowed-cn=a', '--peer-cert-allowed-hostname=b'],
     '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive: set only one of them',
   ],
-  [['--auth-token=foo'], 'auth: invalid auth options'],
-  [['--auth-token=jwt'], 'auth: invalid auth options'],
+  [['--auth-token=foo'], invalidAuth],
+  [['--auth-token=jwt'], invalidAuth],
   [['--auth-token=jwt,sign-method=RS256'], 'auth: missing key data'],
-  [['--auth-token=jwt,sign-method=none,pub-key=a'], 'auth: invalid auth options'],
-  [['--auth-token=jwt,sign-method=RS256,pub-key=a,ttl=5'], 'auth: invalid auth options'],
-  [['--auth-token=jwt,sign-method=RS256,pub-key=a,pub-key=b'], 'auth: invalid auth options'],
+  [['--auth-token=jwt,sign-method=none,pub-key=a'], invalidAuth],
+  [
+    ['--auth-token=jwt,sign-method=RS256,pub-key=a,ttl=5d'],
+    'auth: invalid auth options\nThe largest unit is h: use 120h.',
+  ],
+  [['--auth-token=jwt,sign-method=RS256,pub-key=a,pub-key=b'], invalidAuth],
   [
     ['--feature-gates=LeaseCheckpointPersist=true'],
     'enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint',
@@ -141,7 +152,7 @@ for (const [argv, want, msg = verify] of refused) {
     const result = parse(argv)
     assert.ok(result.kind === 'exit', 'this should not have been accepted')
     assert.deepEqual(result.log.at(-1), {
-      level: msg === discovery ? 'fatal' : 'warn',
+      level: msg === atStart ? 'fatal' : 'warn',
       msg,
       fields: { error: want },
     })

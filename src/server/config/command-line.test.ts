@@ -33,6 +33,8 @@ function end(argv: readonly string[], env: Environment = {}, files: Files = {}):
   return `${result.code} ${said.replace('\nRun keelson --help for all flags.\n', '')}`
 }
 
+const withoutRemedy = (message: string): string => message.replace(/\nUse .*$/, '')
+
 test("the defaults match etcd's", () => {
   const config = run([])
   assert.equal(config.name, 'default')
@@ -133,7 +135,22 @@ const usageRows: [argv: string[], want: string][] = [
   [['--pre-vote', 'false'], '1 failed to verify flags: "false" is not a valid flag'],
   [['--', 'x'], '1 failed to verify flags: "x" is not a valid flag'],
 ]
-for (const [argv, want] of usageRows) test(`usage: ${argv.join(' ')}`, () => assert.equal(end(argv), want))
+for (const [argv, want] of usageRows)
+  test(`usage: ${argv.join(' ')}`, () => assert.equal(withoutRemedy(end(argv)), want))
+
+for (const [flag, remedy] of [
+  ['--console=yes', 'Use one of: auto, on, off, read-only.'],
+  ['--log-level=loud', 'Use one of: debug, info, warn, error, panic, fatal.'],
+  ['--pre-vote=yes', 'Use true or false.'],
+  ['--quota-backend-bytes=8GB', 'Use a number of bytes without a unit, such as 8589934592 for 8 GiB.'],
+  ['--max-request-bytes=1.5Mi', 'Use a number of bytes without a unit, such as 1572864 for 1.5 MiB.'],
+  ['--heartbeat-interval=100ms', 'Use a whole number, 0 or more, without a unit.'],
+  ['--auto-compaction-retention=1d', 'The largest unit is h: use 24h.'],
+  ['--corrupt-check-time=2w', 'The largest unit is h: use 336h.'],
+  ['--corrupt-check-time=5', 'Use a number with one of the units ns, us, ms, s, m and h, such as 30s or 1h30m.'],
+] as const) {
+  test(`the error for ${flag} has a remedy on its second line`, () => assert.equal(end([flag]).split('\n')[1], remedy))
+}
 
 test('--version starts with the line that tools parse, and --help lists every flag that has an effect', () => {
   const version = parse(['--version'])
@@ -198,7 +215,7 @@ const environmentRows: { name: string; argv?: string[]; env: Environment; want: 
   },
 ]
 for (const { name, argv = [], env, want } of environmentRows) {
-  test(`environment: ${name}`, () => assert.equal(end(argv, env), want))
+  test(`environment: ${name}`, () => assert.equal(withoutRemedy(end(argv, env)), want))
 }
 
 test('two variables with the same value are accepted, and 0 parses as false', () => {
@@ -346,7 +363,7 @@ const fileRows: { content: string | undefined; want: RegExp }[] = [
   { content: undefined, want: /^1 failed to verify flags: open f: no such file or directory$/ },
   { content: 'a: [', want: /^1 failed to verify flags: cannot read config file f: / },
   { content: '- a', want: /want keys and values/ },
-  { content: 'pre-vote: maybe', want: /: invalid value "maybe" for pre-vote in f: parse error$/ },
+  { content: 'pre-vote: maybe', want: /: invalid value "maybe" for pre-vote in f: parse error\nUse true or false.$/ },
   { content: 'election-timeout: 10', want: /: --election-timeout\[10ms\] should be at least as 5 times/ },
 ]
 for (const { content, want } of fileRows) {

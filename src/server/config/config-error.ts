@@ -34,9 +34,10 @@ export function invalidConfigError(error: string, options?: ErrorOptions): Confi
   return new ConfigError(1, error, { level: 'warn', msg: 'failed to verify flags', fields: { error } }, options)
 }
 
-/**
- * An error that etcd only detects during startup, where it logs `discovery failed` whatever the cause. Exits with 1.
- */
+/** The message of the fatal line for a member that cannot start. */
+export const failedStartMessage = 'failed to start'
+
+/** An error that etcd only detects during startup. Exits with 1. */
 export function startupConfigError(error: string): ConfigError {
-  return new ConfigError(1, error, { level: 'fatal', msg: 'discovery failed', fields: { error } })
+  return new ConfigError(1, error, { level: 'fatal', msg: failedStartMessage, fields: { error } })
 }

@@ -48,6 +48,8 @@ export interface Config {
   readonly socketReusePort: boolean
   /** Not validated: call `checkInitialCluster` before using it. */
   readonly initialCluster: readonly InitialMember[]
+  /** False if `initialCluster` is the default: only this member. */
+  readonly hasInitialClusterFlag: boolean
   readonly initialClusterToken: string
   readonly initialClusterState: 'new' | 'existing'
   /** If set, the members of a new cluster find each other this way instead of through `initialCluster`. */
@@ -233,6 +235,7 @@ function clusterSettings(values: Values) {
     initialElectionTickAdvance: values['initial-election-tick-advance'],
     snapshotCount: values['snapshot-count'],
     snapshotCatchupEntries: values['snapshot-catchup-entries'],
+    hasInitialClusterFlag: values['initial-cluster'] !== '',
     initialClusterToken: values['initial-cluster-token'],
     initialClusterState: values['initial-cluster-state'],
     strictReconfigCheck: values['strict-reconfig-check'],

@@ -142,7 +142,7 @@ function parseFlags(argv: readonly string[]): Values {
     try {
       values[name] = kind.parse(given)
     } catch (cause) {
-      throw new Error(`--${name}=${given}: ${errorMessage(cause)}; want ${kind.typeName}`, { cause })
+      throw new Error(`--${name}=${given}: ${errorMessage(cause).replace(/$/m, `; want ${kind.typeName}`)}`, { cause })
     }
   }
   if (words.length > 0) throw new Error(`${JSON.stringify(words[0])} is not a valid flag`)

@@ -3,7 +3,7 @@
  *
  * `AllAlpha` and `AllBeta` set all gates of a stage. A gate that is named explicitly overrides them.
  */
-import { parseBool } from './go-values.ts'
+import { boolRemedy, parseBool } from './go-values.ts'
 
 export const featureGates = {
   StopGRPCServiceOnDefrag: { stage: 'ALPHA', default: false },
@@ -39,13 +39,13 @@ export function parseFeatureGates(text: string): FeatureGates {
 
 function gateValue(name: string, value: string): boolean {
   if (!(name in featureGates) && name !== 'AllAlpha' && name !== 'AllBeta') {
-    throw new Error(`unrecognized feature gate: ${name}`)
+    throw new Error(`unrecognized feature gate: ${name}\nUse one of: ${Object.keys(featureGates).join(', ')}.`)
   }
   try {
     return parseBool(value.trim())
   } catch (cause) {
     const parsing = `strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
-    throw new Error(`invalid value of ${name}=${value}, err: ${parsing}`, { cause })
+    throw new Error(`invalid value of ${name}=${value}, err: ${parsing}\n${boolRemedy}`, { cause })
   }
 }
 

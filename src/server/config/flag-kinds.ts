@@ -1,11 +1,13 @@
 /**
  * Flag value types. Each one defines how a value is parsed and formatted.
  *
- * `parse` throws an Error with the message that Go's flag package (or etcd's own value type) would give.
+ * `parse` throws an Error with the message that Go's flag package (or etcd's own value type) would give. If that
+ * message names no remedy, a second line does.
  */
+import { errorMessage } from '../../base/error-message.ts'
 import { parseTime } from '../../base/human-time.ts'
 import { parseFeatureGates } from './feature-gates.ts'
-import { formatGoDuration, parseBool, parseDuration, parseInteger } from './go-values.ts'
+import { durationRemedy, formatGoDuration, parseBool, parseDuration, parseInteger } from './go-values.ts'
 import { formatUrlList, parseUrls, type Url, type UrlUse } from './urls.ts'
 
 export interface FlagKind<T> {
@@ -23,13 +25,32 @@ export const bool: FlagKind<boolean> = { typeName: 'bool', parse: parseBool, sho
 
 const safe = Number.MAX_SAFE_INTEGER
 
-function integer(typeName: string, min: number, max: number): FlagKind<number> {
-  return { typeName, parse: (given) => parseInteger(given, { min, max }), show: String }
+function integer(typeName: string, min: number, max: number, remedy?: (given: string) => string): FlagKind<number> {
+  const range = max < safe ? ` from ${min} to ${max}` : min === 0 ? ', 0 or more,' : ''
+  const parse = (given: string): number => {
+    try {
+      return parseInteger(given, { min, max })
+    } catch (cause) {
+      throw new Error(`${errorMessage(cause)}\n${remedy?.(given) ?? `Use a whole number${range} without a unit.`}`, {
+        cause,
+      })
+    }
+  }
+  return { typeName, parse, show: String }
+}
+
+function sizeRemedy(given: string): string {
+  const [, amount = '8', prefix = 'M'] = /^(\d+(?:\.\d+)?) ?([KMGT])i?B?$/i.exec(given) ?? []
+  const size = Math.round(Number(amount) * 1024 ** (1 + 'KMGT'.indexOf(prefix.toUpperCase())))
+  return `Use a number of bytes without a unit, such as ${size} for ${amount} ${prefix.toUpperCase()}iB.`
 }
 
 export const int = integer('int', -safe, safe)
 export const uint = integer('uint', 0, safe)
 export const uint32 = integer('uint', 0, 0xffff_ffff)
+/** etcd's sizes, which take no unit. */
+export const intBytes = integer('int', -safe, safe, sizeRemedy)
+export const uintBytes = integer('uint', 0, safe, sizeRemedy)
 
 const byteUnits: { readonly [unit: string]: number } = { '': 1, KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 }
 
@@ -66,7 +87,7 @@ export const duration: FlagKind<number> = {
     try {
       return parseDuration(given)
     } catch (cause) {
-      throw new Error('parse error', { cause })
+      throw new Error(`parse error\n${durationRemedy(given)}`, { cause })
     }
   },
   show: formatGoDuration,
@@ -143,7 +164,7 @@ export function choice<const W extends string>(
       const lowerCase = given.toLowerCase()
       const synonym = Object.hasOwn(synonyms, lowerCase) ? synonyms[lowerCase] : undefined
       const word = words.find((known) => known.toLowerCase() === lowerCase) ?? synonym
-      if (word === undefined) throw new Error(rejection(given))
+      if (word === undefined) throw new Error(`${rejection(given)}\nUse one of: ${words.join(', ')}.`)
       return word
     },
     show: String,

@@ -1,13 +1,16 @@
 /**
  * Parses and formats values as Go's flag package does. Existing unit files and charts contain values such as `1m30s`,
- * `0x10` and `T`. They must mean the same as in etcd, and invalid values must get the same error messages.
+ * `0x10` and `T`. They must mean the same as in etcd, and invalid values must get the same error messages. A remedy
+ * follows on a second line.
  */
+
+export const boolRemedy = 'Use true or false.'
 
 /** Accepts exactly the strings that Go's ParseBool accepts. */
 export function parseBool(text: string): boolean {
   if (['1', 't', 'T', 'TRUE', 'true', 'True'].includes(text)) return true
   if (['0', 'f', 'F', 'FALSE', 'false', 'False'].includes(text)) return false
-  throw new Error('parse error')
+  throw new Error(`parse error\n${boolRemedy}`)
 }
 
 const intForms = /^([+-]?)(0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|0[0-7_]*|[1-9][0-9_]*)$/
@@ -40,25 +43,31 @@ const unitMs: { readonly [unit: string]: number } = {
  * @throws Error with the message of Go's ParseDuration
  */
 export function parseDuration(text: string): number {
-  const invalid = new Error(`time: invalid duration ${JSON.stringify(text)}`)
+  const invalid = (problem = 'invalid'): Error =>
+    new Error(`time: ${problem} duration ${JSON.stringify(text)}\n${durationRemedy(text)}`)
   const negative = text.startsWith('-')
   let rest = /^[+-]/.test(text) ? text.slice(1) : text
   if (rest === '0') return 0
-  if (rest === '') throw invalid
+  if (rest === '') throw invalid()
   let totalMs = 0
   while (rest !== '') {
     const match = /^(\d+\.?\d*|\.\d+)([^\d.]*)/.exec(rest)
-    if (match === null) throw invalid
+    if (match === null) throw invalid()
     const [whole, amount = '', unit = ''] = match
-    if (unit === '') throw new Error(`time: missing unit in duration ${JSON.stringify(text)}`)
+    if (unit === '') throw invalid('missing unit in')
     const ms = Object.hasOwn(unitMs, unit) ? unitMs[unit] : undefined
-    if (ms === undefined) {
-      throw new Error(`time: unknown unit ${JSON.stringify(unit)} in duration ${JSON.stringify(text)}`)
-    }
+    if (ms === undefined) throw invalid(`unknown unit ${JSON.stringify(unit)} in`)
     totalMs += Number(amount) * ms
     rest = rest.slice(whole.length)
   }
   return negative ? -totalMs : totalMs
+}
+
+/** Says how to write a duration that `parseDuration` rejects. */
+export function durationRemedy(text: string): string {
+  const [, amount, days] = /^(\d+(?:\.\d+)?) ?(?:(d|days?)|w|weeks?)$/i.exec(text) ?? []
+  if (amount === undefined) return 'Use a number with one of the units ns, us, ms, s, m and h, such as 30s or 1h30m.'
+  return `The largest unit is h: use ${trim(Number(amount) * (days === undefined ? 7 * 24 : 24))}h.`
 }
 
 /** Formats milliseconds as a Go duration: `1m30s`, `100ms`, `0s`. */

@@ -47,11 +47,11 @@ const refusals = [
   },
   {
     words: ['--hex=maybe'],
-    want: 'invalid argument "maybe" for "--hex" flag: strconv.ParseBool: parsing "maybe": invalid syntax',
+    want: 'invalid argument "maybe" for "--hex" flag: strconv.ParseBool: parsing "maybe": invalid syntax\nUse true or false.',
   },
   {
     words: ['--timeout=5'],
-    want: 'invalid argument "5" for "--timeout" flag: time: missing unit in duration "5"',
+    want: 'invalid argument "5" for "--timeout" flag: time: missing unit in duration "5"\nUse a number with one of the units ns, us, ms, s, m and h, such as 30s or 1h30m.',
   },
 ]
 

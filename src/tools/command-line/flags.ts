@@ -5,7 +5,7 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { formatGoDuration, parseBool, parseDuration } from '../../server/config/go-values.ts'
+import { boolRemedy, formatGoDuration, parseBool, parseDuration } from '../../server/config/go-values.ts'
 import { suggestName } from '../../server/config/suggest-name.ts'
 import { ExitCode, Failure } from './failure.ts'
 import { parseInt64, quote } from './go-text.ts'
@@ -51,7 +51,7 @@ export function bool(help: string, fallback = false, short?: string): FlagSpec<b
       try {
         return parseBool(text)
       } catch (cause) {
-        throw new Error(`strconv.ParseBool: parsing ${quote(text)}: invalid syntax`, { cause })
+        throw new Error(`strconv.ParseBool: parsing ${quote(text)}: invalid syntax\n${boolRemedy}`, { cause })
       }
     },
   }

@@ -16,7 +16,7 @@ import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { bool, text } from '../command-line/flags.ts'
 import { escapeForTerminal, parseMemberId } from '../command-line/go-text.ts'
 import { getFlags, isSerializable } from './get.ts'
-import { parseArgument, singleArgument } from './shared/arguments.ts'
+import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
 import { type Json, omitZeroValues } from './shared/json.ts'
@@ -132,7 +132,11 @@ export const member: Group = {
 
 function readMemberId(args: readonly string[]): bigint {
   const given = singleArgument(args, 'member ID is not provided')
-  return parseArgument(given, parseMemberId, (reason) => `bad member ID arg (${reason}), expecting ID in Hex`)
+  return parseArgument(
+    given,
+    parseMemberId,
+    (reason) => `bad member ID arg (${reason}), expecting ID in Hex\n${memberIdRemedy}`,
+  )
 }
 
 function readPeerUrls(given: string): string[] {

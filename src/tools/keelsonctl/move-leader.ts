@@ -2,7 +2,7 @@ import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { parseMemberId } from '../command-line/go-text.ts'
-import { parseArgument, singleArgument } from './shared/arguments.ts'
+import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 
 export const moveLeader = command({
@@ -12,7 +12,7 @@ export const moveLeader = command({
   description: 'Transfers leadership to another member. The leader must be among --endpoints.',
   async run({ session, args }) {
     const given = singleArgument(args, 'move-leader command needs 1 argument')
-    const target = parseArgument(given, parseMemberId)
+    const target = parseArgument(given, parseMemberId, (reason) => `${reason}\n${memberIdRemedy}`)
     const client = await session.client()
     const leader = await findLeader(client, await session.endpoints())
     await client.maintenance.moveLeader(target, { endpoint: leader.endpoint })

@@ -7,7 +7,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import { canonicalUrl } from '../../../base/canonical-url.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
-import { PeerClient } from '../../../consensus/peer/peer-client.ts'
+import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { MemberAddRequest, MemberAddResponse } from '../../../generated/etcdserverpb/cluster.ts'
@@ -86,15 +86,37 @@ async function listFromAny(
   urls: readonly string[],
   { linearizable, clock, logger }: JoinOptions & { readonly linearizable: boolean },
 ): Promise<PeerMemberList & { readonly url: string }> {
+  const clientUrls = new Set<string>()
   const first = await hedgedRequest(urls, {
     clock,
-    request: (url) => listMembers(client, url, { linearizable }),
+    request: async (url) => {
+      try {
+        return await listMembers(client, url, { linearizable })
+      } catch (error) {
+        if (!(await isClientUrl(client, url, error))) throw error
+        clientUrls.add(url)
+        throw new Error(describeClientUrl(url))
+      }
+    },
     onFailure: (url, error) => logger.warn('failed to get cluster response', { 'peer-url': url, error }),
   })
   if (first !== undefined) return { ...first.response, url: first.url }
+  if (urls.length > 0 && urls.every((url) => clientUrls.has(url)))
+    throw new StartupError('badFlags', describeClientUrl(urls.join()))
   throw new Error(
     'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
   )
+}
+
+/** True if `url`, which rejected a peer call with `error`, serves a probe that peer ports do not. */
+async function isClientUrl(client: PeerClient, url: string, error: unknown): Promise<boolean> {
+  if (!(error instanceof PeerCallError) || error.status < 400 || error.status >= 500) return false
+  const [probe] = await Promise.allSettled([client.getText(url, '/livez', { timeoutMs: versionTimeoutMs })])
+  return probe.status === 'fulfilled'
+}
+
+function describeClientUrl(url: string): string {
+  return `${url} is a client URL, but members connect to peer URLs: use the one that 'keelsonctl member list' shows (port 2380 by default)`
 }
 
 /**

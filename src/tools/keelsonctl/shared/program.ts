@@ -11,6 +11,7 @@ import {
   resolveAlias,
   UsageFailure,
 } from '../../command-line/flags.ts'
+import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
 import { applyEnvironmentFlags, checkTlsFlags, type GlobalValues, globalFlags } from './global-flags.ts'
 import { Session, type Streams } from './session.ts'
@@ -77,12 +78,15 @@ function reportFailure(
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
   if (failure.message !== '') stderr.write(`Error: ${failure.message}\n`)
+  if (error instanceof RequestError && unknownMemberReasons.includes(error.reason)) stderr.write(`${memberIdRemedy}\n`)
   const reason = findConnectionError(error)
   if (reason !== undefined) stderr.write(`  ${reason}\n`)
   if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))
   if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${cause}\n`)
   return failure.code
 }
+
+const unknownMemberReasons: readonly string[] = ['MemberNotFound', 'BadLeaderTransferee']
 
 /** A rejected login is reported as a connection failure. */
 const loginFailureReasons: readonly string[] = ['AuthFailed', 'NoPasswordUser']
