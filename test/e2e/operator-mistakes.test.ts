@@ -105,7 +105,7 @@ test('the wrong port, a name instead of an ID and an outdated --initial-cluster 
     const { stderr } = await runKeelsonctl([`--endpoints=${member.peerUrl}`, 'get', 'k'], {
       env: { KEELSONCTL_DIAL_TIMEOUT: '1s' },
     })
-    return stderr.includes("this is a peer port: use the member's client port")
+    return /this is a peer port: use the member's client port/.exec(stderr)?.[0]
   })
 
   await member.stop()
