@@ -6,6 +6,7 @@ import {
   ca,
   dns,
   email,
+  type Issued,
   ip,
   leaf,
   nameOf,
@@ -41,6 +42,20 @@ test('the search gives up on a chain that is built to be expensive', () => {
   const candidates = Array.from({ length: 101 }, () => ca(undefined, { name }))
   const presented = [leaf(ca(undefined, { name })), ...candidates].map(({ encoded }) => encoded)
   assert.throws(() => verifyChain(presented, { anchors: new TrustStore(''), nowMs: Date.now() }), /attempts limit/)
+})
+
+test('a valid path is rejected if Go exhausts its signature checks in a loop before it finds that path', () => {
+  const root = ca()
+  const middle = ca(root)
+  const { name, keys } = middle
+  const copies = [[], [altNames(dns('a.test'))]].map((extensions) => ca(undefined, { name, keys, extensions }))
+  const verify = (...others: Issued[]) =>
+    verifyChain(
+      [leaf(middle), ...others].map(({ encoded }) => encoded),
+      { anchors: new TrustStore(toPem([root])), nowMs: Date.now() },
+    )
+  verify(middle, ...copies)
+  assert.throws(() => verify(...copies, middle), /attempts limit/)
 })
 
 test('an IPv6 address matches in any spelling', () => {

@@ -72,8 +72,11 @@ class PathSearch {
   }
 
   #extend(path: readonly Certificate[], last: Certificate): boolean {
-    // Key identifiers only order the candidates: a mismatch does not rule one out.
-    const rank = ({ subjectKeyId }: Certificate): number => Number(subjectKeyId !== last.authorityKeyId)
+    // Key identifiers only order the candidates: a match comes first, then a missing identifier, then a mismatch. The
+    // order must be Go's, because it decides which paths are found within the limit.
+    const { authorityKeyId = '' } = last
+    const rank = ({ subjectKeyId = '' }: Certificate): number =>
+      subjectKeyId === authorityKeyId ? 0 : subjectKeyId === '' || authorityKeyId === '' ? 1 : 2
     const ordered = (candidates: readonly Certificate[]) => candidates.toSorted((a, b) => rank(a) - rank(b))
     for (const anchor of ordered(this.#options.anchors.withSubject(last.issuer))) {
       if (!this.#canAppend(path, last, anchor, true)) continue
@@ -90,7 +93,7 @@ class PathSearch {
     if (++this.#signatureChecks > signatureChecksMax) {
       throw new CertificateError('x509: signature check attempts limit reached while verifying certificate chain')
     }
-    if (path.some((other) => isSameEntity(other, issuer))) return false
+    if (isInPath(issuer, path)) return false
     const unsigned = catchCertificateError(() => checkSignedBy(last, issuer))
     if (unsigned !== undefined) {
       const [why, name] = [unsigned.message, issuer.commonName].map((text) => JSON.stringify(text))
@@ -113,9 +116,17 @@ function catchCertificateError(check: () => void): CertificateError | undefined 
   }
 }
 
-/** Cross-signed copies of one CA must not form a loop. */
-function isSameEntity(a: Certificate, b: Certificate): boolean {
-  return a.subject === b.subject && a.publicKey.encoded.equals(b.publicKey.encoded) && a.encodedNames === b.encodedNames
+/**
+ * Cross-signed copies of one CA must not form a loop. As in Go, the comparison ends at the first copy if only one of the
+ * two has alternative names. Such a loop then ends at the limit of signature checks.
+ */
+function isInPath({ subject, publicKey, encodedNames }: Certificate, path: readonly Certificate[]): boolean {
+  for (const other of path) {
+    if (other.subject !== subject || !other.publicKey.encoded.equals(publicKey.encoded)) continue
+    if (other.encodedNames === encodedNames) return true
+    if (other.encodedNames === undefined || encodedNames === undefined) return false
+  }
+  return false
 }
 
 function checkKeys(presented: Chain): void {
