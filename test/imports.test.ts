@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 /** Every module may import these. */
-const common = ['base', 'generated']
+const common = ['base', 'generated', 'resources']
 
 const io = 'platform/io'
 const tls = 'platform/tls'
@@ -32,6 +32,7 @@ const commandLine = 'tools/command-line'
 const allowed: Readonly<Record<string, readonly string[]>> = {
   base: [],
   generated: [],
+  resources: [],
   [io]: [],
   [tls]: [io],
   [telemetry]: [io],
@@ -110,7 +111,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', raft, 'state/mvcc', 'state/lease', 'state/auth', 'state/cluster']
+const deterministic = ['base', 'resources', raft, 'state/mvcc', 'state/lease', 'state/auth', 'state/cluster']
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { watchCgroupMemoryLimit } from './cgroup-memory.ts'
+
+const v2Mount = '35 24 0:30 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate\n'
+const service = { '/proc/self/mountinfo': v2Mount, '/proc/self/cgroup': '0::/db.slice/keelson.service\n' }
+
+const cases: Record<string, [Record<string, string>, number]> = {
+  'a systemd slice limits its service': [
+    {
+      ...service,
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.max': 'max\n',
+      '/sys/fs/cgroup/db.slice/memory.max': '1000\n',
+    },
+    1000,
+  ],
+  'the lowest of several limits counts': [
+    {
+      ...service,
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.max': '700\n',
+      '/sys/fs/cgroup/db.slice/memory.max': '1000\n',
+    },
+    700,
+  ],
+  'a container with a cgroup namespace sees its own limit at the root': [
+    { ...service, '/proc/self/cgroup': '0::/\n', '/sys/fs/cgroup/memory.max': '500\n' },
+    500,
+  ],
+  'version 1 reports the limit of a task that the container cannot see': [
+    {
+      '/proc/self/mountinfo':
+        '40 35 0:33 /ecs/task/box /my\\040groups ro - cgroup cgroup rw,memory\n41 35 0:34 / /cpu rw - cgroup cgroup rw,cpu\n',
+      '/proc/self/cgroup': '5:cpu:/other\n4:memory:/ecs/task/box\n',
+      '/my groups/memory.stat': 'rss 5\nhierarchical_memory_limit 300\n',
+      '/cpu/other/memory.stat': 'hierarchical_memory_limit 1\n',
+    },
+    300,
+  ],
+  'a cgroup without a limit has none': [service, Number.POSITIVE_INFINITY],
+  'a system without cgroups has none': [{}, Number.POSITIVE_INFINITY],
+}
+
+for (const [name, [files, bytes]] of Object.entries(cases)) {
+  test(name, () => assert.equal(watchCgroupMemoryLimit((path) => files[path])(), bytes))
+}
+
+test('a changed limit is seen by the next read', () => {
+  const files: Record<string, string> = { ...service, '/sys/fs/cgroup/db.slice/memory.max': '1000\n' }
+  const read = watchCgroupMemoryLimit((path) => files[path])
+  assert.equal(read(), 1000)
+  files['/sys/fs/cgroup/db.slice/memory.max'] = '2000\n'
+  assert.equal(read(), 2000)
+})

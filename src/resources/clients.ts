@@ -1,0 +1,95 @@
+/**
+ * Defines what a client is: the authenticated user, otherwise the common name of the certificate, otherwise the remote
+ * address. Every queue and limit that distinguishes between clients uses this definition.
+ */
+
+/** A client, as seen on one of its connections. */
+export interface Client {
+  /** Equal on all connections of the client: `user:NAME`, `cert:NAME`, `address:IP`, or `local`. */
+  readonly id: string
+  /** Distinguishes the client's connections, which take turns. */
+  readonly connection: object
+}
+
+/** The properties of a call that identify its client. */
+export interface CallOrigin {
+  /** The subject CN of the caller's verified certificate, if it presented one. */
+  readonly commonName: string | undefined
+  /** The caller's address and port, such as `10.0.0.7:51234`, if known. */
+  readonly peer?: string | undefined
+  /** Identifies the connection that carries the call. If undefined, the call counts as its own connection. */
+  readonly connection?: object | undefined
+  /** Set if the transport has identified the client already. */
+  readonly client?: Client | undefined
+  /** Returns the first value of a lowercase metadata key, or undefined. */
+  metadata(name: string): string | undefined
+}
+
+/** The owner of the member's own work, such as compaction. All of that work together gets the share of one client. */
+export const memberItself: Client = { id: 'member', connection: {} }
+
+/** Returns the user whom a call authenticates, or undefined if it has no valid credentials. */
+export type FindUser = (call: CallOrigin) => string | undefined
+
+/** The member counts as shared for this many ticks after two different clients were active. */
+const sharedTicks = 30
+
+export class Clients {
+  /** Set by the member. Until then, and in a proxy, no call has a user. */
+  findUser: FindUser = () => undefined
+  /** The client of each connection's latest call, and the token that the call carried. */
+  readonly #latest = new WeakMap<object, { readonly token: string | undefined; readonly client: Client }>()
+  #lastActiveId: string | undefined
+  #sharedTicksLeft = 0
+
+  /** True if more than one client was active recently. Otherwise nobody needs protection, and throughput comes first. */
+  get isShared(): boolean {
+    return this.#sharedTicksLeft > 0
+  }
+
+  /** Returns the call's client, and records it as active. The result must not be used for authorization. */
+  identify(call: CallOrigin): Client {
+    if (call.client !== undefined) return call.client
+    const connection = call.connection ?? call
+    const token = readToken(call)
+    const latest = this.#latest.get(connection)
+    const client = latest !== undefined && latest.token === token ? latest.client : this.#resolve(call, token)
+    this.noteActive(client)
+    return client
+  }
+
+  noteActive({ id }: Pick<Client, 'id'>): void {
+    if (id === this.#lastActiveId) return
+    if (this.#lastActiveId !== undefined) this.#sharedTicksLeft = sharedTicks
+    this.#lastActiveId = id
+  }
+
+  /** Call ten times a second. */
+  tick(): void {
+    if (this.#sharedTicksLeft > 0) this.#sharedTicksLeft--
+  }
+
+  #resolve(call: CallOrigin, token: string | undefined): Client {
+    const user = this.findUser(call)
+    const client = { id: clientId(user, call), connection: call.connection ?? call }
+    // An unknown token is looked up again, because this member may not have applied its login yet.
+    const isFinal = token === undefined || user !== undefined
+    if (isFinal && call.connection !== undefined) this.#latest.set(call.connection, { token, client })
+    return client
+  }
+}
+
+function clientId(user: string | undefined, { commonName, peer }: CallOrigin): string {
+  if (user !== undefined) return `user:${user}`
+  if (commonName !== undefined && commonName !== '') return `cert:${commonName}`
+  const portAt = peer?.lastIndexOf(':') ?? -1
+  return peer === undefined || portAt < 0 ? 'local' : `address:${peer.slice(0, portAt)}`
+}
+
+const bearer = 'Bearer '
+
+/** Returns the authentication token that a call carries, if any. */
+export function readToken(call: Pick<CallOrigin, 'metadata'>): string | undefined {
+  const token = call.metadata('token') ?? call.metadata('authorization')
+  return token?.startsWith(bearer) ? token.slice(bearer.length) : token
+}

@@ -1,0 +1,16 @@
+import { Clients } from './clients.ts'
+import { MemoryAccount } from './memory-account.ts'
+import { WorkScheduler } from './work-scheduler.ts'
+
+/** What the clients of one member or proxy share. It outlives the replacement of a member by a snapshot. */
+export class Resources {
+  readonly clients = new Clients()
+  readonly scheduler: WorkScheduler
+  readonly memory: MemoryAccount
+
+  /** @param soon runs a callback in the next event loop iteration */
+  constructor(soon: (next: () => void) => void) {
+    this.scheduler = new WorkScheduler(soon)
+    this.memory = new MemoryAccount(soon)
+  }
+}
