@@ -142,6 +142,11 @@ export const errorTable = {
   Canceled: { code: Code.Canceled, text: 'context canceled' },
   /** etcd returns this raw message, without its usual prefix, when a write times out while there is no leader. */
   DeadlineExceeded: { code: Code.DeadlineExceeded, text: 'context deadline exceeded' },
+  /**
+   * The request was rejected before it had any effect, because the client has too many in flight. etcd's Go client
+   * retries a write only if the error has exactly this code and text.
+   */
+  Overloaded: { code: Code.Unavailable, text: 'there is no connection available' },
   ProposalDropped: { code: Code.Unknown, text: 'raft proposal dropped' },
   RangeStreamSort: { code: Code.Unimplemented, text: 'RangeStream does not support custom sort orders' },
   RangeStreamFilter: { code: Code.Unimplemented, text: 'RangeStream does not support revision filters' },

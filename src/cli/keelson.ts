@@ -55,7 +55,7 @@ if (commandLine.kind === 'exit') {
   const { reexecWithLargerHeap } = await import('../server/app/heap-limit.ts')
   const { canReexec } = await import('../server/app/can-reexec.ts')
   const mayRestart = await canReexec(commandLine.config, filesRead)
-  const advice = reexecWithLargerHeap(commandLine.config.quotaBackendBytes, mayRestart)
+  const advice = reexecWithLargerHeap(commandLine.config, mayRestart)
   const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
   if (advice !== undefined) logger.info('a larger heap would hold more leases and watchers', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)

@@ -208,8 +208,6 @@ async function main(): Promise<void> {
 
   const hub = new WatchHub(bench.store, {
     fragmentBytes: 2_000_000,
-    yieldToLoop,
-    nowMs: () => 0,
     onFailure: () => undefined,
   })
   let heard = 0

@@ -392,7 +392,7 @@ attack('announced messages that never arrive use memory only for the bytes recei
   assert.equal(raw.ended, false)
 })
 
-attack('almost complete messages on many connections: each connection holds at most its share', () => {
+attack('almost complete messages on many connections: a client that ignores the narrow window is rejected', () => {
   const raw = nothing()
   const begun = Buffer.concat([Buffer.from([0]), uint32(60_000), Buffer.alloc(10_000)])
   const more = Buffer.alloc(15_000)
@@ -402,10 +402,10 @@ attack('almost complete messages on many connections: each connection holds at m
       for (let i = 0; i < 3; i++) raw.send(frame(FrameType.Data, 0, id, more))
     }
     const blocks = raw.take().filter(({ type }) => type === FrameType.Headers)
-    return blocks.filter((block) => raw.decode(block)['grpc-status'] === '8').length
+    return blocks.filter((block) => raw.decode(block)['grpc-status'] === '14').length
   }
-  assert.equal(hold(1, 3_001), 0, 'one connection may hold more while others do not')
-  raw.totalUploadBytes.bytes += 512 * megabyte
+  assert.equal(hold(1, 3_001), 0, 'one client may hold more while others do not')
+  raw.resources.memory.requests.reserve({ id: 'others', connection: {} }, 512 * megabyte)
   assert.equal(hold(3_001, 3_401), 200)
   assert.equal(raw.ended, false)
 })

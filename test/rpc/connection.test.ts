@@ -19,7 +19,7 @@ import {
   type ResponseStream,
   type UnaryCall,
 } from '../../src/protocols/api/service.ts'
-import { ErrorCode, Flag, FrameType, readUint31, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
+import { ErrorCode, Flag, FrameType, Setting, uint31Max } from '../../src/protocols/rpc/http2/frames.ts'
 import type { HeaderField } from '../../src/protocols/rpc/http2/header-field.ts'
 import { HeaderReader } from '../../src/protocols/rpc/http2/header-reader.ts'
 import { HpackDecoder } from '../../src/protocols/rpc/http2/hpack-decoder.ts'
@@ -229,39 +229,6 @@ test('a body never exceeds the flow control windows, and arrives completely once
       assert.equal(raw.connection.streamCount, 0)
     }),
   )
-})
-
-test('large messages on many concurrent streams are all accepted as capacity becomes available', () => {
-  const { raw, open } = opened()
-  const message = PutRequest.encode({ key: 'k', value: Buffer.alloc(1_000_000) })
-  const body = Buffer.concat([Buffer.from([0]), uint32(message.length), message])
-  const uploads = new Map<number, { at: number; window: number }>()
-  for (let id = 1; id < 200; id += 2) {
-    raw.send(raw.callHead(id, putPath))
-    uploads.set(id, { at: 0, window: limits.streamWindowBytes })
-  }
-  let mostBytes = 0
-  // Interleave one frame per stream, as the windows allow, so that no message completes until nearly all do.
-  for (let sent = 1; sent > 0; ) {
-    sent = 0
-    for (const [id, upload] of uploads) {
-      const length = Math.min(16_384, upload.window, body.length - upload.at)
-      if (length === 0) continue
-      const isLast = upload.at + length === body.length
-      raw.send(frame(FrameType.Data, isLast ? Flag.EndStream : 0, id, body.subarray(upload.at, upload.at + length)))
-      upload.at += length
-      upload.window -= length
-      sent++
-    }
-    mostBytes = Math.max(mostBytes, raw.totalUploadBytes.bytes)
-    for (const { type, id, payload } of raw.take()) {
-      const upload = uploads.get(id)
-      if (type === FrameType.WindowUpdate && upload !== undefined) upload.window += readUint31(payload, 0)
-      else assert.ok(type === FrameType.WindowUpdate, `a frame of type ${type}`)
-    }
-  }
-  assert.deepEqual([open.puts.length, raw.totalUploadBytes.bytes], [100, 0])
-  assert.ok(mostBytes > 40_000_000 && mostBytes < 75_000_000, `${mostBytes} bytes at once`)
 })
 
 const listBytes = 70 * 1024 * 1024

@@ -419,6 +419,11 @@ const keelson = {
     'Unused fraction of the memory budget for keys, revisions, leases and users. At 0 the member raises NOSPACE.',
   ),
   memoryDataBytes: gauge('keelson_memory_data_bytes', 'Estimated memory used by keys, revisions, leases and users.'),
+  memoryLimitBytes: gauge('keelson_memory_limit_bytes', 'Memory limit from which the member sizes its pools.'),
+  memoryPoolBytes: gauge('keelson_memory_pool_bytes', 'Memory reserved from each pool of the memory account.', [
+    'pool',
+  ]),
+  memoryPoolLimitBytes: gauge('keelson_memory_pool_limit_bytes', 'Size of each pool of the memory account.', ['pool']),
   valueCacheBytes: gauge('keelson_value_cache_bytes', 'Size of the value cache, in bytes.'),
   valueCacheHits: counter('keelson_value_cache_hits_total', 'Values served from the cache.'),
   valueCacheMisses: counter('keelson_value_cache_misses_total', 'Values read from the storage engine.'),

@@ -1,20 +1,19 @@
-/**
- * A large range response that is sent in chunks. Its buffered keys can be evicted at any time, after which reading
- * resumes from the next unsent key.
- */
-import { assert } from '../../base/assert.ts'
+/** A large range response whose keys are read from the store while it is sent. */
+
 import { RangeResponse, type RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import type { DeferredKeyValues, RangeResult } from '../../state/mvcc/requests.ts'
-import type { ChunkedResponse } from './service.ts'
+import type { DeferredKeyValues } from '../../state/mvcc/requests.ts'
+import type { ClientRead } from './client-read.ts'
+import type { Blocked, ChunkedResponse } from './service.ts'
 
 /**
  * The approximate chunk size: large enough to keep the network busy, and small enough to encode in a fraction of a
  * millisecond.
  */
-export const responseChunkBytes = 256 * 1024
-/** Approximate memory overhead per key, excluding its value. */
-const keyOverheadBytes = 200
+export const responseChunkBytes = 128 * 1024
+/** Encoding one key takes as long as copying this many bytes. */
+const keyCostBytes = 64
 
 /** Returns the end index of the chunk that starts at `at`. A chunk has at least one item. */
 export function findChunkEnd<Item>(items: readonly Item[], at: number, bytesOf: (item: Item) => number): number {
@@ -23,93 +22,61 @@ export function findChunkEnd<Item>(items: readonly Item[], at: number, bytesOf: 
   return end
 }
 
-interface ChunkedRangePorts {
-  /** Reads up to `limit` keys starting at `key`, at the response's revision. */
-  readonly readFrom: (key: string, limit: number) => AsyncIterable<RangeResult>
-  readonly onRelease: () => void
+/** The share of a chunk that one key takes. */
+export function chunkShareBytes({ key, value }: KeyValue): number {
+  return keyCostBytes + key.length + value.length
 }
 
 export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> {
   readonly bytes: number
-  /** The memory held until eviction. */
-  readonly reservedBytes: number
-  readonly #ports: ChunkedRangePorts
+  readonly #deferred: DeferredKeyValues
+  readonly #read: ClientRead
   /** All fields except the keys. They are sent with the first chunk. */
   #otherFields: RangeResponseInit
-  /** The buffered keys. `#at` is the number already sent. */
-  #kvs: readonly KeyValue[]
+  /** The batch being sent. `#at` is the number of its keys already sent. */
+  #kvs: readonly KeyValue[] = []
   #at = 0
-  /** The number of keys left to send, buffered or not. */
   #unsentKeys: number
-  /** The key at which reading resumes. */
-  #next: string
-  #holdsReservation = true
-  /** Supplies the keys until eviction, if the store has deferred reading their values. */
-  #deferred: DeferredKeyValues | undefined
-  #source: AsyncIterator<RangeResult> | undefined
 
-  /** @param response the complete response, including all of `kvs` */
-  constructor({ kvs, deferred }: RangeResult, response: RangeResponseInit, ports: ChunkedRangePorts) {
-    const first = kvs[0]
-    assert(first !== undefined, 'a large range response has keys')
-    this.#otherFields = { ...response, kvs: [] }
-    this.bytes =
-      deferred === undefined
-        ? RangeResponse.size(response)
-        : RangeResponse.size(this.#otherFields) + deferred.encodedBytes
-    // Reserve memory for deferred values too: if a compaction starts, the store reads all of them into memory.
-    this.reservedBytes = this.bytes + kvs.length * keyOverheadBytes
-    this.#ports = ports
-    this.#kvs = deferred === undefined ? kvs : []
+  /** @param response the response without its keys */
+  constructor(deferred: DeferredKeyValues, response: RangeResponseInit, read: ClientRead) {
+    this.bytes = RangeResponse.size(response) + deferred.encodedBytes
     this.#deferred = deferred
-    this.#unsentKeys = kvs.length
-    this.#next = first.key
+    this.#read = read
+    this.#otherFields = response
+    this.#unsentKeys = deferred.keyCount
   }
 
-  next(): RangeResponseInit | undefined | Promise<RangeResponseInit> {
-    if (this.#unsentKeys === 0) return undefined
-    if (this.#at < this.#kvs.length) return this.#nextChunk()
-    return (this.#deferred?.next() ?? this.#reread()).then((kvs) => {
+  get blocks(): Blocked | undefined {
+    return this.#read.blocksOthers ? 'requests' : this.#deferred.blocksCompaction ? 'compaction' : undefined
+  }
+
+  prepare(): Promise<void> | undefined {
+    if (this.#unsentKeys === 0 || this.#at < this.#kvs.length) return undefined
+    return this.#deferred.next().then((kvs) => {
       this.#kvs = kvs
       this.#at = 0
-      return this.#nextChunk()
     })
   }
 
-  close(): void {
-    this.evict()
-    this.#unsentKeys = 0
-    void this.#source?.return?.() // closes the reader, which has nothing left that could fail
+  waitForTurn(): Promise<void> {
+    return this.#read.turn(workCost.slice)
   }
 
-  /** Drops the buffered keys. Those not yet sent are reread. */
-  evict(): void {
-    if (!this.#holdsReservation) return
-    this.#holdsReservation = false
-    this.#deferred?.close()
-    this.#deferred = undefined
-    this.#kvs = []
-    this.#at = 0
-    this.#ports.onRelease()
-  }
-
-  async #reread(): Promise<readonly KeyValue[]> {
-    this.#source ??= this.#ports.readFrom(this.#next, this.#unsentKeys)[Symbol.asyncIterator]()
-    const { value, done } = await this.#source.next()
-    if (done === true || value.kvs.length === 0)
-      throw new Error(`${this.#unsentKeys} keys were missing when the range was reread`)
-    return value.kvs
-  }
-
-  #nextChunk(): RangeResponseInit {
-    const end = findChunkEnd(this.#kvs, this.#at, ({ key, value }) => key.length + value.length)
-    const kvs = this.#kvs.slice(this.#at, end)
-    this.#at = end
-    this.#unsentKeys -= kvs.length
-    this.#next = `${kvs.at(-1)?.key}\0` // the smallest possible next key
-    const otherFields = this.#otherFields
+  next(): RangeResponseInit | undefined {
+    if (this.#unsentKeys === 0) return undefined
+    const end = findChunkEnd(this.#kvs, this.#at, chunkShareBytes)
+    const chunk = { ...this.#otherFields, kvs: this.#kvs.slice(this.#at, end) }
     this.#otherFields = {}
-    if (this.#unsentKeys === 0) this.evict()
-    return { ...otherFields, kvs }
+    this.#unsentKeys -= end - this.#at
+    this.#at = end
+    return chunk
+  }
+
+  close(): void {
+    this.#unsentKeys = 0
+    this.#kvs = []
+    this.#deferred.close()
+    this.#read.release()
   }
 }

@@ -24,6 +24,10 @@ export class DelegatingCall<Caller extends CallContext = CallContext> {
     return this.caller.commonName
   }
 
+  get peer(): string | undefined {
+    return this.caller.peer
+  }
+
   get connection(): object | undefined {
     return this.caller.connection
   }

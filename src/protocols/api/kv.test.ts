@@ -7,13 +7,14 @@ import {
   fakeMemberPort,
   type Overrides,
 } from '../../../test/support/fakes/api.ts'
+import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
 import { RequestError } from '../../base/errors.ts'
 import { PutRequest, RangeRequest, type RangeStreamResponseInit, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
+import { Resources } from '../../resources/resources.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import type { RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { kvHandlers } from './kv.ts'
-import { LargeReadPacer } from './large-read-pacer.ts'
 
 const header = (revision: number) => ({ clusterId: 12n, memberId: 10n, revision, raftTerm: 3 })
 const kv = (key: string): KeyValue => ({
@@ -55,30 +56,28 @@ test('a serializable range reads immediately, and a linearizable one waits for e
   assert.equal(later.backend.linearized, 1)
 })
 
-test('linearizable reads after a large response wait for the next event loop iteration, and are dropped if cancelled', () => {
+test('ranges after a large response wait for the next event loop iteration, and are dropped if cancelled', () => {
   let reads = 0
   const value = Buffer.alloc(1024 * 1024)
   const result: RangeResult = { revision: 9, kvs: [{ ...kv('a'), value }], more: false, count: 1 }
+  const loop = new ManualLoop()
   const backend = fakeMemberPort({
+    resources: new Resources(loop.soon),
     range: () => {
       reads++
       return result
     },
     linearize: (_call, done) => done(undefined, undefined),
   })
-  const turns: (() => void)[] = []
-  const handlers = kvHandlers(backend, new LargeReadPacer((next) => void turns.push(next)))
-  const calls = Array.from({ length: 4 }, () => new FakeCall())
-  for (const call of calls) handlers.range(range({ key: 'a' }), call)
-  const answered = (): boolean[] => calls.map(({ response }) => response !== undefined)
-  assert.deepEqual(answered(), [true, false, false, false])
+  const handlers = kvHandlers(backend)
+  const calls = Array.from({ length: 20 }, () => new FakeCall())
+  for (const call of calls) handlers.range(range({ key: 'a', rangeEnd: 'b' }), call)
+  assert.equal(reads, 1)
   Object.assign(calls[1] ?? {}, { canceled: true })
-  turns.shift()?.()
-  assert.deepEqual(answered(), [true, false, true, false])
-  turns.shift()?.()
-  assert.deepEqual(answered(), [true, false, true, true])
-  turns.shift()?.()
-  assert.deepEqual([turns.length, reads], [0, 3])
+  loop.iterate()
+  assert.ok(reads > 1 && reads < 10)
+  loop.settle()
+  assert.deepEqual([reads, calls[1]?.response], [19, undefined])
 })
 
 const rangeFailures: readonly { name: string; backend: Overrides; want: string }[] = [

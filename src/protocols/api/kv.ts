@@ -4,6 +4,7 @@
  * A linearizable read first waits until local state includes everything that was committed when the read arrived (Raft
  * thesis 6.4). A serializable read does not wait.
  */
+
 import { unreachable } from '../../base/assert.ts'
 import type { RequestError } from '../../base/errors.ts'
 import type {
@@ -16,9 +17,12 @@ import type {
   TxnRequest,
   TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
 import type { Call, MemberPort } from '../../server/member/member-port.ts'
 import { putCost, txnPutCost } from '../../server/member/state/quota.ts'
 import type { DeleteRangeResult, OpResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
+import { sumKvBytes } from '../../state/mvcc/result-size.ts'
+import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'
 import {
   checkDeleteRange,
@@ -29,30 +33,24 @@ import {
   isReadOnly,
   isSerializable,
 } from './kv-check.ts'
-import { LargeReadPacer } from './large-read-pacer.ts'
-import { LargeResponseSender, mayDeferValues } from './large-responses.ts'
-import { estimateRangeSize, estimateTxnSize, estimateWriteSize } from './response-size.ts'
+import { LargeResponseSender } from './large-responses.ts'
+import { isStreamableRange, rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 
-/** @param largeReads paces large linearizable reads, which tend to become ready together */
-export function kvHandlers(
-  backend: MemberPort,
-  largeReads = new LargeReadPacer(),
-  largeResponses = new LargeResponseSender(backend),
-): Handlers<typeof KvService> {
-  const controls = { reads: largeReads, largeResponses }
+export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
+  const largeResponses = new LargeResponseSender(backend.resources)
   return {
     range(request, call) {
       const rejection = checkRange(request)
       if (rejection !== undefined) return call.fail(rejection)
-      const read = (): void => serveRange(backend, request, call, controls)
-      const readWhenMemoryAvailable = (): void =>
-        largeResponses.whenMemoryAvailable(call, request, estimateRangeSize, read)
-      if (request.serializable) return readWhenMemoryAvailable()
-      backend.linearize(call, (error) =>
-        error === undefined ? largeReads.run(call, readWhenMemoryAvailable) : call.fail(error),
-      )
+      const read = (): void => serveRange(backend, request, call, largeResponses)
+      const start = (): void =>
+        largeResponses.whenClientReads(call, request, rangeReturnsValues, () =>
+          request.rangeEnd === '' ? read() : whenMayScan(backend, call, read),
+        )
+      if (request.serializable) start()
+      else afterLinearize(backend, call, start)
     },
 
     rangeStream(request, stream) {
@@ -67,7 +65,7 @@ export function kvHandlers(
     put(request, call) {
       const rejection = backend.checkQuota(putCost(request)) ?? checkPut(request)
       if (rejection !== undefined) return call.fail(rejection)
-      largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
+      largeResponses.whenClientReads(call, request, writeReturnsValues, () => {
         backend.propose({ case: 'put', value: request }, call, (error, result) => {
           if (result === undefined) call.fail(error)
           else call.reply({ header: header(backend, result.revision), prevKv: result.prevKv })
@@ -78,7 +76,7 @@ export function kvHandlers(
     deleteRange(request, call) {
       const rejection = checkDeleteRange(request)
       if (rejection !== undefined) return call.fail(rejection)
-      largeResponses.whenMemoryAvailable(call, request, estimateWriteSize, () => {
+      largeResponses.whenClientReads(call, request, writeReturnsValues, () => {
         backend.propose({ case: 'deleteRange', value: request }, call, (error, result) => {
           if (result === undefined) return call.fail(error)
           const { revision, deleted, prevKvs } = result
@@ -92,8 +90,8 @@ export function kvHandlers(
       if (rejection !== undefined) return call.fail(rejection)
       const isRead = isReadOnly(request)
       const start = (): void =>
-        largeResponses.whenMemoryAvailable(call, request, estimateTxnSize, () => {
-          if (isRead) serveReadTxn(backend, request, call, largeResponses)
+        largeResponses.whenClientReads(call, request, txnReturnsValues, () => {
+          if (isRead) whenMayScan(backend, call, () => serveReadTxn(backend, request, call, largeResponses))
           else proposeTxn(backend, request, call, largeResponses)
         })
       if (isRead && !isSerializable(request)) afterLinearize(backend, call, start)
@@ -115,24 +113,34 @@ function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, read: () => 
   backend.linearize(call, (error) => (error === undefined ? runOrFail(call, read) : call.fail(error)))
 }
 
-/** Keeps large responses from delaying other requests. */
-interface LargeResponseControls {
-  readonly reads: LargeReadPacer
-  readonly largeResponses: LargeResponseSender
+/**
+ * The first step of a read may scan thousands of keys, and all reads that waited for the same read index become ready
+ * together. Once they have used this iteration's budget, the others wait for their client's turn.
+ */
+function whenMayScan(backend: MemberPort, call: UnaryCall<never>, read: () => void): void {
+  const { scheduler, clients } = backend.resources
+  if (scheduler.mayRunInline) read()
+  else {
+    scheduler.schedule(clients.identify(call), () => {
+      if (call.canceled) return 0
+      runOrFail(call, read)
+      return workCost.slice / 8
+    })
+  }
 }
 
 function serveRange(
   backend: MemberPort,
   request: RangeRequest,
   call: UnaryCall<RangeResponseInit>,
-  controls: LargeResponseControls,
+  largeResponses: LargeResponseSender,
 ): void {
-  const respond = (read: RangeResult): void => {
-    controls.reads.recordResponse(controls.largeResponses.sendRange(call, request, read, rangeResponse(backend, read)))
-  }
-  const result = backend.keys.range(request, call, mayDeferValues(call, request))
-  // The result is usually in memory and is sent synchronously. It is a promise only when values are read from disk.
-  if (result instanceof Promise) result.then(respond).catch((error: unknown) => call.fail(error))
+  const read = new ClientRead(backend.resources, call, call.replyInChunks !== undefined && isStreamableRange(request))
+  const result = backend.keys.range(request, call, read)
+  const respond = (found: RangeResult): void =>
+    largeResponses.sendRange(call, found, rangeResponse(backend, found), read)
+  // The result is usually small and in memory, and is then sent synchronously.
+  if (result instanceof Promise) respondLater(result, respond, call, read)
   else respond(result)
 }
 
@@ -142,10 +150,23 @@ function serveReadTxn(
   call: UnaryCall<TxnResponseInit>,
   largeResponses: LargeResponseSender,
 ): void {
-  const respond = (read: TxnResult): void => largeResponses.sendTxn(call, read, txnResponse(backend, read))
-  const result = backend.keys.readTxn(request, call)
-  if (result instanceof Promise) result.then(respond).catch((error: unknown) => call.fail(error))
+  const read = new ClientRead(backend.resources, call, false)
+  const result = backend.keys.readTxn(request, call, read)
+  const respond = (found: TxnResult): void => largeResponses.sendTxn(call, found, txnResponse(backend, found), read)
+  if (result instanceof Promise) respondLater(result, respond, call, read)
   else respond(result)
+}
+
+function respondLater<T>(
+  result: Promise<T>,
+  respond: (result: T) => void,
+  call: UnaryCall<never>,
+  read: ClientRead,
+): void {
+  result.then(respond).catch((error: unknown) => {
+    read.release()
+    call.fail(error)
+  })
 }
 
 function proposeTxn(
@@ -214,9 +235,13 @@ async function* rangeChunks(
   request: RangeRequest,
   call: Call,
 ): AsyncGenerator<{ readonly rangeResponse: RangeResponseInit }> {
+  const { scheduler, clients } = backend.resources
   let previous: RangeResult | undefined
   for await (const chunk of backend.keys.rangeStream(request, call)) {
-    if (previous !== undefined) yield { rangeResponse: { kvs: previous.kvs } }
+    if (previous !== undefined) {
+      await scheduler.turn(clients.identify(call), sumKvBytes(previous.kvs) + workCost.key * previous.kvs.length)
+      yield { rangeResponse: { kvs: previous.kvs } }
+    }
     previous = chunk
   }
   if (previous !== undefined) yield { rangeResponse: rangeResponse(backend, previous) }

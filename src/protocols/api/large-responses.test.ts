@@ -1,191 +1,291 @@
+/** Large reads through the KV service, on a real store. */
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort } from '../../../test/support/fakes/api.ts'
-import { TestStore } from '../../../test/support/fixtures/store.ts'
+import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { defined } from '../../base/assert.ts'
 import {
   DeleteRangeResponse,
   RangeRequest,
   type RangeRequestInit,
   RangeResponse,
-  type RangeResponseInit,
+  TxnRequest,
   TxnResponse,
 } from '../../generated/etcdserverpb/kv.ts'
 import type { Codec } from '../../generated/runtime/codec.ts'
-import type { KeyValue } from '../../state/mvcc/key-value.ts'
+import { kvHandlers } from './kv.ts'
 import { LargeResponseSender } from './large-responses.ts'
-import { SizeClass } from './response-size.ts'
 import type { ChunkedResponse } from './service.ts'
 
-const valueBytes = 50_000
-const keys = 60
+const MiB = 1024 * 1024
+const keys = 300
+/** Includes an empty value, and the sizes at which a length prefix grows. About 6 MB in all. */
+const valueSizes = [0, 1, 100, 127, 128, 16_360, 16_384, 50_000, 90_000]
+const everything = { key: '\0', rangeEnd: '\0', serializable: true }
 
-/** Opens a 3 MB store and a `LargeResponseSender` that reads from it. */
-async function opened(reservedBytesMax: number): Promise<{ store: TestStore['store']; answers: LargeResponseSender }> {
-  const { store } = await TestStore.open({ valueCacheBytes: 2 * keys * valueBytes })
-  for (let i = 0; i < keys; i++) put(store, i, 'before')
-  const rangeStream = (request: RangeRequest) => store.rangeStream(request, { targetBytes: 4 * valueBytes })
-  return { store, answers: new LargeResponseSender(fakeMemberPort({ rangeStream }), reservedBytesMax) }
-}
+class ChunkedCall extends FakeCall {
+  readonly connection = {}
+  readonly peer: string
+  chunks: ChunkedResponse<unknown> | undefined
+  readonly #cancelListeners: (() => void)[] = []
 
-function put(store: TestStore['store'], i: number, text: string): void {
-  const options = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false }
-  store.applyPut({ key: `key ${100 + (i % keys)}`, value: Buffer.alloc(valueBytes, text), ...options })
-}
+  constructor(address: string) {
+    super()
+    this.peer = `${address}:1`
+  }
 
-/** A call that receives its response in chunks. */
-class PartedCall extends FakeCall {
-  parts: ChunkedResponse<unknown> | undefined
+  replyInChunks(chunks: ChunkedResponse<unknown>): void {
+    this.chunks = chunks
+    this.reply(undefined)
+  }
 
-  replyInChunks(parts: ChunkedResponse<unknown>): void {
-    this.parts = parts
+  override onCancel(listener?: () => void): void {
+    if (listener !== undefined) this.#cancelListeners.push(listener)
+  }
+
+  cancel(): void {
+    this.canceled = true
+    for (const listener of this.#cancelListeners) listener()
   }
 }
 
-function partsOf(reply: (call: PartedCall) => void, connection: object = {}): ChunkedResponse<unknown> {
-  const call = callOver(connection)
-  reply(call)
-  assert.ok(call.parts !== undefined)
-  return call.parts
-}
-
-async function range(
-  { store, answers }: Awaited<ReturnType<typeof opened>>,
-  asked: RangeRequestInit = {},
-  connection: object = {},
-): Promise<{ whole: RangeResponseInit; parts: ChunkedResponse<unknown> }> {
-  const request = RangeRequest.create({ key: '\0', rangeEnd: '\0', ...asked })
-  const read = await store.range(request)
-  const whole = { header: { revision: read.revision }, kvs: read.kvs, more: read.more, count: read.count }
-  return { whole, parts: partsOf((call) => answers.sendRange(call, request, read, whole), connection) }
-}
-
-/** Reads and merges all chunks as a client would. `between` runs after each chunk. */
-async function take<Init>(
-  codec: Codec<unknown, Init>,
-  answer: ChunkedResponse<unknown>,
-  between: () => void = () => undefined,
-): Promise<unknown> {
-  const pieces: Buffer[] = []
-  for (;;) {
-    const part = await answer.next()
-    if (part === undefined) break
-    pieces.push(codec.encode(part as Init))
-    between()
+function overwriteAll({ store }: TestStore, text: string): void {
+  for (let i = 0; i < keys; i++) {
+    const value = Buffer.alloc(valueSizes[i % valueSizes.length] as number, text)
+    assert.ok(store.applyPut({ ...putOf(`key ${1000 + i}`, ''), value, lease: BigInt(i % 2) }).ok)
   }
-  answer.close()
-  assert.ok(pieces.length > 5, `${pieces.length} parts`)
-  const bytes = Buffer.concat(pieces)
-  assert.equal(bytes.length, answer.bytes)
-  return codec.decode(bytes)
 }
 
-const ranges: readonly { readonly is: string; readonly asked: RangeRequestInit }[] = [
-  { is: 'all keys', asked: {} },
-  { is: 'with a limit', asked: { limit: 50 } },
-  { is: 'from a key on', asked: { key: 'key 110' } },
-  { is: 'at an old revision', asked: { revision: 1 + keys } },
-  { is: 'sorted', asked: { sortOrder: 2, sortTarget: 3 } },
-]
-for (const { is, asked } of ranges) {
-  for (const reservedBytesMax of [0, 2 ** 30]) {
-    const how = reservedBytesMax === 0 ? 'read again as it is sent' : 'held'
-    test(`a large range, ${is}, ${how}: its chunks equal the full response despite concurrent writes`, async () => {
-      const source = await opened(reservedBytesMax)
-      put(source.store, 0, 'later')
-      const { whole, parts } = await range(source, asked)
-      const want = RangeResponse.decode(RangeResponse.encode(whole))
-      let i = 0
-      const write = (): void => put(source.store, i++ * 7, 'after')
-      assert.deepEqual(await take(RangeResponse, parts, write), want)
-      assert.equal(source.answers.reservedBytes, 0)
+async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB } = {}) {
+  const fixture = await TestStore.open({ valueCacheBytes })
+  overwriteAll(fixture, 'first')
+  await fixture.flush()
+  const { store } = fixture
+  const backend = fakeMemberPort({
+    range: (request, _call, control) => store.range(request, control),
+    readTxn: (request, _call, control) => store.readTxn(request, control),
+  })
+  const { memory } = backend.resources
+  memory.responses.limitBytes = poolBytes
+  const handlers = kvHandlers(backend)
+  const start = (asked: RangeRequestInit = {}, address = '10.0.0.1'): ChunkedCall => {
+    const call = new ChunkedCall(address)
+    handlers.range(RangeRequest.create({ ...everything, ...asked }), call)
+    return call
+  }
+  /** Starts a large response, and returns it with the response that a plain read gives. */
+  const list = async (asked: RangeRequestInit = {}) => {
+    const { kvs, more, count } = await store.range(RangeRequest.create({ ...everything, ...asked }))
+    const call = start(asked)
+    await call.answered
+    return {
+      chunks: defined(call.chunks, 'it is sent in chunks'),
+      want: RangeResponse.decode(RangeResponse.encode({ kvs, more, count })),
+    }
+  }
+  return { fixture, store, backend, memory, handlers, start, list }
+}
+
+async function nextChunk(chunks: ChunkedResponse<unknown>): Promise<unknown> {
+  await chunks.prepare?.()
+  return chunks.next()
+}
+
+/** Merges the remaining chunks as a client would, and leaves out the header. */
+async function receive<T extends object, Init>(
+  codec: Codec<T, Init>,
+  chunks: ChunkedResponse<unknown>,
+  received: unknown[] = [],
+) {
+  for (let chunk = await nextChunk(chunks); chunk !== undefined; chunk = await nextChunk(chunks)) received.push(chunk)
+  chunks.close()
+  const bytes = Buffer.concat(received.map((chunk) => codec.encode(chunk as Init)))
+  assert.equal(bytes.length, chunks.bytes)
+  return { ...codec.decode(bytes), header: undefined }
+}
+
+async function settle(): Promise<void> {
+  for (let i = 0; i < 100; i++) await yieldToLoop()
+}
+
+for (const [name, asked] of Object.entries({
+  'all keys': {},
+  'a page': { limit: 200 },
+  'a limit that equals the count': { limit: keys },
+  'later keys': { key: 'key 1100' },
+  'the past': { revision: 250 },
+  'sorted keys': { sortOrder: 2, sortTarget: 3, limit: 250 },
+  'filtered keys': { minModRevision: 20 },
+})) {
+  for (const [cached, valueCacheBytes] of Object.entries({ no: 0, some: 2_000_000, all: 20_000_000 })) {
+    test(`a range over ${name}, with ${cached} values cached, equals the plain response despite later writes`, async () => {
+      const { fixture, memory, list } = await scene({ valueCacheBytes })
+      const { chunks, want } = await list(asked as RangeRequestInit)
+      const first = await nextChunk(chunks)
+      overwriteAll(fixture, 'second')
+      assert.deepEqual(await receive(RangeResponse, chunks, [first]), want)
+      assert.equal(memory.responses.usedBytes, 0)
     })
   }
 }
 
-test('at the memory limit, the oldest ranges are evicted and still complete', async () => {
-  const answerBytes = keys * (valueBytes + 300)
-  const source = await opened(2 * answerBytes)
-  const all = []
-  for (let i = 0; i < 5; i++) all.push(await range(source))
-  await all[0]?.parts.next()
-  assert.ok(source.answers.reservedBytes > answerBytes && source.answers.reservedBytes <= 2 * answerBytes)
-  for (const { parts } of all.slice(1)) await take(RangeResponse, parts)
-  all[0]?.parts.close()
-  assert.equal(source.answers.reservedBytes, 0)
+test('a long list of keys without values, among many deleted keys, equals the plain response', async () => {
+  const { store, list } = await scene()
+  for (let i = 0; i < 20_000; i++) store.applyPut(putOf(`more ${100_000 + i}`, 'v'))
+  for (let i = 5_000; i < 8_000; i++)
+    store.applyDeleteRange({ key: `more ${100_000 + i}`, rangeEnd: '', prevKv: false })
+  const { chunks, want } = await list({ keysOnly: true })
+  assert.deepEqual([want.count, await receive(RangeResponse, chunks)], [17_300, want])
 })
 
-/** A call on the given connection. */
-function callOver(connection: object): PartedCall {
-  return Object.assign(new PartedCall(), { connection })
-}
+test('a client that does not read causes only a few values to be read', async () => {
+  const { store, memory, list } = await scene()
+  const { chunks } = await list()
+  const missesBefore = store.stats.cacheMisses
+  await nextChunk(chunks)
+  await settle()
+  assert.ok(store.stats.cacheMisses - missesBefore < keys / 2)
+  assert.ok(memory.responses.usedBytes < 2 * MiB)
+  chunks.close()
+})
 
-test("responses that cannot be reread stay buffered and delay only the same client's similar requests", async () => {
-  const source = await opened(keys * valueBytes)
-  const began: string[] = []
-  const [one, other] = [{}, {}]
-  const begin = (connection: object, name: string, expected: SizeClass = SizeClass.Unbounded): void => {
-    source.answers.whenMemoryAvailable(
-      callOver(connection),
-      undefined,
-      () => expected,
-      () => began.push(name),
-    )
+test('a compaction does not wait for a slow client if there is memory for the rest of its list', async () => {
+  const { fixture, store, list } = await scene()
+  const { chunks, want } = await list()
+  overwriteAll(fixture, 'second')
+  await defined(store.applyCompaction(store.revision).ok, 'it compacts').finished
+  assert.deepEqual(await receive(RangeResponse, chunks), want)
+})
+
+test('without that memory, the compaction waits and the list still arrives whole', async () => {
+  const { fixture, store, memory, list } = await scene({ poolBytes: 8 * MiB })
+  const { chunks, want } = await list()
+  const first = await nextChunk(chunks)
+  overwriteAll(fixture, 'second')
+  const { finished } = defined(store.applyCompaction(store.revision).ok, 'it compacts')
+  while (chunks.blocks === undefined) await yieldToLoop()
+  assert.deepEqual([chunks.blocks, store.stats.compactedRows], ['compaction', 0])
+  assert.ok(memory.responses.usedBytes < 2 * MiB)
+  assert.deepEqual(await receive(RangeResponse, chunks, [first]), want)
+  await finished
+})
+
+test('a closed response releases its revision without reading the remaining values', async () => {
+  const { store, list } = await scene()
+  const { chunks } = await list()
+  const missesBefore = store.stats.cacheMisses
+  chunks.close()
+  await store.state.pins.waitUntilUnpinned(store.revision + 1)
+  assert.equal(store.stats.cacheMisses, missesBefore)
+})
+
+test('a failed read fails the response and releases its revision', async () => {
+  const { fixture, store, list } = await scene()
+  const { chunks } = await list()
+  fixture.engine.delay = () => Promise.reject(new Error('the disk failed'))
+  await assert.rejects(receive(RangeResponse, chunks), /the disk failed/)
+  chunks.close()
+  await store.state.pins.waitUntilUnpinned(store.revision + 1)
+})
+
+test('a range that is larger than the value cache evicts nothing from it', async () => {
+  const { store, start } = await scene({ valueCacheBytes: 2_000_000 })
+  const { cache, index } = store.state
+  const cachedKeys = () =>
+    Array.from({ length: keys }, (_, i) => cache.peek(index.find(`key ${1000 + i}`)) !== undefined)
+  const before = cachedKeys()
+  const call = start()
+  await call.answered
+  await receive(RangeResponse, defined(call.chunks, 'it is sent in chunks'))
+  const after = cachedKeys()
+  assert.ok(before.includes(true) && before.every((isCached, i) => !isCached || after[i]))
+})
+
+test("lists wait for memory, but the same client's gets and another client's list do not", async () => {
+  const { memory, start } = await scene({ poolBytes: 16 * MiB })
+  const lists = Array.from({ length: 30 }, () => start())
+  await settle()
+  const begun = lists.filter(({ chunks }) => chunks !== undefined)
+  assert.deepEqual([begun.length, begun[0]?.chunks?.blocks], [6, 'requests'])
+  const [get, other] = [start({ key: 'key 1002', rangeEnd: '' }), start({}, '10.0.0.2')]
+  await Promise.all([get.answered, other.answered])
+  other.chunks?.close()
+  for (const call of lists) {
+    await call.answered
+    assert.ok(memory.responses.usedBytes <= 16 * MiB)
+    assert.equal((await receive(RangeResponse, defined(call.chunks, 'it is sent in chunks'))).count, keys)
   }
-  begin(one, 'first')
-  const sorted = await range(source, { sortOrder: 2 }, one)
-  begin(one, 'second')
-  begin(one, 'third')
-  begin(one, 'a value', SizeClass.Bounded)
-  begin(other, 'another client')
-  assert.deepEqual(began, ['first', 'a value', 'another client'])
-  const plain = await range(source, {}, one)
-  await take(RangeResponse, plain.parts)
-  assert.deepEqual(began.slice(3), [])
-  await take(RangeResponse, sorted.parts)
-  assert.deepEqual(began.slice(3), ['second', 'third'])
+  assert.equal(memory.responses.usedBytes, 0)
+})
+
+test('a list whose client has gone while it waits for memory reads nothing and holds nothing', async () => {
+  const { store, memory, start } = await scene({ poolBytes: 16 * MiB })
+  const held = memory.responses.reserve({ id: 'address:10.0.0.1', connection: {} }, 16 * MiB)
+  const call = start()
+  await settle()
+  call.cancel()
+  await store.state.pins.waitUntilUnpinned(store.revision + 1)
+  await call.answered
+  held.release()
+  assert.deepEqual([store.stats.cacheMisses, memory.responses.usedBytes, memory.responses.waiting], [0, 0, 0])
+})
+
+test('sorted ranges and transactions reserve their whole result before they read a value', async () => {
+  const { store, memory, handlers, start } = await scene({ poolBytes: 16 * MiB })
+  memory.largeReads.limitBytes = 10 * MiB
+  const sorted = start({ sortOrder: 2 })
+  await sorted.answered
+  const misses = store.stats.cacheMisses
+  const txn = new ChunkedCall('10.0.0.1')
+  handlers.txn(TxnRequest.create({ success: [{ request: { case: 'requestRange', value: everything } }] }), txn)
+  await settle()
+  assert.deepEqual([txn.chunks, store.stats.cacheMisses], [undefined, misses])
+  sorted.chunks?.close()
+  await txn.answered
+  const { responses } = await receive(TxnResponse, defined(txn.chunks, 'it is sent in chunks'))
+  assert.deepEqual([responses.length, memory.largeReads.usedBytes], [1, 0])
+})
+
+test('a read that can never fit is rejected, unless it can be read while it is sent', async () => {
+  const { memory, start } = await scene()
+  memory.readBytesMax = 3 * MiB
+  const [sorted, plain] = [start({ sortOrder: 2 }), start()]
+  await Promise.all([sorted.answered, plain.answered])
+  assert.match(sorted.failure?.message ?? '', /for the memory of this member/)
+  defined(plain.chunks, 'it is sent in chunks').close()
+})
+
+test('a response is charged for the cache segments that its values keep alive', async () => {
+  const { backend, memory } = await scene()
+  const kv = { key: 'k', createRevision: 2, modRevision: 2, version: 1, lease: 0n }
+  const prevKvs = Array.from({ length: 200 }, () => ({
+    ...kv,
+    value: Buffer.allocUnsafeSlow(128 * 1024)
+      .fill(1)
+      .subarray(0, 10_000),
+  }))
+  const deleted = { revision: 9, deleted: 200, prevKvs }
+  const call = new ChunkedCall('10.0.0.1')
+  new LargeResponseSender(backend.resources).sendDeleteRange(call, deleted, deleted)
+  assert.ok(memory.responses.usedBytes >= 25 * MiB)
+  const want = DeleteRangeResponse.decode(DeleteRangeResponse.encode(deleted))
+  assert.deepEqual(await receive(DeleteRangeResponse, defined(call.chunks, 'it is sent in chunks')), want)
+  assert.equal(memory.responses.usedBytes, 0)
 })
 
 test("unread streamed ranges delay only the same client's next ranges", async () => {
-  const { answers } = await opened(32 * 1024 * 1024)
+  const { backend } = await scene({ poolBytes: 32 * MiB })
+  const responses = new LargeResponseSender(backend.resources)
   const began: FakeStream<unknown, unknown>[] = []
-  const begin = (connection: object): void => {
-    const stream = Object.assign(new FakeStream(), { connection })
-    answers.startStream(stream, () => began.push(stream))
+  const begin = (peer: string): void => {
+    const stream = Object.assign(new FakeStream(), { peer })
+    responses.startStream(stream, () => began.push(stream))
   }
-  const [one, other] = [{}, {}]
-  for (let i = 0; i < 100; i++) begin(one)
-  assert.equal(began.length, 16, 'two megabytes each')
-  begin(other)
-  assert.equal(began.length, 17)
-  began[0]?.end()
-  began[1]?.end()
-  assert.equal(began.length, 18)
-})
-
-test('an evicted range fails if its revision is compacted', async () => {
-  const source = await opened(0)
-  const { parts } = await range(source)
-  await parts.next()
-  put(source.store, 0, 'later')
-  source.store.applyCompaction(source.store.revision)
-  await assert.rejects(async () => {
-    while ((await parts.next()) !== undefined);
-  }, /compacted/)
-  parts.close()
-})
-
-test('large delete and transaction responses are also sent in chunks', async () => {
-  const source = await opened(2 ** 30)
-  const { kvs } = await source.store.range(RangeRequest.create({ key: '\0', rangeEnd: '\0' }))
-  const deleted = { revision: 9, deleted: keys, prevKvs: kvs }
-  const want = DeleteRangeResponse.decode(DeleteRangeResponse.encode(deleted))
-  const parts = partsOf((call) => source.answers.sendDeleteRange(call, deleted, deleted))
-  assert.deepEqual(await take(DeleteRangeResponse, parts), want)
-  const range = (kv: KeyValue) =>
-    ({ case: 'responseRange', value: { revision: 9, kvs: [kv], more: false, count: 1 } }) as const
-  const result = { revision: 9, succeeded: true, responses: kvs.map(range) }
-  const response = { succeeded: true, responses: result.responses.map((one) => ({ response: one })) }
-  const wanted = TxnResponse.decode(TxnResponse.encode(response))
-  const txnParts = partsOf((call) => source.answers.sendTxn(call, result, response))
-  assert.deepEqual(await take(TxnResponse, txnParts), wanted)
+  for (let i = 0; i < 100; i++) begin('10.0.0.1:1')
+  assert.equal(began.length, 6)
+  begin('10.0.0.2:1')
+  assert.equal(began.length, 7)
+  for (const stream of began.slice(0, 2)) stream.end()
+  await settle()
+  assert.equal(began.length, 8)
 })

@@ -1,4 +1,5 @@
 /** The Maintenance service: status, alarms, hashes, defragmentation, snapshots, leadership transfer and downgrades. */
+
 import { createHash } from 'node:crypto'
 import { RequestError } from '../../base/errors.ts'
 import type {
@@ -8,7 +9,9 @@ import type {
   StatusResponseInit,
 } from '../../generated/etcdserverpb/maintenance.ts'
 import { AlarmAction, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
-import { type Alarm, AlarmType, type MemberPort } from '../../server/member/member-port.ts'
+import type { Resources } from '../../resources/resources.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
+import { type Alarm, AlarmType, type Call, type MemberPort } from '../../server/member/member-port.ts'
 import { header } from './header.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
@@ -57,7 +60,7 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
     },
 
     snapshot(_request, stream) {
-      sendAll(stream, snapshotMessages(backend))
+      sendAll(stream, inTurns(snapshotMessages(backend), backend.resources, stream))
     },
 
     moveLeader({ targetId }, call) {
@@ -112,6 +115,25 @@ export async function* snapshotMessages(backend: MemberPort): AsyncGenerator<Sna
   }
   if (remainingBytes !== 0) throw new Error(`the snapshot is ${remainingBytes} bytes shorter than announced`)
   yield { remainingBytes: 0, blob: digest.digest(), version }
+}
+
+/** Building a backup takes about four times as long as sending it. */
+const snapshotCostPerByte = 4
+
+async function* inTurns(
+  messages: AsyncIterable<SnapshotResponseInit>,
+  { scheduler, clients }: Resources,
+  call: Call,
+): AsyncGenerator<SnapshotResponseInit> {
+  const client = clients.identify(call)
+  let cost = 0
+  for await (const message of messages) {
+    yield message
+    cost += snapshotCostPerByte * (message.blob?.length ?? 0)
+    if (cost < workCost.slice) continue
+    await scheduler.turn(client, cost)
+    cost = 0
+  }
 }
 
 /** Regroups the bytes into chunks of `chunkBytes`. The last chunk may be shorter. */

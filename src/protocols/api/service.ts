@@ -22,8 +22,6 @@ export interface Failure {
 
 /** Properties common to unary and streaming calls. */
 export interface CallContext extends Call {
-  /** Identifies the connection that carries the call. If undefined, the call counts as its own connection. */
-  readonly connection?: object | undefined
   /** Returns the first value of a binary metadata key (lower case, ending in `-bin`), or undefined. */
   metadataBytes(name: string): Buffer | undefined
   /**
@@ -34,15 +32,22 @@ export interface CallContext extends Call {
   setResponseMetadata(place: 'initial' | 'trailing', name: string, value: string | Buffer): void
 }
 
+/** What may be waiting for a transfer to finish, and how long the client may then stall it. */
+export const stallTimeoutsMs = { requests: 10_000, compaction: 60_000 } as const
+export type Blocked = keyof typeof stallTimeoutsMs
+
 /** A large response split into chunks whose concatenated encodings form the complete message. */
 export interface ChunkedResponse<Response> {
   /** The total encoded size of all chunks. */
   readonly bytes: number
-  /**
-   * Returns the next chunk, or undefined after the last. Called once the previous chunk has been sent. Returns a
-   * promise if the chunk must be read first.
-   */
-  next(): Response | undefined | Promise<Response | undefined>
+  /** What is waiting for the client to receive this response, if anything. */
+  readonly blocks?: Blocked | undefined
+  /** Called before each `next`. Returns a promise if the next chunk must be read first. */
+  prepare?(): Promise<void> | undefined
+  /** Resolves in the client's turn, for a host that does not use the work scheduler itself. */
+  waitForTurn?(): Promise<void>
+  /** Returns the next chunk, or undefined after the last. Called once the previous chunk has been sent. */
+  next(): Response | undefined
   /** Called when no more chunks are needed, whether or not all were sent. */
   close(): void
 }

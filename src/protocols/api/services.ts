@@ -22,8 +22,6 @@ import { explorerHandlers } from './explorer/handlers.ts'
 import type { RevisionTimes } from './explorer/revision-times.ts'
 import { Health } from './health.ts'
 import { kvHandlers } from './kv.ts'
-import { LargeReadPacer } from './large-read-pacer.ts'
-import { LargeResponseSender } from './large-responses.ts'
 import { leaseHandlers } from './lease.ts'
 import { lockHandlers } from './lock.ts'
 import { LockQueue } from './lock-queue.ts'
@@ -47,7 +45,6 @@ export interface ServicePorts {
 export interface Services {
   readonly hosted: readonly HostedService[]
   readonly explorerCalls: Readonly<ExplorerCallCounts>
-  readonly largeResponses: Pick<LargeResponseSender, 'reservedBytes'>
   /** Sets the grpc.health.v1 status. False means that the member is up but should not receive requests. */
   setServing(serving: boolean): void
   /**
@@ -73,8 +70,7 @@ export function createServices(
   const admission = new CallAdmission(backend, timers, observer)
   const health = new Health()
   const explorerCalls = { surveys: 0, searches: 0 }
-  const largeResponses = new LargeResponseSender(backend)
-  const kv = kvHandlers(backend, new LargeReadPacer(), largeResponses)
+  const kv = kvHandlers(backend)
   const lease = leaseHandlers(backend)
   const lockQueue = new LockQueue(backend, kv, lease)
   const reflection = reflectionHandlers(() =>
@@ -97,7 +93,6 @@ export function createServices(
   ]
   return {
     hosted: startSpan === undefined ? hosted : tracedServices(hosted, startSpan),
-    largeResponses,
     explorerCalls,
     setServing: (serving) => {
       health.setServing(serving)

@@ -3,22 +3,33 @@
  * module converts the hub's messages to responses and applies backpressure, so a slow client does not delay other
  * clients.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+
 import { codeNames, RequestError } from '../../base/errors.ts'
 import type { WatchRequest, WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { FilterType, WatchResponse } from '../../generated/etcdserverpb/watch.ts'
+import type { Client } from '../../resources/clients.ts'
+import type { Reservation } from '../../resources/memory-pool.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
+import type { Event } from '../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../state/mvcc/watch-stream.ts'
 import type { WatchRequest as HubRequest } from '../../state/mvcc/watcher.ts'
 import { header } from './header.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
-import { toSharedEvents } from './shared-events.ts'
+import { encodeEventList, eventValueBytes, toSharedEvents } from './shared-events.ts'
 
 /** The fraction of the interval over which the progress notifications of different streams are spread. */
 const progressJitter = 0.1
 
 /** Messages with more events yield to the event loop during encoding, which takes about a microsecond per event. */
 const maxEventsPerSlice = 2048
+
+/** Longer event lists are sent by reference instead of being copied into each message. */
+const copiedBytesMax = 4096
+const eventOverheadBytes = 64
+/** The fraction of the response pool up to which any client's events are sent. */
+const eventFraction = 7 / 8
+/** A stream that waits for memory resumes once this much is free. */
+const resumeBytes = 256 * 1024
 
 /** An empty key means the lowest possible key. */
 const firstKey = '\0'
@@ -44,6 +55,9 @@ class WatchCall {
   readonly #watches: WatchStream
   readonly #observer: WatchObserver
   readonly #openedMs: number
+  readonly #client: Client
+  /** Set while events are held back because responses have used up their memory. */
+  #memoryWait: Reservation | undefined
   #progressTimer: Timer | undefined
   /** The stream does not read requests while `#full` or `#authorizing` is true. */
   #full = false
@@ -66,12 +80,18 @@ class WatchCall {
     this.#timers = timers
     this.#stream = stream
     this.#openedMs = timers.nowMs()
-    this.#watches = backend.keys.openWatch({ send: (message) => this.#send(message) })
+    this.#client = backend.resources.clients.identify(stream)
+    this.#watches = backend.keys.openWatch({
+      client: this.#client,
+      send: (message) => this.#send(message),
+      mustWait: () => this.#mustWaitForMemory(),
+    })
   }
 
   start(): void {
     this.#stream.onEnd(() => {
       this.#progressTimer?.cancel()
+      this.#memoryWait?.release()
       this.#watches.close()
     })
     this.#stream.onDrain(() => {
@@ -182,6 +202,18 @@ class WatchCall {
     return hasRoom
   }
 
+  #mustWaitForMemory(): boolean {
+    const { responses } = this.#backend.resources.memory
+    // Events do not queue behind lists that wait for memory, as long as some of the pool is left for light clients.
+    if (responses.usedBytes < eventFraction * responses.limitBytes || responses.hasRoom(this.#client)) return false
+    this.#memoryWait ??= responses.request(this.#client, resumeBytes, () => {
+      this.#memoryWait?.release()
+      this.#memoryWait = undefined
+      if (!this.#full) this.#watches.drained()
+    })
+    return true
+  }
+
   #onDrained(): void {
     if (this.#full) {
       this.#full = false
@@ -204,14 +236,22 @@ class WatchCall {
 
   #write(message: WatchMessage): boolean {
     const startMs = this.#timers.nowMs()
-    const hasRoom = this.#stream.write(this.#response(message))
+    const hasRoom = this.#encodeAndWrite(message)
     const seconds = (this.#timers.nowMs() - startMs) / 1000
     this.#observer.onWatchSent?.(this.#kindOf(message), seconds, message.events.length)
     return hasRoom
   }
 
+  #encodeAndWrite(message: WatchMessage): boolean {
+    const { events } = message
+    if (events.length > 0) this.#backend.resources.clients.noteActive(this.#client)
+    if (this.#stream.writeEncoded === undefined || isShort(events)) return this.#stream.write(this.#response(message))
+    const head = WatchResponse.encode(this.#response({ ...message, events: [] }))
+    return this.#stream.writeEncoded([head, ...encodeEventList(events)])
+  }
+
   /**
-   * Encodes a large message in slices, yielding to the event loop between them, then sends it and the messages queued
+   * Encodes a large message in slices, each in the client's turn, then sends it and the messages queued
    * behind it.
    */
   async #writeInSlices(message: WatchMessage): Promise<void> {
@@ -219,7 +259,7 @@ class WatchCall {
     const parts: Buffer[] = []
     let seconds = 0
     for (let at = 0; at < events.length; at += maxEventsPerSlice) {
-      await nextTurn()
+      await this.#backend.resources.scheduler.turn(this.#client)
       if (this.#stream.ended) return
       const startMs = this.#timers.nowMs()
       const slice = events.slice(at, at + maxEventsPerSlice)
@@ -269,4 +309,13 @@ class WatchCall {
       })
     this.#progressTimer = tickAfter(intervalMs - ((this.#timers.nowMs() - this.#openedMs) % intervalMs))
   }
+}
+
+function isShort(events: readonly Event[]): boolean {
+  let bytes = 0
+  for (const event of events) {
+    bytes += eventOverheadBytes + eventValueBytes(event)
+    if (bytes > copiedBytesMax) return false
+  }
+  return true
 }

@@ -5,6 +5,7 @@
 
 import { Code } from '../../base/errors.ts'
 import { parseTimeout } from '../../base/grpc-timeout.ts'
+import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -18,6 +19,7 @@ import {
 } from '../api/service.ts'
 import type { GatewayTransport } from './gateway-transport.ts'
 import type { JsonText } from './json-text.ts'
+import { paceResponse } from './paced-response.ts'
 import { UnreadMessages } from './unread-messages.ts'
 
 /** Rechecks the caller's permissions before each message of a stream. If it returns a failure, the stream closes. */
@@ -73,6 +75,10 @@ class GatewayCall {
 
   get connection(): object {
     return this.transport.connection
+  }
+
+  get peer(): string | undefined {
+    return formatRemoteAddress(this.transport.connection)
   }
 
   get canceled(): boolean {
@@ -147,8 +153,9 @@ export class GatewayUnaryCall extends GatewayCall implements UnaryCall<unknown> 
       return
     }
     this.finish(Code.OK)
-    this.transport.onDisconnect(() => chunked.close())
-    this.transport.respond(200, this.options.toChunkedText(chunked))
+    const paced = paceResponse(chunked, this.options.timers, (error) => this.transport.abort(error))
+    this.transport.onDisconnect(() => paced.close())
+    this.transport.respond(200, this.options.toChunkedText(paced))
   }
 
   fail(error: unknown): void {

@@ -131,6 +131,10 @@ class WebSocketTransport implements GatewayTransport {
     this.#finish(line)
   }
 
+  abort(error: Error): void {
+    this.#texts.abort(error)
+  }
+
   onDisconnect(listener: () => void): void {
     this.#socket.once('close', listener)
   }

@@ -29,6 +29,8 @@ export interface GatewayTransport {
   onDrain(listener: () => void): void
   /** Ends a streamed response. `status` applies only if no line has been sent. */
   end(status: number, line: string | undefined): void
+  /** Closes the connection in the middle of a large response. */
+  abort(error: Error): void
   /** The listener is called once, when the client disconnects or the response ends. */
   onDisconnect(listener: () => void): void
 }
@@ -109,6 +111,10 @@ export class HttpTransport implements GatewayTransport {
     this.#start(status)
     if (line !== undefined) this.#texts.write(line)
     this.#texts.finish(() => this.#response.end())
+  }
+
+  abort(error: Error): void {
+    this.#texts.abort(error)
   }
 
   onDisconnect(listener: () => void): void {

@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { CommandRequest } from '../../server/member/member-port.ts'
+import type { RangeResult } from '../../state/mvcc/requests.ts'
 import type { WatchMessage } from '../../state/mvcc/watch-stream.ts'
 import type { Observer } from '../api/service.ts'
 import { createServices } from '../api/services.ts'
@@ -292,22 +293,26 @@ test('a watch streams one object per line until the client disconnects', async (
   await closed
 })
 
+/** A result that is read one key at a time. `onRead` gets the key's position, and may throw. */
+function deferredRange(kvs: readonly (typeof kv)[], onRead: (at: number) => void): RangeResult {
+  let at = 0
+  const next = async () => {
+    onRead(at)
+    return kvs.slice(at, ++at)
+  }
+  const deferred = { keyCount: kvs.length, encodedBytes: 0, blocksCompaction: false, next, close: () => undefined }
+  return { revision: 7, kvs: [], more: false, count: kvs.length, deferred }
+}
+
 test('a response beyond the maximum string length arrives complete and is not buffered for a slow client', async (t) => {
   const value = Buffer.alloc(3_000_000, 'v')
   const kvs = Array.from({ length: 150 }, () => ({ ...kv, value }))
-  const found = { revision: 7, more: false, count: kvs.length }
-  let readAgain = 0
-  const { open } = await serving(t, {
-    backend: {
-      range: () => ({ ...found, kvs }),
-      rangeStream: async function* ({ limit }) {
-        while (readAgain++ < limit) yield { ...found, kvs: kvs.slice(0, 1) }
-      },
-    },
-  })
+  let reads = 0
+  const { open } = await serving(t, { backend: { range: () => deferredRange(kvs, () => reads++) } })
   const request = open('/v3/kv/range')
   request.end('{"key":"YQ==","serializable":true}')
   const [response] = (await once(request, 'response')) as [IncomingMessage]
+  assert.ok(reads < 10, `${reads} values were read before the client asked`)
   let bytes = 0
   let end = ''
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -317,21 +322,15 @@ test('a response beyond the maximum string length arrives complete and is not bu
   assert.ok(bytes > constants.MAX_STRING_LENGTH, `${bytes} bytes`)
   assert.ok(bytes > kvs.length * 4_000_000)
   assert.match(end, /\],"count":"150"\}$/)
-  assert.equal(readAgain, kvs.length)
+  assert.equal(reads, kvs.length)
 })
 
 test('a large response that fails midway does not look complete', async (t) => {
   const kvs = Array.from({ length: 150 }, () => ({ ...kv, value: Buffer.alloc(1_000_000) }))
-  const found = { revision: 7, more: false, count: kvs.length }
-  const { open } = await serving(t, {
-    backend: {
-      range: () => ({ ...found, kvs }),
-      rangeStream: async function* () {
-        yield { ...found, kvs: kvs.slice(0, 2) }
-        throw new RequestError('Compacted')
-      },
-    },
-  })
+  const failLater = (at: number): void => {
+    if (at === 2) throw new RequestError('Stopped')
+  }
+  const { open } = await serving(t, { backend: { range: () => deferredRange(kvs, failLater) } })
   const request = open('/v3/kv/range')
   request.end('{"key":"YQ==","serializable":true}')
   const [response] = (await once(request, 'response')) as [IncomingMessage]

@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
-import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
+import { formatRemoteAddress, getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { CallContext } from '../api/service.ts'
 
 /** Presents an HTTP request to the services as the context of a call. */
@@ -20,8 +19,7 @@ export class HttpCallContext implements CallContext {
     this.#response = response
     this.#token = token
     this.connection = getUnderlyingConnection(request.socket)
-    const { remoteAddress, remotePort } = this.connection as Socket
-    this.peer = remoteAddress === undefined ? undefined : `${remoteAddress}:${remotePort}`
+    this.peer = formatRemoteAddress(this.connection)
   }
 
   get canceled(): boolean {

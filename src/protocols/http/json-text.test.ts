@@ -35,11 +35,13 @@ test('a chunked response with asynchronous chunks equals the one serialized at o
         ...rest.map(({ kvs, late }) => ({ part: { kvs }, late })),
       ]
       const whole = { ...about, kvs: left.flatMap(({ part }) => part.kvs) }
-      const next = () => {
-        const one = left.shift()
-        return one?.late === true ? Promise.resolve(one.part) : one?.part
+      const prepare = () => (left[0]?.late === true ? Promise.resolve() : undefined)
+      const answer = {
+        bytes: RangeResponse.size(whole),
+        prepare,
+        next: () => left.shift()?.part,
+        close: () => undefined,
       }
-      const answer = { bytes: RangeResponse.size(whole), next, close: () => undefined }
       let text = ''
       for (const fragment of chunkedJson(answer, (part) => RangeResponse.toJson(part, lazyLists)))
         text += (await fragment) ?? ''

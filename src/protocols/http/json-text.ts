@@ -81,13 +81,9 @@ function* serializeChunkedList<T>(
 }
 
 function* readNextChunk<T>(response: ChunkedResponse<T>): Generator<JsonFragment, T | undefined> {
-  const next = response.next()
-  if (!(next instanceof Promise)) return next
-  let part: T | undefined
-  yield next.then((read) => {
-    part = read
-  })
-  return part
+  const preparing = response.prepare?.()
+  if (preparing !== undefined) yield preparing
+  return response.next()
 }
 
 function* serializeValue(value: JsonValue): Generator<string> {

@@ -71,7 +71,7 @@ export class TextQueue {
       try {
         hasRoom = this.#writeFragment()
       } catch (error) {
-        this.#abort(error)
+        this.abort(error)
         return
       }
       if (this.#texts.length > 0) {
@@ -110,10 +110,11 @@ export class TextQueue {
         this.#reading = false
         if (this.#texts.length > 0) this.#schedule()
       })
-      .catch((error: unknown) => this.#abort(error))
+      .catch((error: unknown) => this.abort(error))
   }
 
-  #abort(error: unknown): void {
+  /** Aborts the message being sent, if there is one. */
+  abort(error: unknown): void {
     if (error instanceof BrokenInvariant) throw error
     if (this.#texts.length === 0) return
     this.drop()

@@ -1,4 +1,5 @@
 /** Options shared by all gRPC host implementations. */
+import type { Resources } from '../../resources/resources.ts'
 import type { HostedService, Log, Observer, Timers } from '../api/service.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
 
@@ -7,6 +8,8 @@ export const receiveOverheadBytes = 512 * 1024
 
 export interface GrpcHostOptions {
   readonly services: readonly HostedService[]
+  /** The member's. A host without a member creates its own. Only the native host uses them. */
+  readonly resources?: Resources | undefined
   readonly timers: Timers
   readonly observer: Observer
   readonly log: Log

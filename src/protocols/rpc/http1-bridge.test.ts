@@ -138,7 +138,7 @@ test('incomplete request bodies share the upload budget, and all complete in the
   )
   for (const stream of streams) stream.write(large.subarray(1))
   const held = await settle(() => receivedBytes)
-  assert.ok(held > 60 * mebibyte && held < 70 * mebibyte, `${held} bytes were received`)
+  assert.ok(held > 44 * mebibyte && held < 52 * mebibyte, `${held} bytes were received`)
   await Promise.all(streams.map((stream) => once(stream.end('x').resume(), 'close')))
   assert.equal(receivedBytes, streams.length * large.length)
 })

@@ -9,13 +9,14 @@
  * enforced here. No request starts while the client has too many unread responses, and request bodies share the upload
  * budget with gRPC messages.
  */
+
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http'
 import { type Duplex, duplexPair } from 'node:stream'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { httpServerOptions } from '../../platform/io/http-server-options.ts'
 import { type ResponseBacklog, setBacklog } from '../../platform/io/response-backlog.ts'
 import { setUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
-import type { Log } from '../api/service.ts'
+import type { Blocked, Log } from '../api/service.ts'
 import { BridgedBody } from './bridged-body.ts'
 import type { GrpcSession } from './grpc/session.ts'
 import { type Http1Head, toHttp1Head } from './http1-head.ts'
@@ -131,6 +132,14 @@ class BridgedStream extends Stream implements ResponseBacklog {
     this.#http1 = http1
     this.#ports = ports
     this.#body = new BridgedBody(this, ports.session)
+  }
+
+  override get isUploading(): boolean {
+    return this.#body.isUploading
+  }
+
+  override get blocks(): Blocked | undefined {
+    return this.#body.blocksOthers ? 'requests' : undefined
   }
 
   get isBehind(): boolean {

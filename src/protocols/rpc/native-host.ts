@@ -6,8 +6,8 @@
  */
 import type { RequestListener } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { unmapIpv4 } from '../../platform/io/dual-stack.ts'
-import { isEncrypted } from '../../platform/io/underlying-connection.ts'
+import { formatRemoteAddress, isEncrypted } from '../../platform/io/underlying-connection.ts'
+import { Resources } from '../../resources/resources.ts'
 import type { Timer } from '../api/service.ts'
 import { getVerifiedCommonName } from './common-name.ts'
 import { openCall } from './grpc/calls.ts'
@@ -21,6 +21,7 @@ import { Connection } from './http2/connection.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
 import type { ConnectionLimits, SharedByteCount } from './http2/ports.ts'
 import type { RequestHead } from './http2/request-head.ts'
+import { type QueuedAllocations, ResponseMemory } from './http2/response-memory.ts'
 import type { Stream } from './http2/stream.ts'
 import { SocketTransport } from './socket-transport.ts'
 
@@ -44,9 +45,10 @@ export class NativeHost {
   readonly #ports: CallPorts
   readonly #onHeaderFields: FieldsListener | undefined
   readonly #tickMs: number
-  readonly #connections = new Map<Connection, SocketTransport>()
+  readonly #connections = new Map<Connection, { readonly transport: SocketTransport; readonly session: GrpcSession }>()
   readonly #deadlines: Deadlines
   readonly #totalWaiting: SharedByteCount = { bytes: 0 }
+  readonly #queuedAllocations: QueuedAllocations = new Map()
   #httpBridge: Http1Bridge | undefined
   #dirty: Connection[] = []
   /** The cached time of the current burst, or undefined if it has not been read yet. */
@@ -76,8 +78,7 @@ export class NativeHost {
       maxMessageBytes: options.maxRequestBytes + receiveOverheadBytes,
       warnUnaryMs: options.warnUnaryMs ?? Number.POSITIVE_INFINITY,
       nowMs: () => this.#cachedNowMs(),
-      soon: setImmediate,
-      totalUploadBytes: { bytes: 0 },
+      resources: options.resources ?? new Resources(setImmediate),
     }
     const shortest = Math.min(keepaliveTimeMs || tickMsMax, keepaliveTimeoutMs || tickMsMax, tickMsMax * 4)
     this.#tickMs = Math.max(10, shortest / 4)
@@ -93,13 +94,26 @@ export class NativeHost {
       socket.destroy()
       return
     }
-    const session = new GrpcSession(this.#ports, formatPeerAddress(socket), getVerifiedCommonName(socket))
+    const session = new GrpcSession(
+      this.#ports,
+      formatRemoteAddress(socket) ?? 'unknown',
+      getVerifiedCommonName(socket),
+    )
     const transport = new SocketTransport(socket, this.#ports.timers, this.#ports.log)
+    const { resources, log } = this.#ports
     const connection = new Connection(this.#limits, {
       transport,
       nowMs: () => this.#cachedNowMs(),
       soon: setImmediate,
       totalWaiting: this.#totalWaiting,
+      responseMemory: new ResponseMemory(resources.memory.responses, this.#queuedAllocations, () => session.client),
+      isShared: () => resources.clients.isShared,
+      onStalled: (blocked) =>
+        log.warn('aborting a stalled transfer that blocks other work', {
+          client: session.client.id,
+          remote: session.peer,
+          blocked,
+        }),
       onDirty: (dirty) => {
         this.#dirty.push(dirty)
         this.#scheduleBurstEnd()
@@ -107,7 +121,7 @@ export class NativeHost {
       openStream: (owner, id, head) => this.#openStream(owner, id, head, session, socket),
       onHeaderFields: this.#onHeaderFields,
     })
-    this.#connections.set(connection, transport)
+    this.#connections.set(connection, { transport, session })
     this.#ticker ??= this.#scheduleTick()
     transport.start(connection, () => {
       this.#connections.delete(connection)
@@ -138,7 +152,7 @@ export class NativeHost {
   /** Closes all connections immediately. */
   destroy(): void {
     this.#draining = true
-    for (const transport of this.#connections.values()) transport.destroy()
+    for (const { transport } of this.#connections.values()) transport.destroy()
     this.#deadlines.close()
   }
 
@@ -175,14 +189,11 @@ export class NativeHost {
   #scheduleTick(): Timer {
     return this.#ports.timers.after(this.#tickMs, () => {
       const nowMs = this.#ports.timers.nowMs()
-      for (const connection of this.#connections.keys()) connection.tick(nowMs)
+      for (const [connection, { session }] of this.#connections) {
+        if (session.requestMemory.mayWidenWindow(session.client)) connection.windows.widen()
+        connection.tick(nowMs)
+      }
       this.#ticker = this.#connections.size > 0 ? this.#scheduleTick() : undefined
     })
   }
-}
-
-function formatPeerAddress(socket: Duplex): string {
-  if (!('remoteAddress' in socket && 'remotePort' in socket)) return 'unknown'
-  const { remoteAddress, remotePort } = socket
-  return typeof remoteAddress !== 'string' ? 'unknown' : `${unmapIpv4(remoteAddress)}:${remotePort}`
 }

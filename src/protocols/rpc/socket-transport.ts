@@ -76,10 +76,11 @@ export class SocketTransport implements Transport {
   pauseReading(ms: number): void {
     this.#socket.pause()
     this.#throttleTimer?.cancel()
-    this.#throttleTimer = this.#timers.after(ms, () => {
+    const resume = (): void => {
       this.#throttleTimer = undefined
       this.#resumeReading()
-    })
+    }
+    this.#throttleTimer = ms > 0 ? this.#timers.after(ms, resume) : nextIteration(resume)
   }
 
   #resumeReading(): void {
@@ -96,4 +97,9 @@ export class SocketTransport implements Transport {
   destroy(): void {
     this.#socket.destroy()
   }
+}
+
+function nextIteration(callback: () => void): Timer {
+  const immediate = setImmediate(callback)
+  return { cancel: () => clearImmediate(immediate) }
 }

@@ -21,6 +21,7 @@ import { ProfileHandler } from '../../protocols/http/profiles.ts'
 import { receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { ServicePorts } from '../../protocols/stores/http/request-context.ts'
+import type { Resources } from '../../resources/resources.ts'
 import { createHeaderPrinter } from '../../tools/command-line/http2-debug.ts'
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
@@ -30,6 +31,7 @@ import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
 import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.ts'
 import { withProbeMetrics } from './metrics/member-metrics.ts'
+import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
 import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
 
@@ -67,7 +69,7 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     startSpan: tracer && ((name, about) => tracer.start(name, { kind: 'server', ...about })),
   })
   const hosted = { services: services.hosted, timers, observer }
-  const grpc = await openGrpc(context, hosted)
+  const grpc = await openGrpc(context, hosted, host.resources)
   const monitoring = monitoringRoutes(context, host, services)
   const maxMessageBytes = config.maxRequestBytes + receiveOverheadBytes
   const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes }
@@ -91,12 +93,13 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
   }
 }
 
-async function openGrpc({ config, logger }: ProcessContext, hosted: TransportPorts) {
+async function openGrpc({ config, logger }: ProcessContext, hosted: TransportPorts, resources: Resources) {
   // Imported lazily, because it accounts for a fifth of the total module load time.
   const GrpcTransport =
     config.grpcHost === 'native' ? NativeHost : (await import('../../protocols/rpc/grpc-host.ts')).GrpcHost
   return new GrpcTransport({
     ...hosted,
+    resources,
     log: logger.child('protocols/rpc/grpc-host.ts'),
     maxRequestBytes: config.maxRequestBytes,
     maxConcurrentStreams: config.maxConcurrentStreams,
@@ -119,6 +122,7 @@ function monitoringRoutes(
     metricsText: (format: 'text' | 'openMetrics') => {
       refreshLabeledMetrics(metrics, host)
       refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })
+      refreshMemoryMetrics(metrics, host, config)
       regions?.refreshMetrics()
       return metrics.render(format)
     },

@@ -5,8 +5,11 @@
  * running process. If a larger heap would help, the server replaces itself with `execve`, which keeps its process ID.
  * Node.js 20 has no `execve`.
  */
+
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { watchCgroupMemoryLimit } from '../../platform/io/cgroup-memory.ts'
+import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 
 const MiB = 1024 * 1024
@@ -17,11 +20,15 @@ const heapPerQuotaByte = 2
 /** A restart is worthwhile only if it enlarges the heap by at least this factor. */
 const gainMin = 1.15
 
-export function memoryLimits(): MemoryLimits {
+const readCgroupLimit = watchCgroupMemoryLimit()
+
+/** @param flagBytes the value of `--memory-limit-bytes`. It cannot raise a limit that the kernel enforces. */
+export function memoryLimits(flagBytes = 0): MemoryLimits {
   // `heap_size_limit` includes the young generation, whose size V8 does not report. By default it is less than a tenth
   // of the limit.
   const heapBytes = explicitHeapBytes() ?? Math.floor(0.92 * getHeapStatistics().heap_size_limit)
-  return { heapBytes, processBytes: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY) }
+  const limits = [totalmem(), process.constrainedMemory(), readCgroupLimit(), flagBytes].filter((bytes) => bytes > 0)
+  return { heapBytes, processBytes: Math.min(...limits) }
 }
 
 /**
@@ -38,9 +45,12 @@ export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBy
  * @param mayRestart see `canReexec`
  * @returns advice for the user, if a larger heap would help and the program cannot restart itself
  */
-export function reexecWithLargerHeap(quotaBytes: number, mayRestart: boolean): string | undefined {
+export function reexecWithLargerHeap(
+  { quotaBackendBytes, memoryLimitBytes }: Pick<Config, 'quotaBackendBytes' | 'memoryLimitBytes'>,
+  mayRestart: boolean,
+): string | undefined {
   if (nodeOptions().some((option) => /^--max[-_](old[-_]space|heap)[-_]size/.test(option))) return undefined
-  const sizeMiB = largerHeapMiB(memoryLimits(), quotaBytes)
+  const sizeMiB = largerHeapMiB(memoryLimits(memoryLimitBytes), quotaBackendBytes)
   if (sizeMiB === undefined) return undefined
   const option = `--max-old-space-size=${sizeMiB}`
   const { execve } = process as { execve?: (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never }

@@ -79,7 +79,7 @@ export function hostOptions(
       leaseCheckpoints: config.featureGates.LeaseCheckpoint,
       compactHashCheckMs: config.featureGates.CompactHashCheck ? config.compactHashCheckMs : 0,
       serverVersion,
-      memory: memoryLimits(),
+      readMemoryLimits: () => memoryLimits(config.memoryLimitBytes),
     },
     clock: realClock,
     entropy: realEntropy,

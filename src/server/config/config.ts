@@ -98,6 +98,8 @@ export interface Config {
   readonly storageEngine: 'rocksdb' | 'memory'
   readonly valueCacheBytes: number
   readonly writeBehindBytes: number
+  /** 0 if the limit comes only from the cgroup and the machine. */
+  readonly memoryLimitBytes: number
   /** Undefined if the fast path is disabled. */
   readonly fastPath: (FastPathLimits & { readonly minRoundTripMs: number }) | undefined
   readonly console: 'auto' | 'on' | 'off' | 'read-only'
@@ -212,6 +214,7 @@ function memberSettings(values: Values) {
     storageEngine: values['storage-engine'],
     valueCacheBytes: values['value-cache-bytes'],
     writeBehindBytes: values['write-behind-bytes'],
+    memoryLimitBytes: values['memory-limit-bytes'],
     console: values.console,
     grpcHost: values['grpc-host'],
     httpApi: values['http-api'],

@@ -30,6 +30,7 @@ const tuningFlags: readonly FlagName[] = [
   'snapshot-catchup-entries',
   'value-cache-bytes',
   'write-behind-bytes',
+  'memory-limit-bytes',
   'max-concurrent-streams',
   'grpc-keepalive-min-time',
   'grpc-keepalive-interval',

@@ -10,12 +10,14 @@
  * Between the two members, requests are rejected as if the member were stopping, and clients retry here or elsewhere. A
  * failure after step 1 is fatal, and the next start completes the install.
  */
+
 import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { toError } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { BoundAddress } from '../../consensus/peer/peer-server.ts'
 import type { Message } from '../../consensus/raft/message.ts'
+import { Resources } from '../../resources/resources.ts'
 import { supportedLevel } from '../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
@@ -42,7 +44,7 @@ export interface HostConfig extends StartConfig {
 }
 
 export interface HostOptions
-  extends Omit<OpenMemberOptions, 'directory' | 'peers' | 'config' | 'onReadOnly'>,
+  extends Omit<OpenMemberOptions, 'directory' | 'peers' | 'config' | 'onReadOnly' | 'resources'>,
     StartSources {
   readonly config: OpenMemberOptions['config'] & HostConfig
   readonly observePeers: PeerObserver
@@ -62,6 +64,7 @@ export interface HostOptions
 const promotionRetryMs = 1_000
 
 export class Host implements MemberPort {
+  readonly resources = new Resources(setImmediate)
   readonly #options: HostOptions
   readonly #directory: DataDirectory
   #member: Member | undefined
@@ -84,6 +87,7 @@ export class Host implements MemberPort {
   private constructor(options: HostOptions, directory: DataDirectory) {
     this.#options = options
     this.#directory = directory
+    this.resources.clients.findUser = (call) => this.#member?.auth.findUser(call)
   }
 
   /** Locks the data directory and opens a member on it. Call `start` to run the member. */
@@ -97,7 +101,7 @@ export class Host implements MemberPort {
     }
     const host = new Host(options, directory)
     try {
-      const { bootstrapped } = await prepareStart({ ...options, directory })
+      const { bootstrapped } = await prepareStart({ ...options, directory, resources: host.resources })
       host.#bootstrapping = bootstrapped
       host.#member = await host.#openMember()
       return host
@@ -198,6 +202,7 @@ export class Host implements MemberPort {
     return openMember({
       ...this.#options,
       directory: this.#directory,
+      resources: this.resources,
       peers: (identity) => this.#getPeerLink(identity),
       onReadOnly: () => void this.#recoverDisk().catch(this.#options.onFatal),
     })

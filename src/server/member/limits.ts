@@ -5,9 +5,14 @@
  * - `reject`: the request fails with an error that clients retry.
  * - `fallBack`: the consumer is served by a slower path.
  * - `drop`: the item is dropped, and the protocol resends it.
+ *
+ * The bounds of `requests`, `writeBehind`, `logInMemory`, `inflightBytes` and `longAnswers` are lower under a small
+ * memory limit. See `MemoryAccount`.
  */
+
 import { hardMaxRequestBytes } from '../../base/request-size.ts'
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
+import { poolSizes } from '../../resources/memory-account.ts'
 
 export interface Limit {
   readonly bound: number
@@ -19,6 +24,18 @@ export interface Limit {
 const MiB = 1024 * 1024
 
 export const limits = {
+  requests: {
+    bound: poolSizes.requests.bytesMax,
+    unit: 'bytes',
+    whenFull: 'reject',
+    why: 'gRPC requests that are not yet answered; flow control slows heavy clients first, and only they are rejected',
+  },
+  waitingWrites: {
+    bound: 100_000,
+    unit: 'requests',
+    whenFull: 'reject',
+    why: "writes waiting for their client's turn to be proposed; only clients that have writes waiting are rejected",
+  },
   proposals: {
     bound: 50_000,
     unit: 'requests',
@@ -28,8 +45,8 @@ export const limits = {
   applyBacklog: {
     bound: 5_000,
     unit: 'entries',
-    whenFull: 'reject',
-    why: 'entries committed but not yet applied here; etcd uses the same limit',
+    whenFull: 'wait',
+    why: 'entries committed but not yet applied here; etcd rejects writes at the same limit',
   },
   uncommitted: {
     bound: 256 * MiB,
@@ -71,10 +88,10 @@ export const limits = {
     bound: 64 * MiB,
     unit: 'bytes',
     whenFull: 'wait',
-    why: 'applied but not yet written to the engine; applying waits, and then the apply backlog rejects proposals',
+    why: 'applied but not yet written to the engine; applying waits, and then writes wait for admission',
   },
   logInMemory: {
-    bound: 64 * MiB,
+    bound: poolSizes.log.bytesMax,
     unit: 'bytes',
     whenFull: 'fallBack',
     why: 'entries kept for slow followers; a follower that needs older entries gets a snapshot',
@@ -128,10 +145,10 @@ export const limits = {
     why: 'entries being traced, for up to ten seconds; tracing stops for the oldest',
   },
   longAnswers: {
-    bound: 128 * MiB,
+    bound: poolSizes.responses.bytesMax,
     unit: 'bytes',
-    whenFull: 'fallBack',
-    why: 'responses over a megabyte that clients have not yet received; further ranges are read again in chunks',
+    whenFull: 'wait',
+    why: 'responses and watch events that clients have not yet received',
   },
   leaseRevokes: {
     bound: 256,

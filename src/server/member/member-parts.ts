@@ -2,11 +2,12 @@
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
+import type { Resources } from '../../resources/resources.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { AccessConfig } from './access/access.ts'
 import type { AutoCompaction } from './background/auto-compactor.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
-import { MemoryBudget, type MemoryLimits, noMemoryLimits } from './background/memory-budget.ts'
+import type { MemoryBudget, MemoryLimits } from './background/memory-budget.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
@@ -28,8 +29,8 @@ export interface MemberConfig {
   readonly quotaBackendBytes: number
   readonly autoDisarmNoSpace: boolean
   readonly valueCacheBytes: number
-  /** If undefined, memory is not limited. */
-  readonly memory?: MemoryLimits
+  /** Reads the current limits, which may change while the member runs. If undefined, memory is not limited. */
+  readonly readMemoryLimits?: () => MemoryLimits
   readonly maxRequestBytes: number
   readonly maxTxnOps: number
   readonly watchProgressNotifyMs: number
@@ -53,10 +54,6 @@ export interface MemberConfig {
   readonly traceKeys: TraceKeys
 }
 
-export function createMemoryBudget({ memory = noMemoryLimits, valueCacheBytes }: MemberConfig): MemoryBudget {
-  return new MemoryBudget(memory, valueCacheBytes)
-}
-
 /** etcd's server-side request timeout: 5 s plus two election timeouts. */
 export function requestTimeoutMs(electionTimeoutMs: number): number {
   return 5_000 + 2 * electionTimeoutMs
@@ -76,6 +73,8 @@ export interface MemberParts {
   /** Replaces `clock` for lease expiry, so that a test can skip time without causing timeouts. */
   readonly leaseClock?: Clock
   readonly logger: Logger
+  readonly resources: Resources
+  readonly memoryBudget: MemoryBudget
   readonly engine: Engine
   readonly log: Log
   readonly machine: StateMachine

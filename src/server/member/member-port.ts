@@ -11,12 +11,15 @@ import type { Permission } from '../../generated/authpb/auth.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { CallOrigin } from '../../resources/clients.ts'
+import type { Resources } from '../../resources/resources.ts'
 import type { KeyspaceReader } from '../../state/mvcc/explore/keyspace-reader.ts'
 import type {
   DeleteRangeResult,
   PutResult,
   RangeRequest,
   RangeResult,
+  ReadControl,
   TxnRequest,
   TxnResult,
 } from '../../state/mvcc/requests.ts'
@@ -27,19 +30,13 @@ import type { UserChange } from './state/command-table.ts'
 export type CommandRequest = NonNullable<Command['request']>
 
 /** The context of one client request. */
-export interface Call {
+export interface Call extends CallOrigin {
   /** The caller's deadline in milliseconds on the monotonic clock, if any. */
   readonly deadlineMs: number | undefined
   /** True once the caller has gone away and will not read the response. */
   readonly canceled: boolean
-  /** The subject CN of the caller's verified certificate, if it presented one. */
-  readonly commonName: string | undefined
-  /** The caller's address and port, such as `10.0.0.7:51234`, if known. */
-  readonly peer?: string | undefined
   /** Set before the call is handled, if the call is traced. */
   span?: Span | undefined
-  /** Returns the first value of a lowercase metadata key, or undefined. */
-  metadata(name: string): string | undefined
 }
 
 /** Receives a request's error or result. Called exactly once, and never synchronously. */
@@ -159,10 +156,10 @@ export interface KeysPort {
   /**
    * Reads local state. Throws `Compacted`, `FutureRevision` or a permission error. Returns a promise if values must be
    * read from disk. `call` is undefined for this member's internal reads.
-   * @param mayDefer true if the caller handles `RangeResult.deferred`
+   * @param control limits the read's CPU time and memory
    */
-  range(request: RangeRequest, call: Call | undefined, mayDefer?: boolean): RangeResult | Promise<RangeResult>
-  readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult>
+  range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult>
+  readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult>
   rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult>
   /**
    * Starts a long scan of everything that the caller may read. `throwIfCancelled` is called between slices and throws to
@@ -227,6 +224,7 @@ export interface MemberPort {
   readonly raftTerm: number
   readonly revision: number
   readonly isLearner: boolean
+  readonly resources: Resources
   readonly limits: {
     readonly maxRequestBytes: number
     readonly maxTxnOps: number

@@ -5,17 +5,20 @@ import type { Role } from '../../consensus/raft/ready.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
+import type { Resources } from '../../resources/resources.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../state/cluster/replica-state.ts'
 import type { Access } from './access/access.ts'
 import type { KeyReads } from './access/key-reads.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import type { MemberLeases } from './leases/member-leases.ts'
+import { limits } from './limits.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { DiskStallHandler } from './loop/disk-stall-handler.ts'
 import type { Log } from './loop/log.ts'
 import type { Finish, Proposals } from './loop/proposals.ts'
 import type { LinearizableReads, ReadOptions } from './loop/reads.ts'
+import { WriteAdmission } from './loop/write-admission.ts'
 import type { Maintenance } from './maintenance.ts'
 import type { MemberConfig, MemberParts } from './member-parts.ts'
 import {
@@ -67,6 +70,8 @@ export class Member implements MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
   readonly limits: MemberPort['limits']
+  readonly resources: Resources
+  readonly writes: WriteAdmission
   readonly machine: StateMachine
   readonly consensus: Consensus
   readonly reads: LinearizableReads
@@ -108,6 +113,15 @@ export class Member implements MemberPort {
     this.reads = parts.reads
     this.proposals = parts.proposals
     this.limits = services.limits
+    this.resources = parts.resources
+    this.writes = new WriteAdmission({
+      resources: parts.resources,
+      nowMs: () => clock.monotonicMs(),
+      soon: setImmediate,
+      requestTimeoutMs: services.limits.requestTimeoutMs,
+      isBacklogged: () => parts.consensus.applyBacklog > limits.applyBacklog.bound,
+      propose: (request, call, finish, span) => this.#proposeAdmitted(request, call, finish, span),
+    })
     this.leadership = services.leadership
     this.auth = services.auth
     this.background = services.background
@@ -190,6 +204,7 @@ export class Member implements MemberPort {
   async #stopWork(): Promise<void> {
     this.#stopping = true
     for (const timer of this.#timers) timer.cancel()
+    this.writes.stop()
     this.leases.lessor.stop()
     this.background.stop()
     this.#services.versions.stop()
@@ -348,6 +363,10 @@ export class Member implements MemberPort {
       span = this.#requestSpans.begin(call.span, request, this.raftTerm)
       finish = withRequestSpanEnd(span, finish)
     }
+    this.writes.submit(request, call, finish, span)
+  }
+
+  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
     const tooLarge = this.background.memory.checkCommand(request)
     if (tooLarge !== undefined) setImmediate(() => finish(tooLarge, undefined))
     else if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
@@ -420,13 +439,12 @@ export class Member implements MemberPort {
 
   /** Sends a snapshot of the current state to the recipient of `message`. */
   sendState(message: TracedMessage, send: SendSnapshot): Promise<void> {
-    const { machine, truncator } = this.#parts
+    const { machine } = this.#parts
     const source = {
       engine: machine.engine,
-      clock: this.#clock,
+      scheduler: this.resources.scheduler,
       appliedIndex: () => machine.appliedIndex,
       drain: () => machine.drain(),
-      pinnedBytes: () => truncator.pinnedBytes,
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
     return sendStateSnapshot(source, message, send)
@@ -459,6 +477,8 @@ export class Member implements MemberPort {
       flushedIndex,
     )
     this.#services.catchUp.releaseFinishedPins()
+    this.resources.clients.tick()
+    this.writes.tick()
     this.background.tick()
   }
 

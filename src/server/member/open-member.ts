@@ -1,6 +1,7 @@
 /**
  * Assembles a member from its data directory: the engine and the WAL, then the state machine and the Raft core on top.
  */
+
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { FastPathLimits, FastPathOptions } from '../../consensus/raft/fast/options.ts'
@@ -11,6 +12,7 @@ import type { LogFields, RaftConfig } from '../../consensus/raft/ready.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Attributes } from '../../platform/telemetry/tracing.ts'
+import type { Resources } from '../../resources/resources.ts'
 import { encodeVersion, ProtocolLevel, supportedLevel } from '../../state/cluster/protocol-level.ts'
 import { minTtlSeconds } from '../../state/lease/leases.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
@@ -21,6 +23,7 @@ import { KeyReads } from './access/key-reads.ts'
 import { BackgroundTasks } from './background/background-tasks.ts'
 import { compactionPace } from './background/compaction-pace.ts'
 import { LogTruncator } from './background/log-truncator.ts'
+import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { limits } from './limits.ts'
 import { readProposalId } from './loop/command-prefix.ts'
@@ -32,7 +35,7 @@ import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
 import { Maintenance } from './maintenance.ts'
 import { Member, type MemberServices } from './member.ts'
-import { createMemoryBudget, type MemberConfig, type MemberParts, memberRequestTimeoutMs } from './member-parts.ts'
+import { type MemberConfig, type MemberParts, memberRequestTimeoutMs } from './member-parts.ts'
 import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
@@ -59,6 +62,9 @@ import { stateDirectories } from './transfer/incoming-state.ts'
  */
 const engineWritePauseMs = 100
 
+/** Stands for the clients of the other members, whose writes share the log with this member's clients. */
+const otherMembers = { id: 'other members' }
+
 /** A member's storage and Raft settings. */
 export interface StorageConfig {
   readonly storageEngine: 'rocksdb' | 'memory'
@@ -76,7 +82,16 @@ export interface StorageConfig {
 export interface OpenMemberOptions
   extends Pick<
     MemberParts,
-    'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly' | 'openReplica'
+    | 'clock'
+    | 'leaseClock'
+    | 'logger'
+    | 'access'
+    | 'observe'
+    | 'tracer'
+    | 'onRemoved'
+    | 'onReadOnly'
+    | 'openReplica'
+    | 'resources'
   > {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
@@ -126,6 +141,7 @@ interface Assembly {
   readonly disk: Disk
   readonly peers: PeerLink
   readonly proposals: Proposals
+  readonly memoryBudget: MemoryBudget
   readonly spans: ConsensusOptions['spans']
   readonly observe: MemberObserver | undefined
   /** For use in callbacks only, because the member is created after its components. */
@@ -167,7 +183,9 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   let node: RawNode | undefined
   const running = (): Member => defined(member, 'nothing is applied before the member runs')
   const { spans, observe } = createTracing(options, running)
-  const assembly: Assembly = { options, disk, peers, proposals, spans, observe, running }
+  const memoryBudget = createMemoryBudget(config)
+  options.resources.memory.setLimits(memoryBudget.limits)
+  const assembly: Assembly = { options, disk, peers, proposals, memoryBudget, spans, observe, running }
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
   const core = coreConfig(assembly, machine)
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
@@ -181,7 +199,7 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   })
   const consensus = createLoop(assembly, node, { machine, reads, truncator, regions })
   const built = { engine, log: disk.log.wal, machine, consensus, proposals, reads, truncator, peers, regions }
-  const parts: MemberParts = { ...options, ...built, memberId, clusterId, observe }
+  const parts: MemberParts = { ...options, ...built, memberId, clusterId, memoryBudget, observe }
   member = new Member(parts, createServices(parts, assembly))
   peers.setMembers(machine.membership.members())
   return member
@@ -215,11 +233,12 @@ async function openMachine(
   { options, disk, proposals, spans, observe, running }: Assembly,
   core: () => RawNode,
 ): Promise<StateMachine> {
-  const { config, clock, logger } = options
+  const { config, clock, logger, resources } = options
   const { engine } = disk
   const hooks: StateMachineHooks = {
     take: (data, epoch) => {
       const waiting = proposals.take(data, epoch)
+      if (waiting === undefined) resources.clients.noteActive(otherMembers)
       // Disabling proposal ids makes the proposer resend pending requests, so the applied request must be taken first.
       if (epoch === 0 && proposals.hasEpoch) running().consensus.proposer.onProposalIdsDisabled()
       return waiting
@@ -248,7 +267,11 @@ async function openMachine(
     onApplied: options.onApplied,
     spans: spans?.entries,
   }
-  const machine = await StateMachine.open({ engine, ...stateMachineOptions({ config, clock, observe }), hooks })
+  const machine = await StateMachine.open({
+    engine,
+    ...stateMachineOptions({ config, clock, observe }, resources),
+    hooks,
+  })
   const { checkpointLoadResult: checkpointResult } = machine.store
   if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
     logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
@@ -273,7 +296,7 @@ function coreConfig({ options, disk, peers }: Assembly, machine: StateMachine): 
     maxCommittedSizePerReady: limits.applyBytes.bound,
     maxUncommittedEntriesSize: limits.uncommitted.bound,
     maxInflightMessages: limits.inflightMessages.bound,
-    maxInflightBytes: limits.inflightBytes.bound,
+    maxInflightBytes: Math.min(limits.inflightBytes.bound, options.resources.memory.limitOf('log')),
     checkQuorum: true,
     preVote: config.preVote,
     fastPath: fastPathOptions(options, peers, machine),
@@ -299,7 +322,7 @@ function fastPathOptions(
   return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
 }
 
-function createLogTruncator({ options, disk, running }: Assembly, machine: StateMachine): LogTruncator {
+function createLogTruncator({ options, disk, memoryBudget, running }: Assembly, machine: StateMachine): LogTruncator {
   const { config, clock, logger } = options
   const { log, storage } = disk
   return new LogTruncator(
@@ -312,7 +335,8 @@ function createLogTruncator({ options, disk, running }: Assembly, machine: State
       keepEntries: config.snapshotCatchupEntries,
       // Regions read the log to supply their own members, which the Raft core does not track.
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
-      pinnedBytesMax: createMemoryBudget(config).pinnedLogBytesMax,
+      pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
+      appliedBytesMax: () => options.resources.memory.limitOf('log'),
       onFailure: (error) => running().consensus.onDiskFailure(error),
       onSnapshotMarked: (seconds) => options.observe?.onWork('mark', seconds),
       nowMs: () => clock.monotonicMs(),
@@ -474,15 +498,20 @@ function formatMemberIds(fields: LogFields): Record<string, unknown> {
   )
 }
 
-export function stateMachineOptions({
-  config,
-  clock,
-  observe,
-}: Pick<OpenMemberOptions, 'config' | 'clock' | 'observe'>) {
+function createMemoryBudget({ readMemoryLimits, valueCacheBytes }: MemberConfig): MemoryBudget {
+  return new MemoryBudget(readMemoryLimits?.() ?? noMemoryLimits, valueCacheBytes)
+}
+
+export function stateMachineOptions(
+  { config, clock, observe }: Pick<OpenMemberOptions, 'config' | 'clock' | 'observe'>,
+  { scheduler, memory }: Resources,
+) {
   const { valueCacheBytes, watcherBytesMax } = createMemoryBudget(config)
   return {
     watcherBytesMax,
+    watchRoundBytesMax: () => memory.limitOf('watchRounds'),
     store: {
+      scheduler,
       valueCacheBytes,
       // etcd still serves HashKV at a revision that was just compacted. Matching that requires hashing the rows before
       // each compaction, which is cheap while there are few rows.
@@ -494,7 +523,7 @@ export function stateMachineOptions({
         observe,
       }),
     },
-    writeBehindBytes: config.writeBehindBytes,
+    writeBehindBytes: () => Math.min(config.writeBehindBytes, memory.limitOf('writeBehind')),
     watchFragmentBytes: config.maxRequestBytes + 512 * 1024,
     nowMs: () => clock.monotonicMs(),
     scheduleWrite: (go: () => void) => clock.setTimer(engineWritePauseMs, go),

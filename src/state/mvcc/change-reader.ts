@@ -4,18 +4,14 @@
  */
 import { defined } from '../../base/assert.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
-import { Change, changesPerYield } from './change.ts'
+import { Change, changeBytes, changesPerYield, messageBytesMax, messageChangesMax } from './change.ts'
 import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue, keyValueBytes } from './key-value.ts'
 import type { RowRef } from './requests.ts'
 import { decodeRow } from './row.ts'
 import { LoadedRows, type StoreState } from './state.ts'
 
-/** Maximum rows per slice, which also bounds the revisions per message. */
-const rowsMax = 1000
-/** A slice is full once it reaches this size. */
-const sliceBytes = 256 * 1024
-/** How many previous values are loaded before their total size is checked. */
+/** The most previous values that are loaded in one read. */
 const loadRows = 32
 
 /** All changes in a range of revisions. A revision is never split, however many rows it has. */
@@ -33,7 +29,7 @@ export class ChangeSlice {
 
   /** The size of the rows and of the previous values loaded so far. */
   get bytes(): number {
-    return this.changes.reduce((sum, change) => sum + changeSize(change), 0)
+    return this.changes.reduce((sum, change) => sum + changeBytes(change), 0)
   }
 
   has(revision: number): boolean {
@@ -82,7 +78,10 @@ function readFromMemory(state: StoreState, from: number, read: ChangeList): numb
 /** Like `readFromMemory`, for the rows currently in the storage engine. */
 async function readFromEngine(state: StoreState, from: number, read: ChangeList): Promise<number> {
   const flushed = state.log.flushedRevision
-  for await (const rows of state.engine.scan({ ...revisionRange(from, flushed + 1), chunkEntries: rowsMax })) {
+  for await (const rows of state.engine.scan({
+    ...revisionRange(from, flushed + 1),
+    chunkEntries: messageChangesMax,
+  })) {
     for (const { key, value } of rows) {
       const { main, tombstone } = parseRevisionKey(key)
       if (!read.add(main, value, tombstone)) return main - 1
@@ -96,7 +95,7 @@ class ChangeList {
   #bytes = 0
 
   get isFull(): boolean {
-    return this.changes.length >= rowsMax || this.#bytes >= sliceBytes
+    return this.changes.length >= messageChangesMax || this.#bytes >= messageBytesMax
   }
 
   /** Returns false if revision `main` belongs in the next slice. */
@@ -104,7 +103,7 @@ class ChangeList {
     if (this.isFull && main !== this.changes.at(-1)?.kv.modRevision) return false
     const change = decodeChange(main, row, tombstone)
     this.changes.push(change)
-    this.#bytes += changeSize(change)
+    this.#bytes += changeBytes(change)
     return true
   }
 }
@@ -114,10 +113,6 @@ function decodeChange(main: number, row: Buffer, tombstone: boolean): Change {
   if (!tombstone) return new Change(false, kv, undefined, kv.createRevision !== kv.modRevision)
   const deleted = { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
   return new Change(true, deleted, undefined, true)
-}
-
-function changeSize({ kv, previous }: Change): number {
-  return keyValueBytes(kv) + (previous === undefined ? 0 : keyValueBytes(previous))
 }
 
 /**
@@ -133,6 +128,7 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
   const seen = new Map<string, KeyValue>()
   let bytes = 0
   let waiting: { readonly change: Change; readonly ref: RowRef }[] = []
+  let waitingBytes = 0
   const loadWaiting = async (): Promise<void> => {
     const loaded = new LoadedRows()
     const refs = waiting.map(({ ref }) => ref)
@@ -142,13 +138,14 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
       bytes += setPrevious(change, decodeRow(row))
     }
     waiting = []
+    waitingBytes = 0
   }
   for (const [i, change] of changes.entries()) {
-    if (i % changesPerYield === changesPerYield - 1) await state.yieldToLoop()
+    if (i % changesPerYield === changesPerYield - 1) await state.waitForTurn()
     const { modRevision, key } = change.kv
     const isNewRevision = modRevision !== changes[i - 1]?.kv.modRevision
-    if (isNewRevision && waiting.length >= loadRows) await loadWaiting()
-    if (isNewRevision && bytes >= sliceBytes) {
+    if (isNewRevision && (waiting.length >= loadRows || waitingBytes >= messageBytesMax)) await loadWaiting()
+    if (isNewRevision && bytes >= messageBytesMax) {
       await loadWaiting()
       return modRevision - 1
     }
@@ -161,8 +158,11 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
     } else if (before?.modRevision === ref.main) bytes += setPrevious(change, before)
     else {
       const row = state.rowInMemory(ref.main, ref.sub, noRows)
-      if (row === undefined) waiting.push({ change, ref })
-      else bytes += setPrevious(change, decodeRow(row))
+      if (row !== undefined) bytes += setPrevious(change, decodeRow(row))
+      else {
+        waiting.push({ change, ref })
+        waitingBytes += ref.bytes
+      }
     }
   }
   await loadWaiting()
@@ -177,11 +177,18 @@ function setPrevious(change: Change, previous: KeyValue): number {
   return keyValueBytes(previous)
 }
 
-function previousRow({ index, compactRevision }: StoreState, { deleted, kv }: Change): RowRef | undefined {
+function previousRow(
+  { index, compactRevision }: StoreState,
+  { deleted, kv }: Change,
+): (RowRef & { readonly bytes: number }) | undefined {
   const before = kv.modRevision - 1
   if (before < compactRevision || (!deleted && kv.createRevision === kv.modRevision)) return undefined
   const slot = index.find(kv.key)
   const record = slot < 0 ? notFound : index.visibleRecordAt(slot, before)
   if (record === notFound) return undefined
-  return { main: index.mainRevisionOf(slot, record), sub: index.subRevisionOf(slot, record) }
+  return {
+    main: index.mainRevisionOf(slot, record),
+    sub: index.subRevisionOf(slot, record),
+    bytes: index.rowBytesOf(slot, record),
+  }
 }

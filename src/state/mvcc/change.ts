@@ -1,10 +1,19 @@
 /**
  * A committed change to one key, as passed to the watch hub. Its events are created once and shared by all watchers.
  */
-import type { Event, KeyValue } from './key-value.ts'
+import { type Event, type KeyValue, keyValueBytes } from './key-value.ts'
 
 /** Changes to process before yielding to the event loop. Finding the watchers of one change takes a microsecond. */
 export const changesPerYield = 4096
+
+/** A watch message takes no further revision once it has this many bytes or changes. A revision is never split. */
+export const messageBytesMax = 256 * 1024
+export const messageChangesMax = 1000
+
+/** The size of the key-value, and of the previous one if it is loaded. */
+export function changeBytes({ kv, previous }: Change): number {
+  return keyValueBytes(kv) + (previous === undefined ? 0 : keyValueBytes(previous))
+}
 
 export class Change {
   readonly deleted: boolean

@@ -1,8 +1,8 @@
 /**
  * Background compaction. The compaction marker takes effect immediately, and the rows are then deleted in slices.
  *
- * Each slice inspects about a thousand keys, deletes their obsolete revisions and yields to the event loop. The next
- * slice starts once the storage engine has received the deletes. A pause follows each batch of slices (etcd's
+ * Each slice inspects about a thousand keys and deletes their obsolete revisions. The next slice starts in its turn,
+ * and once the storage engine has received the deletes. A pause follows each batch of slices (etcd's
  * `--compaction-batch-limit` and `--compaction-sleep-interval`). Heartbeats and puts therefore wait for at most one
  * slice, and the disk stays available for other work.
  *
@@ -89,7 +89,7 @@ export class Compactor {
   }
 
   async #run(revision: number, previous: number | undefined): Promise<void> {
-    const { index, log, pins, stats, yieldToLoop } = this.#state
+    const { index, log, pins, stats, waitForTurn } = this.#state
     const { pace, flush, signal, onCompacted, onBegin } = this.#options
     const { observer } = pace
     const nowMs = (): number => observer?.nowMs() ?? 0
@@ -98,7 +98,7 @@ export class Compactor {
     let next: CompactionCursor | undefined = initialCompactionCursor
     let batch = 0
     while (next !== undefined) {
-      await yieldToLoop()
+      await waitForTurn()
       await pins.waitUntilUnpinned(revision)
       if (signal.aborted) throw storeClosedBefore('a compaction was finished')
       const bytesBefore = index.rowBytes

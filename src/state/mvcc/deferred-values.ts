@@ -1,56 +1,72 @@
 /**
- * Reads the values of a large range while its response is being sent.
+ * Reads the keys and values of a large range while its response is being sent, so that a range of any size holds only
+ * a few batches in memory. The index knows the size of each row, so the response can announce its length before any
+ * value is read.
  *
- * Reading all values first would leave the network and the client idle, and would keep every value alive long enough to
- * need a full garbage collection. The index knows the size of each row, so the response can announce its length before
- * any value is read.
- *
- * The range's revision stays pinned until the last value is read. A slow client must not delay a compaction, so once a
- * compaction waits for the pin, the remaining values are read at once and held in memory.
+ * The range's revision stays pinned until the last value is read, so a compaction cannot cut the response short. Once
+ * a compaction waits for the pin, the remaining values are read at once if there is memory for them. Otherwise the
+ * compaction's deletes wait for the client.
  */
 import { defined } from '../../base/assert.ts'
-import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
 import { type FoundKey, fillValues } from './found-key.ts'
-import type { KeyValue } from './key-value.ts'
-import type { DeferredKeyValues } from './requests.ts'
+import { type KeyValue, retainedValueBytes } from './key-value.ts'
+import type { RangeExecution } from './range.ts'
+import { type RangeSize, resultKeyHeapBytes } from './range-size.ts'
+import type { DeferredKeyValues, ReadControl } from './requests.ts'
 import { LoadedRows, type StoreState } from './state.ts'
-import { varintSize } from './varint.ts'
 
-const batchBytes = 512 << 10
+const batchBytes = 384 << 10
 /** Batches that are read ahead of the sender: one for each of the engine's reading threads, and one ready to send. */
 const batchesAhead = 3
 
+/** The most memory that a deferred range holds: the batches read ahead, and the one being sent. */
+export function deferredMemoryBytes({ memoryBytes, largestBytes }: RangeSize): number {
+  return Math.min(memoryBytes, (batchesAhead + 1) * (batchBytes + largestBytes))
+}
+
 export class DeferredValues implements DeferredKeyValues {
   readonly encodedBytes: number
+  readonly keyCount: number
+  blocksCompaction = false
   readonly #state: StoreState
-  readonly #keys: readonly FoundKey[]
-  /** The position of the first key that is not in a batch yet. */
-  #position = 0
+  readonly #control: ReadControl
+  readonly #keysOnly: boolean
+  readonly #keys: AsyncGenerator<FoundKey[], void>
   /** The batches that have been started and not yet returned, in order. */
   #batches: Promise<readonly KeyValue[]>[] = []
   #reading = 0
-  #isCompactionWaiting = false
+  #isExhausted = false
+  #mayReadAll = false
+  /** The memory that the keys not yet returned would take. */
+  #remainingBytes: number
   #unpin: (() => void) | undefined
 
-  /** @param revision the revision at which `keys` were found, which the caller must still have pinned */
-  constructor(state: StoreState, keys: readonly FoundKey[], revision: number) {
+  /** @param run an execution that has not started, at a revision that the caller still has pinned */
+  constructor(state: StoreState, run: RangeExecution, size: RangeSize, control: ReadControl) {
+    this.encodedBytes = size.encodedBytes
+    this.keyCount = size.returned
     this.#state = state
-    this.#keys = keys
-    // A row is stored in the encoding that the response uses.
-    this.encodedBytes = keys.reduce((sum, { rowBytes }) => sum + fieldBytes(rowBytes - revisionKeyBytes), 0)
-    this.#unpin = state.pins.pin(revision, () => {
-      this.#isCompactionWaiting = true
-      this.#readAhead()
+    this.#control = control
+    this.#keysOnly = run.keysOnly
+    this.#keys = this.#findKeys(run)
+    this.#remainingBytes = size.memoryBytes
+    this.#unpin = state.pins.pin(run.at, () => {
+      this.#mayReadAll = control.tryResize(this.#remainingBytes)
+      this.blocksCompaction = !this.#mayReadAll
+      if (this.#mayReadAll) this.#readAhead()
     })
   }
 
-  next(): Promise<readonly KeyValue[]> {
+  async next(): Promise<readonly KeyValue[]> {
     this.#readAhead()
-    return defined(this.#batches.shift(), 'some values have not been returned yet')
+    const kvs = await defined(this.#batches.shift(), 'some values have not been returned yet')
+    for (const { value } of kvs) this.#remainingBytes -= value.length + resultKeyHeapBytes
+    return kvs
   }
 
   close(): void {
-    this.#position = this.#keys.length
+    this.#isExhausted = true
     this.#batches = []
     this.#readAhead()
   }
@@ -60,45 +76,62 @@ export class DeferredValues implements DeferredKeyValues {
       this.#reading--
       this.#readAhead()
     }
-    while (this.#position < this.#keys.length && this.#wantsBatch) {
-      const batch = this.#read(this.#takeKeys())
+    while (!this.#isExhausted && (this.#mayReadAll ? this.#reading : this.#batches.length) < batchesAhead) {
+      const batch = this.#readBatch()
       this.#batches.push(batch)
       this.#reading++
       batch.then(onRead, onRead) // `next` returns the error
     }
-    if (this.#position < this.#keys.length || this.#reading > 0) return
+    if (!this.#isExhausted || this.#reading > 0) return
     this.#unpin?.()
     this.#unpin = undefined
+    this.blocksCompaction = false
   }
 
-  get #wantsBatch(): boolean {
-    return this.#batches.length < batchesAhead || (this.#isCompactionWaiting && this.#reading < batchesAhead)
-  }
-
-  /** Returns copies, because the originals live as long as the response and would keep the sent values alive. */
-  #takeKeys(): FoundKey[] {
-    const keys: FoundKey[] = []
-    const end = Math.min(this.#keys.length, this.#position + this.#state.steps.values)
-    for (let bytes = 0; this.#position < end && bytes < batchBytes; this.#position++) {
-      const key = this.#keys[this.#position] as FoundKey
-      keys.push(key.copy())
-      bytes += key.rowBytes
+  /** Yields the keys in batches. Concurrent calls of `next` are served in order. */
+  async *#findKeys(run: RangeExecution): AsyncGenerator<FoundKey[], void> {
+    let batch: FoundKey[] = []
+    let bytes = 0
+    let left = this.keyCount
+    while (left > 0 && !this.#isExhausted) {
+      const found = run.takeSlice(this.#state.steps.values)
+      for (const key of defined(found, 'a pinned revision keeps its keys').slice(0, left)) {
+        // A copy, because `found` would keep the values of sent batches alive.
+        batch.push(key.copy())
+        bytes += resultKeyHeapBytes + (this.#keysOnly ? key.key.length : key.rowBytes)
+        if (--left > 0 && bytes < batchBytes) continue
+        yield batch
+        batch = []
+        bytes = 0
+      }
+      // The sender pays for the keys that it sends, but a slice may consist of deleted keys.
+      if (found?.length === 0 || this.#mayReadAll) await this.#control.turn(workCost.slice / 2)
     }
-    return keys
   }
 
-  async #read(keys: readonly FoundKey[]): Promise<readonly KeyValue[]> {
+  async #readBatch(): Promise<readonly KeyValue[]> {
+    const { value: keys, done } = await this.#keys.next()
+    if (done === true) this.#isExhausted = true
+    if (done === true || this.#keysOnly) return keys ?? []
     const state = this.#state
-    if (this.#isCompactionWaiting) await state.yieldToLoop()
     const loaded = new LoadedRows()
     for (let missing = fillValues(keys, state, loaded); missing.length > 0; missing = fillValues(keys, state, loaded)) {
       await state.load(missing, loaded, true)
     }
+    detachFromLargeBuffers(keys)
     return keys
   }
 }
 
-/** The size of a length-delimited protobuf field with a one-byte tag. */
-function fieldBytes(bytes: number): number {
-  return 1 + varintSize(bytes) + bytes
+/** Copies the values if they are small views of many cache segments, which a slow client would keep alive. */
+function detachFromLargeBuffers(keys: readonly FoundKey[]): void {
+  const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0)
+  if (retainedValueBytes(keys) <= valueBytes + batchBytes) return
+  const copy = Buffer.allocUnsafeSlow(valueBytes)
+  let at = 0
+  for (const key of keys) {
+    copy.set(key.value, at)
+    key.value = copy.subarray(at, at + key.value.length)
+    at += key.value.length
+  }
 }

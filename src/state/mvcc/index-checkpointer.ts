@@ -7,6 +7,7 @@
  * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
  */
+import { memberItself } from '../../resources/clients.ts'
 import { blockRevisionsMax, type IndexCheckpointSource, unreachableRevision, writeIndex } from './index-checkpoint.ts'
 import type { StoreState } from './state.ts'
 
@@ -24,6 +25,9 @@ const rowsPerRead = 16
 const blockRevisionsMin = 128
 /** Blocks grow with the load, because a busy event loop would take too long to finish many small ones. */
 const blockRevisionsPerOperation = 16
+
+/** Encoding one byte of a block takes as long as sending this many. */
+const costPerBlockByte = 4
 
 export interface IndexCheckpointerOptions {
   /** The current number of rows in the store. */
@@ -138,7 +142,7 @@ export class IndexCheckpointer {
     const unpin = pins.pin(0) // keep compaction from deleting rows in the meantime
     this.#running = engine
       .sync()
-      .then(() => checkpointStorage.write(this.#withDeadline(writeIndex(checkpoint))))
+      .then(() => checkpointStorage.write(this.#paced(writeIndex(checkpoint))))
       .then(() => {
         if (!usable) this.#last = this.#noCheckpoint()
       })
@@ -160,13 +164,15 @@ export class IndexCheckpointer {
     return Math.min(blockRevisionsMax, blockRevisionsMin + blockRevisionsPerOperation * sinceLastBlock)
   }
 
-  *#withDeadline(blocks: Iterable<Buffer>): Generator<Buffer> {
+  /** Builds each block in its turn, and gives up once there is no time left. */
+  async *#paced(blocks: Iterable<Buffer>): AsyncGenerator<Buffer> {
     for (const block of blocks) {
       if (!this.#hasTime()) {
         this.#timeoutError = new Error('it was not finished in time')
         throw this.#timeoutError
       }
       yield block
+      await this.#state.scheduler.turn(memberItself, block.length * costPerBlockByte)
     }
   }
 }

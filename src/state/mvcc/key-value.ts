@@ -36,3 +36,18 @@ const overheadBytes = 48
 export function keyValueBytes({ key, value }: KeyValue): number {
   return key.length + value.length + overheadBytes
 }
+
+/** The memory that the values keep alive. A value is often a view of a cache segment, which counts in full. */
+export function retainedValueBytes(kvs: Iterable<KeyValue>): number {
+  const seen = new Set<ArrayBufferLike>()
+  let previous: ArrayBufferLike | undefined
+  let bytes = 0
+  for (const { value } of kvs) {
+    const { buffer } = value
+    if (buffer === previous || seen.has(buffer)) continue
+    previous = buffer
+    seen.add(buffer)
+    bytes += buffer.byteLength
+  }
+  return bytes
+}

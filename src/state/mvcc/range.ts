@@ -6,14 +6,15 @@
  */
 import { type KeyRange, keyRange } from '../../base/bytes.ts'
 import { goSort } from '../../base/go-sort.ts'
-import { DeferredValues } from './deferred-values.ts'
 import { FoundKey, fillValues } from './found-key.ts'
 import { notFound } from './key-index.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
+import { RangeSize } from './range-size.ts'
 import {
   type DeleteRangeRequest,
   type RangeRequest,
   type RangeResult,
+  type ReadControl,
   type RowRef,
   SortOrder,
   SortTarget,
@@ -21,26 +22,24 @@ import {
 import type { LoadedRows, StoreState } from './state.ts'
 import { type Less, type Steps, sortInSteps, yieldOnly } from './steps.ts'
 
-/** A result of at least this size may be returned without its values. See `DeferredValues`. */
-const deferredBytesMin = 1 << 20
-
 /** The most keys to sort without yielding. Sorting visits each key about ten times. */
 const maxSyncSortKeys = 512
 
 export class RangeExecution {
   readonly #state: StoreState
   readonly #request: RangeRequest
-  readonly #current: number
+  /** The revision for the header. */
+  readonly current: number
   /** The revision being read. */
   readonly at: number
   readonly #span: KeyRange
   readonly #descending: boolean
   /** The maximum number of keys to collect. */
-  readonly #collectMax: number
+  #collectMax: number
   readonly #countsWhileWalking: boolean
   /** Undefined if keys are already collected in response order. */
   readonly #order: Less<KeyValue> | undefined
-  readonly #found: FoundKey[] = []
+  #found: FoundKey[] = []
   #from: string
   #to: string | undefined
   #count = 0
@@ -56,7 +55,7 @@ export class RangeExecution {
     const at = request.revision > 0 ? request.revision : current
     this.#state = state
     this.#request = request
-    this.#current = current
+    this.current = current
     this.at = at
     this.#span = keyRange(request.key, request.rangeEnd)
     this.#from = this.#span.from
@@ -72,8 +71,9 @@ export class RangeExecution {
   }
 
   /** Returns the result if it takes one step and all values are in memory. Otherwise continue with `steps`. */
-  trySync(loaded: LoadedRows): RangeResult | undefined {
+  trySync(loaded: LoadedRows, control?: ReadControl): RangeResult | undefined {
     if (!this.#collect()) return undefined
+    if (control !== undefined && !control.mayReturnInline(this.#foundBytes())) return undefined
     if (this.#order !== undefined) {
       if (this.#found.length > maxSyncSortKeys) return undefined
       if (this.#sortsByValue && this.#fill(0, this.#found.length, loaded).length > 0) return undefined
@@ -82,27 +82,67 @@ export class RangeExecution {
     return this.#fill(0, this.#toFill, loaded).length === 0 ? this.#result() : undefined
   }
 
-  /**
-   * @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it
-   * @param mayDefer true if the caller handles `RangeResult.deferred`
-   */
-  *steps(loaded: LoadedRows, mayDefer = false): Steps<RangeResult> {
+  /** @param loaded the caller adds the rows that a step requests before it runs the next step; this method clears it */
+  *steps(loaded: LoadedRows): Steps<RangeResult> {
     while (!this.#collect()) yield yieldOnly
-    if (mayDefer && this.#order === undefined) {
-      const keys = this.#found.slice(0, this.#toFill)
-      if (keys.reduce((sum, { rowBytes }) => sum + rowBytes, 0) >= deferredBytesMin) {
-        return { ...this.#result(), deferred: new DeferredValues(this.#state, keys, this.at) }
-      }
-    }
     if (this.#sortsByValue) yield* this.#fillInSteps(this.#found.length, loaded)
     if (this.#order !== undefined) yield* sortInSteps(this.#found, this.#order, this.#state.steps)
     yield* this.#fillInSteps(this.#toFill, loaded)
     return this.#result()
   }
 
+  /** The result's `count`, once the scan is complete. */
+  get count(): number {
+    return this.#count
+  }
+
+  get keysOnly(): boolean {
+    return this.#request.keysOnly
+  }
+
+  /** Completes the index scan without keeping the keys. To read the result afterwards, use `restart`. */
+  *measure(): Steps<RangeSize> {
+    const size = new RangeSize(this.#request)
+    while (!this.#measureSlice(size)) yield yieldOnly
+    return size
+  }
+
+  /** A method of its own, so that the suspended generator does not keep the slice alive. */
+  #measureSlice(size: RangeSize): boolean {
+    for (const key of this.takeSlice(this.#state.steps.keys) ?? []) size.add(key)
+    return this.#collected
+  }
+
+  /** Returns a new execution of the same request at the same revision, which does not count. */
+  restart(): RangeExecution {
+    return new RangeExecution(this.#state, this.#request, this.current, false)
+  }
+
+  /**
+   * Removes and returns the keys found so far, after visiting up to `keys` index keys if there were none. Returns
+   * undefined at the end of the scan.
+   */
+  takeSlice(keys: number): readonly FoundKey[] | undefined {
+    if (this.#found.length === 0) {
+      if (this.#collected) return undefined
+      this.#collect(keys)
+    }
+    const found = this.#found
+    this.#found = []
+    this.#collectMax -= found.length
+    return found
+  }
+
+  #foundBytes(): number {
+    const { keysOnly } = this.#request
+    let bytes = 0
+    for (const { key, rowBytes } of this.#found) bytes += keysOnly ? key.length : rowBytes
+    return bytes
+  }
+
   /** Continues the index scan. Returns true when the scan is complete. */
-  #collect(): boolean {
-    this.#collected ||= this.#span.isSingleKey ? this.#collectOne() : this.#collectSlice()
+  #collect(keys = this.#state.steps.keys): boolean {
+    this.#collected ||= this.#span.isSingleKey ? this.#collectOne() : this.#collectSlice(keys)
     return this.#collected
   }
 
@@ -141,7 +181,7 @@ export class RangeExecution {
     const more = limit > 0 && this.#found.length > limit
     const kvs = more ? this.#found.slice(0, limit) : this.#found
     if (keysOnly) for (const found of kvs) found.value = emptyValue
-    return { revision: this.#current, kvs, more, count: this.#count }
+    return { revision: this.current, kvs, more, count: this.#count }
   }
 
   #collectOne(): boolean {
@@ -154,9 +194,9 @@ export class RangeExecution {
     return true
   }
 
-  #collectSlice(): boolean {
-    const { index, steps } = this.#state
-    for (let remaining = steps.keys; remaining > 0; ) {
+  #collectSlice(keys: number): boolean {
+    const { index } = this.#state
+    for (let remaining = keys; remaining > 0; ) {
       const wanted = this.#countsWhileWalking ? remaining : Math.min(remaining, this.#collectMax - this.#found.length)
       if (wanted <= 0) return true
       const slots: number[] = []

@@ -97,11 +97,28 @@ export interface RangeResult {
 
 /** The complete key-values of a large range, which are read on demand. */
 export interface DeferredKeyValues {
+  readonly keyCount: number
   /** The size of all key-values as a repeated field of a response. */
   readonly encodedBytes: number
+  /** True while a compaction cannot delete its rows until the remaining key-values are read. */
+  readonly blocksCompaction: boolean
   /** Returns the next key-values, at least one. Must not be called after the last ones, or after `close`. */
   next(): Promise<readonly KeyValue[]>
   close(): void
+}
+
+/** Limits the CPU time and memory that one read by a client uses. */
+export interface ReadControl {
+  /** True if the caller handles `RangeResult.deferred`. The range must then be unfiltered and in ascending key order. */
+  readonly mayDefer: boolean
+  /** True if a result of this size may be returned without a turn or a reservation. */
+  mayReturnInline(bytes: number): boolean
+  /** Resolves when work of this cost may run. Rejects if the client has gone. */
+  turn(cost: number): Promise<void>
+  /** Resolves when the read may hold this much memory. Rejects if the client has gone, or the member is too small. */
+  reserve(bytes: number): Promise<void>
+  /** Changes the size of the reservation, if that needs no waiting. */
+  tryResize(bytes: number): boolean
 }
 
 /** `revision` belongs to the outer header. The header of a nested response is empty on the wire. */

@@ -1,5 +1,8 @@
 /** State shared by the store's components: the key index, the value cache, unflushed rows and the current revisions. */
+
 import { defined } from '../../base/assert.ts'
+import { memberItself } from '../../resources/clients.ts'
+import { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { type KeyIndex, newestRecord } from './key-index.ts'
@@ -89,6 +92,9 @@ export class StoreState {
   readonly pins = new RevisionPins()
   readonly stats = new StoreStats()
   readonly yieldToLoop: () => Promise<void>
+  readonly scheduler: WorkScheduler
+  /** Waits until the member's own deferrable work may run its next slice. */
+  readonly waitForTurn = (): Promise<void> => this.scheduler.turn(memberItself)
   readonly steps: StepSizes
   readonly #recentMisses = new RecentMisses()
   /** The revision of the last apply that changed a key, or 1 for an empty store. */
@@ -110,6 +116,7 @@ export class StoreState {
     leases: LeaseAttachments
     valueCacheBytes: number
     yieldToLoop: () => Promise<void>
+    scheduler?: WorkScheduler | undefined
     steps?: StepSizes | undefined
   }) {
     this.engine = options.engine
@@ -117,6 +124,7 @@ export class StoreState {
     this.log = options.log
     this.leases = options.leases
     this.yieldToLoop = options.yieldToLoop
+    this.scheduler = options.scheduler ?? new WorkScheduler((next) => void options.yieldToLoop().then(next))
     this.steps = options.steps ?? defaultStepSizes
     this.cache = new ValueCache(options.valueCacheBytes)
   }

@@ -8,11 +8,14 @@
  * An apply that needs a value from disk, or that touches too many keys for one step, returns a pause, and the server
  * resumes it later. Reads during the pause see none of its changes.
  */
+
 import { defined } from '../../base/assert.ts'
 import { type Reason, RequestError } from '../../base/errors.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
+import type { WorkScheduler } from '../../resources/work-scheduler.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../storage/engine/engine.ts'
+import { readRange, reserveForTxn, runSteps } from './client-reads.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
 import { copyEvents } from './copy-events.ts'
 import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
@@ -30,12 +33,13 @@ import type {
   PutResult,
   RangeRequest,
   RangeResult,
-  RowRef,
+  ReadControl,
   TxnRequest,
   TxnResult,
 } from './requests.ts'
 import { SortOrder, SortTarget } from './requests.ts'
 import { type CheckpointLoadResult, restore } from './restore.ts'
+import { txnResultBytes } from './result-size.ts'
 import { RowLog, scheduledCompactionKey } from './row-log.ts'
 import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, type StoreStats } from './state.ts'
 import { StepBudget, type StepSizes, type Steps } from './steps.ts'
@@ -53,8 +57,10 @@ export interface StoreOptions {
   readonly counts: RowCounter
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
-  /** Yields to the event loop. Called between steps of long-running work. */
+  /** Yields to the event loop. Called between the steps of work that must not wait for a turn, such as an apply. */
   readonly yieldToLoop: () => Promise<void>
+  /** Paces compaction, hashes, checkpoints and watchers. Defaults to a scheduler that only this store uses. */
+  readonly scheduler?: WorkScheduler | undefined
   /** Defaults to `defaultStepSizes`. */
   readonly steps?: StepSizes
   readonly compaction: CompactionPace
@@ -288,25 +294,32 @@ export class Store {
 
   /**
    * Reads a range: synchronously if it is small and in memory, otherwise in steps.
-   * @param mayDefer true if the caller handles `RangeResult.deferred`
+   * @param control undefined for the member's own reads
    * @throws RequestError Compacted, FutureRevision; the returned promise may also reject with it
    */
-  range(request: RangeRequest, mayDefer = false): RangeResult | Promise<RangeResult> {
-    return this.#range(request, true, mayDefer)
+  range(request: RangeRequest, control?: ReadControl): RangeResult | Promise<RangeResult> {
+    return this.#range(request, true, control)
   }
 
   /**
    * Executes a read-only transaction at a single revision.
    * @throws RequestError as `range` does
    */
-  readTxn(request: TxnRequest): TxnResult | Promise<TxnResult> {
+  readTxn(request: TxnRequest, control?: ReadControl): TxnResult | Promise<TxnResult> {
+    if (control === undefined) return this.#readTxn(request, undefined)
+    const outcome = new TxnExecution(request, this.#newContext(new LoadedRows()), undefined).trySync()
+    const result = outcome === undefined ? undefined : unwrapOutcome(outcome)
+    if (result !== undefined && control.mayReturnInline(txnResultBytes(result))) return result
+    return reserveForTxn(this.#state, request, control).then(() => this.#readTxn(request, control))
+  }
+
+  #readTxn(request: TxnRequest, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
     const loaded = new LoadedRows()
     const run = new TxnExecution(request, this.#newContext(loaded), undefined)
     const outcome = run.trySync()
     if (outcome !== undefined) return unwrapOutcome(outcome)
-    const steps = run.steps()
     // The transaction's ranges may read any uncompacted revision, so pin the oldest.
-    return this.#runRead(steps, steps.next(), { at: Math.max(1, this.compactRevision), loaded }).then(unwrapOutcome)
+    return this.#runRead(run.steps(), { at: Math.max(1, this.compactRevision), loaded }, control).then(unwrapOutcome)
   }
 
   /**
@@ -339,7 +352,11 @@ export class Store {
     const unpin = state.pins.pin(hashRevision)
     try {
       if (state.log.flushedRevision < hashRevision) await this.#options.flush()
-      const hash = await hashRows(state, hashRevision, compactRevision)
+      const hash = await hashRows(
+        { index: state.index, engine: state.engine, yieldToLoop: state.waitForTurn },
+        hashRevision,
+        compactRevision,
+      )
       return { hash, compactRevision, hashRevision, revision: state.revision }
     } finally {
       unpin()
@@ -356,25 +373,29 @@ export class Store {
   }
 
   async #hashCompaction(revision: number, compactRevision: number): Promise<void> {
-    const { index, yieldToLoop, revision: current, log } = this.#state
+    const { index, waitForTurn, revision: current, log } = this.#state
     const { engine, flush, counts, hashedCompactionRows } = this.#options
     if (counts.of('revisions') > hashedCompactionRows) return
     if (log.flushedRevision < revision) await flush()
     const untilClosed = async (): Promise<void> => {
       if (this.#closing.signal.aborted) throw storeClosedBefore('a compaction was hashed')
-      await yieldToLoop()
+      await waitForTurn()
     }
     const hash = await hashRows({ index, engine, yieldToLoop: untilClosed }, revision, compactRevision, true)
     const hashed = { hash, compactRevision, hashRevision: revision, revision: current }
     this.#compactionHashes = [...this.#compactionHashes, hashed].slice(-compactionHashesKept)
   }
 
-  #range(request: RangeRequest, counting: boolean, mayDefer = false): RangeResult | Promise<RangeResult> {
+  #range(request: RangeRequest, counting: boolean, control?: ReadControl): RangeResult | Promise<RangeResult> {
     const state = this.#state
     this.#checkReadable(request.revision)
     state.stats.ranges++
     const run = new RangeExecution(state, request, state.revision, counting)
-    return run.trySync(this.#noRows) ?? this.#rangeInSteps(run, mayDefer)
+    const result = run.trySync(this.#noRows, control)
+    if (result !== undefined) return result
+    if (control !== undefined) return readRange(state, run, control)
+    const loaded = new LoadedRows()
+    return this.#runRead(run.steps(loaded), { at: run.at, loaded })
   }
 
   #applyPutWithPrevious(request: PutRequest): Outcome<PutResult> {
@@ -461,29 +482,15 @@ export class Store {
     return yield* steps
   }
 
-  #rangeInSteps(run: RangeExecution, mayDefer: boolean): Promise<RangeResult> {
-    const loaded = new LoadedRows()
-    const steps = run.steps(loaded, mayDefer)
-    return this.#runRead(steps, steps.next(), { at: run.at, loaded })
-  }
-
-  /**
-   * Runs the steps of a read, letting other work run between them.
-   * @param at the lowest revision read, which is pinned against compaction
-   */
+  /** @param at the lowest revision read, which is pinned against compaction */
   async #runRead<T>(
     steps: Steps<T>,
-    first: IteratorResult<readonly RowRef[], T>,
     { at, loaded }: { readonly at: number; readonly loaded: LoadedRows },
+    control?: ReadControl,
   ): Promise<T> {
-    const state = this.#state
-    const unpin = state.pins.pin(at)
+    const unpin = this.#state.pins.pin(at)
     try {
-      for (let step = first; ; step = steps.next()) {
-        if (step.done === true) return step.value
-        if (step.value.length === 0) await state.yieldToLoop()
-        else await state.load(step.value, loaded)
-      }
+      return await runSteps(this.#state, steps, loaded, control)
     } finally {
       unpin()
     }

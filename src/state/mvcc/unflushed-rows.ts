@@ -7,6 +7,8 @@
 import { assert, defined } from '../../base/assert.ts'
 import { getPackedValue } from '../../storage/engine/row-envelope.ts'
 
+const droppedRow = Buffer.alloc(0)
+
 export class UnflushedRows {
   #mains: number[] = []
   #rows: Buffer[] = []
@@ -48,7 +50,10 @@ export class UnflushedRows {
 
   /** Drops the rows up to `revision`, which the storage engine now holds. */
   dropTo(revision: number): void {
-    this.#start = this.#firstOf(revision + 1)
+    const start = this.#firstOf(revision + 1)
+    // The arrays are shortened only now and then, but the rows may be large and must be freed now.
+    this.#rows.fill(droppedRow, this.#start, start)
+    this.#start = start
     if (this.#start < 1024 || this.#start * 2 < this.#mains.length) return
     this.#mains = this.#mains.slice(this.#start)
     this.#rows = this.#rows.slice(this.#start)

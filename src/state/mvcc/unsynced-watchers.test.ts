@@ -36,8 +36,7 @@ test('previous values count towards the message size, however small the changes 
     messages.flatMap(({ events }) => events.map(({ prevKv }) => prevKv?.key)),
     keys,
   )
-  // Previous values are loaded 32 at a time.
-  assert.ok(Math.max(...eventCounts(messages)) <= 32)
+  assert.ok(Math.max(...eventCounts(messages)) <= 3)
 })
 
 test('watchers that catch up at different speeds share the rows read and the events built', async () => {
@@ -64,8 +63,7 @@ test('watchers that catch up at different speeds share the rows read and the eve
 test('catching up many watchers yields to the event loop', async () => {
   const test = await largePuts(['a'])
   let [told, unbroken, most] = [0, 0, 0]
-  // Simulate one millisecond per message.
-  const hub = hubOf(test, undefined, () => told)
+  const hub = hubOf(test)
   const streams = Array.from({ length: 1000 }, () =>
     hub.open({
       send: ({ events }) => {
@@ -87,16 +85,49 @@ test('catching up many watchers yields to the event loop', async () => {
   await untilTold(1000)
   assert.ok(most <= 4, `${most} messages in one turn`)
   assert.equal(hub.stats.slowWatchers, 0)
+})
 
-  most = 0
-  test.store.applyPut(putOf('a', 'new'))
-  hub.flush()
-  const atOnce = told - 1000
-  assert.ok(atOnce > 0 && atOnce < 50, `${atOnce} messages before writes go on`)
-  assert.equal(hub.stats.slowWatchers, 1000 - atOnce)
-  unbroken = 0
-  most = 0
-  await untilTold(2000)
-  assert.ok(most <= 4, `${most} messages in one turn`)
-  assert.equal(hub.stats.slowWatchers, 0)
+/** A store with 600 revisions of 10 kB, each of its own key. */
+async function longHistory(): Promise<TestStore> {
+  const test = await TestStore.open({ valueCacheBytes: 0 })
+  for (let i = 0; i < 600; i++) test.store.applyPut(putOf(`key ${i}`, 'v'.repeat(10_000)))
+  await test.flush()
+  return test
+}
+
+test('watchers of many clients that resume at scattered revisions share a pass over the history', async () => {
+  const test = await longHistory()
+  for (let i = 0; i < 600; i++) test.store.applyPut(putOf(`key ${i}`, 'v'.repeat(30_000)))
+  await test.flush()
+  let scans = 0
+  const scan = test.engine.scan.bind(test.engine)
+  test.engine.scan = (options) => {
+    scans++
+    return scan(options)
+  }
+  const hub = hubOf(test)
+  const clients = Array.from({ length: 600 }, (_, n) => {
+    const i = (n * 7919) % 600
+    const client = Object.assign(new Client(hub), { client: { id: `agent ${n}`, connection: {} } })
+    client.stream.create(watchOf({ key: `key ${i}`, rangeEnd: '', startRevision: i + 3 }))
+    return client
+  })
+  while (hub.stats.slowWatchers > 0) await yieldToLoop()
+  assert.ok(clients.every((client) => eventCounts(client.take()).join() === '0,1'))
+  // The history is about 90 slices.
+  assert.ok(scans < 200, `${scans} slices were read`)
+})
+
+test("a watcher that is slightly behind does not wait for another client's replay", async () => {
+  const test = await longHistory()
+  const hub = hubOf(test)
+  const [noisy, quiet] = ['noisy', 'quiet'].map((id) =>
+    Object.assign(new Client(hub), { client: { id, connection: {} } }),
+  )
+  assert.ok(noisy !== undefined && quiet !== undefined)
+  for (let i = 0; i < 16; i++) noisy.stream.create(watchOf({ startRevision: 2 + 30 * i }))
+  quiet.stream.create(watchOf({ startRevision: 600 }))
+  while (quiet.messages.length < 2) await yieldToLoop()
+  assert.ok(hub.stats.slowWatchers >= 15, `${hub.stats.slowWatchers} replays are unfinished`)
+  await hub.close()
 })

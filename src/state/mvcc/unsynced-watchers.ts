@@ -1,11 +1,17 @@
 /**
  * Catches up watchers that are behind by sending them past changes, one slice at a time.
  *
- * The watcher that has waited longest determines which slice is read next, and all watchers that need part of that
- * slice are served together. There may be ten thousand of them, so delivery yields to the event loop. Watchers may be
+ * All watchers that need part of a slice are served together. Two rules alternate in choosing the next slice:
+ * - The oldest revision that any watcher needs. This pass picks up the other watchers as it reaches them, so any number
+ *   of watchers at different revisions share one read of the history.
+ * - The next revision of the client that has waited longest. A watcher that is slightly behind therefore does not wait
+ *   for another client's pass over the whole history.
+ *
+ * There may be ten thousand recipients, so delivery waits for turns from the work scheduler. Watchers may be
  * added, removed and added again in the meantime. This is safe because `Watcher.next` records what each one still
  * needs, and history is immutable.
  */
+import { workCost } from '../../resources/work-scheduler.ts'
 import { type Change, changesPerYield } from './change.ts'
 import type { ChangeSlice } from './change-reader.ts'
 import { ChangeSliceCache } from './change-slice-cache.ts'
@@ -14,17 +20,14 @@ import type { Watcher } from './watcher.ts'
 import { EventLists, WatcherGroups } from './watcher-group.ts'
 
 export interface UnsyncedWatchersOptions {
-  readonly yieldToLoop: () => Promise<void>
-  /** A monotonic clock. */
-  readonly nowMs: () => number
   /** Called when reading the store fails. Watchers that are behind then receive no more events. */
   readonly onFailure: (error: Error) => void
   /** Called when a watcher has caught up and has been removed from this set. */
   readonly onCaughtUp: (watcher: Watcher) => void
 }
 
-/** The longest time between yields to the event loop, plus the time for one message. */
-const yieldIntervalMs = 2
+/** The cost of visiting a watcher to choose a slice and its recipients. */
+const choiceCostPerWatcher = 16
 
 /** The watchers of one range and the changes to send to them. */
 interface GroupDelivery {
@@ -41,7 +44,11 @@ export class UnsyncedWatchers {
   readonly #queue = new Set<Watcher>()
   #closed = false
   #running: Promise<void> | undefined = undefined
-  #yieldDeadlineMs = 0
+  /** The work that may be done before the next turn. */
+  #credit = 0
+  /** For each client, the number of the last slice that was chosen for it. */
+  readonly #lastChosen = new Map<string, number>()
+  #slicesChosen = 0
 
   constructor(state: StoreState, options: UnsyncedWatchersOptions) {
     this.#state = state
@@ -77,20 +84,49 @@ export class UnsyncedWatchers {
 
   async #run(): Promise<void> {
     try {
-      for (;;) {
-        await this.#yieldAndResetBudget()
-        const first = this.#queue.values().next().value
-        if (first === undefined || this.#closed) break
-        if (first.stream.full) this.#block(first)
-        else if (first.next < this.#state.compactRevision) {
-          this.remove(first)
-          first.stream.cancelAsCompacted(first)
-        } else await this.#catchUpFrom(first.next)
+      await this.#state.yieldToLoop()
+      for (let chosen = this.#choose(); chosen !== undefined && !this.#closed; chosen = this.#choose()) {
+        if (this.#credit <= 0) await this.#waitForTurn(chosen)
+        if (chosen.status !== 'behind' || this.#closed) continue
+        if (chosen.next < this.#state.compactRevision) this.#cancelCompacted()
+        else await this.#catchUpFrom(chosen.next)
       }
+      this.#lastChosen.clear()
     } catch (error) {
       this.#options.onFailure(error as Error)
     } finally {
       this.#running = undefined
+    }
+  }
+
+  /** Returns the watcher whose next revision starts the next slice. Watchers of full streams are parked on the way. */
+  #choose(): Watcher | undefined {
+    const isOldestFirst = this.#slicesChosen++ % 2 === 0
+    let chosen: Watcher | undefined
+    let lowestRank = Number.POSITIVE_INFINITY
+    for (const watcher of this.#queue) {
+      if (watcher.stream.full) {
+        this.#block(watcher)
+        continue
+      }
+      const rank = isOldestFirst ? watcher.next : (this.#lastChosen.get(watcher.stream.client.id) ?? 0)
+      if (rank >= lowestRank) continue
+      chosen = watcher
+      lowestRank = rank
+    }
+    this.#credit -= workCost.message + this.#queue.size * choiceCostPerWatcher
+    if (chosen !== undefined && !isOldestFirst) this.#lastChosen.set(chosen.stream.client.id, this.#slicesChosen)
+    return chosen
+  }
+
+  /** Cancels watchers whose next revision is compacted: at least one, and more until the turn is over. */
+  #cancelCompacted(): void {
+    for (const watcher of this.#queue) {
+      if (watcher.next >= this.#state.compactRevision) continue
+      this.remove(watcher)
+      watcher.stream.cancelAsCompacted(watcher)
+      this.#credit -= workCost.message
+      if (this.#credit <= 0) return
     }
   }
 
@@ -106,19 +142,19 @@ export class UnsyncedWatchers {
           ? await this.#planDeliveriesIncrementally(slice.changes, recipients)
           : this.#planDeliveries(slice.changes, needsSlice)
       const upTo = await this.#slices.loadPrevious(slice, findChangesNeedingPrevious(slice, revision, deliveries))
-      this.#resetBudget()
+      this.#credit -= slice.bytes
       const notified = new Set<Watcher>()
       for (const { watchers, changes } of deliveries) {
         const lists = new EventLists(changes.filter(({ kv }) => kv.modRevision <= upTo))
         for (const watcher of watchers) {
           notified.add(watcher)
+          if (this.#credit <= 0) await this.#waitForTurn(watcher)
           this.#deliver(watcher, lists, upTo)
-          if (this.#shouldYield) await this.#yieldAndResetBudget()
         }
       }
       for (const watcher of recipients) {
+        if (this.#credit <= 0) await this.#waitForTurn(watcher)
         if (!notified.has(watcher) && this.#needsRevision(watcher, upTo)) this.#advance(watcher, upTo)
-        if (this.#shouldYield) await this.#yieldAndResetBudget()
       }
     } finally {
       unpin()
@@ -138,7 +174,7 @@ export class UnsyncedWatchers {
   ): Promise<readonly GroupDelivery[]> {
     const groups = new WatcherGroups()
     for (const watcher of recipients) groups.add(watcher)
-    const touched = await groups.routeChangesIncrementally(changes, () => this.#yieldAndResetBudget())
+    const touched = await groups.routeChangesIncrementally(changes, this.#state.waitForTurn)
     return touched.map((group) => ({ watchers: group.watchers, changes: group.takeChanges() }))
   }
 
@@ -150,7 +186,7 @@ export class UnsyncedWatchers {
         this.#block(watcher)
         return
       }
-      watcher.stream.sendEvents(watcher, this.#state.revision, events)
+      this.#credit -= watcher.stream.sendEvents(watcher, this.#state.revision, events)
       // Sending may have closed the stream.
       if (!this.#needsRevision(watcher, upTo)) return
     }
@@ -164,6 +200,7 @@ export class UnsyncedWatchers {
 
   /** Records that a watcher has received everything up to `upTo`. */
   #advance(watcher: Watcher, upTo: number): void {
+    this.#credit -= workCost.key
     watcher.next = upTo + 1
     if (watcher.next > this.#state.revision) {
       this.remove(watcher)
@@ -175,21 +212,15 @@ export class UnsyncedWatchers {
   }
 
   #block(watcher: Watcher): void {
+    this.#credit -= workCost.key
     this.remove(watcher)
     watcher.stream.block(watcher)
   }
 
-  get #shouldYield(): boolean {
-    return this.#options.nowMs() >= this.#yieldDeadlineMs
-  }
-
-  async #yieldAndResetBudget(): Promise<void> {
-    await this.#options.yieldToLoop()
-    this.#resetBudget()
-  }
-
-  #resetBudget(): void {
-    this.#yieldDeadlineMs = this.#options.nowMs() + yieldIntervalMs
+  /** The watcher's client pays for the next slice of work, and for any excess in the last one. */
+  async #waitForTurn({ stream }: Watcher): Promise<void> {
+    await this.#state.scheduler.turn(stream.client, workCost.slice - this.#credit)
+    this.#credit = workCost.slice
   }
 }
 

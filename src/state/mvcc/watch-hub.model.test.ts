@@ -11,6 +11,7 @@ import type { Outcome } from './requests.ts'
 import { defaultStepSizes, type StepSizes } from './steps.ts'
 import { Client, hubOf, settle, watchOf } from './watch.fixture.ts'
 import type { WatchHub } from './watch-hub.ts'
+import type { WatchStream } from './watch-stream.ts'
 import type { WatchRequest } from './watcher.ts'
 
 const watchRequest = fc.record({
@@ -56,15 +57,17 @@ class Scene {
   readonly #hub: WatchHub
   readonly #clients: { readonly client: Client; readonly heard: Map<number, WatcherRecord> }[]
   readonly #all: WatcherRecord[] = []
+  /** Adds enough watchers to each watched range that it is served in rounds. */
+  readonly #crowd: WatchStream | undefined
   #pauses = 0
 
   constructor(
     test: TestStore,
-    { rooms, hurried = false }: { readonly rooms: readonly number[]; readonly hurried?: boolean },
+    { rooms, delivery = 'direct' }: { readonly rooms: readonly number[]; readonly delivery?: string },
   ) {
     this.#test = test
-    let looks = 0
-    this.#hub = hubOf(test, undefined, () => (hurried ? looks++ * 13 : 0))
+    this.#hub = hubOf(test, undefined, delivery === 'roundsWithoutMemory' ? 0 : undefined)
+    this.#crowd = delivery === 'direct' ? undefined : this.#hub.open({ send: () => true })
     this.#clients = rooms.map((room) => ({ client: new Client(this.#hub, room), heard: new Map() }))
   }
 
@@ -90,6 +93,7 @@ class Scene {
         break
       }
       case 'watch':
+        for (let i = 0; i < 8; i++) this.#crowd?.create(watchOf({ ...step.request, watchId: 0 }))
         this.#watch(this.#of(step.client), watchOf(step.request))
         break
       case 'cancel': {
@@ -211,13 +215,14 @@ const scenes: readonly {
   readonly name: string
   readonly valueCacheBytes: number
   readonly rooms: readonly number[]
-  readonly hurried?: boolean
+  readonly delivery?: 'rounds' | 'roundsWithoutMemory'
   readonly steps?: StepSizes
 }[] = [
   { name: 'clients that are always ready', valueCacheBytes: 1_000_000, rooms: [1e9, 1e9, 1e9] },
   { name: 'slow clients', valueCacheBytes: 1_000_000, rooms: [1, 2, 5] },
   { name: 'slow clients and values that are only on disk', valueCacheBytes: 0, rooms: [1, 3, 1e9] },
-  { name: 'yielding after every message', valueCacheBytes: 0, rooms: [1e9, 3, 1e9], hurried: true },
+  { name: 'rounds', valueCacheBytes: 1_000_000, rooms: [1e9, 3, 1e9], delivery: 'rounds' },
+  { name: 'rounds that run out of memory', valueCacheBytes: 0, rooms: [1e9, 3, 1e9], delivery: 'roundsWithoutMemory' },
   { name: 'applies with minimal steps', valueCacheBytes: 1_000_000, rooms: [1e9, 3, 1e9], steps: tinySteps },
 ]
 for (const { name, valueCacheBytes, steps: sizes = defaultStepSizes, ...clients } of scenes) {

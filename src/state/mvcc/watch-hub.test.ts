@@ -338,6 +338,7 @@ test('10,000 watchers on one prefix and 100,000 on individual keys each receive 
   }
   put('key/7/8')
   put('elsewhere')
+  while (hub.roundBytes > 0) await settle(1)
   for (const [i, client] of clients.entries()) {
     const ids = client.take().map(({ watchId }) => watchId)
     assert.equal(ids.length, i === 7 ? 11 : 10)

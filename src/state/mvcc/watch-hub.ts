@@ -1,30 +1,34 @@
 /**
  * Delivers changes to watchers. Each watcher receives every change in its range exactly once, in order.
  *
- * A watcher is either synced or behind. A synced watcher receives a change when the server flushes the batch of applies
- * that contains it. A watcher falls behind if:
+ * A watcher is either synced or behind. Synced watchers receive changes when the server flushes a batch of applies,
+ * after it has answered the writers. A few messages are sent directly. The rest are sent in rounds (`WatchRounds`). A
+ * watcher falls behind if:
  * - it starts at a past revision
  * - its stream is full
  * - it needs a previous value that is only on disk
- * - sending to it would delay writes
+ * - the events that wait for a round have used up their memory
  *
  * A watcher that is behind is served from the store until it has caught up. It then becomes synced in the same event
- * loop iteration, so no change can slip in between. Missed events are not buffered anywhere: the store is their only
- * source.
+ * loop iteration, so no change can slip in between. The events that it has missed are not buffered anywhere: the
+ * store is their only source.
  *
  * `Watcher.next`, the first revision not yet delivered, fully describes a watcher's progress. Live and past changes
  * below it are skipped.
  */
+
 import { assert, defined } from '../../base/assert.ts'
-import { type Change, changesPerYield } from './change.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
+import { type Change, changeBytes, changesPerYield } from './change.ts'
 import type { Store } from './store.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
+import { EventBatch, WatchRounds } from './watch-rounds.ts'
 import { HubStream, type WatchSink, type WatchStream, type WatchStreamHost } from './watch-stream.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists, type WatcherGroup, WatcherGroups } from './watcher-group.ts'
 import type { ChangeListener } from './writer.ts'
 
-export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'yieldToLoop' | 'nowMs' | 'onFailure'> {
+export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'onFailure'> {
   /**
    * Messages of this size or more are fragmented for watchers that allow it. Set to the request size limit plus 512
    * KiB.
@@ -32,15 +36,14 @@ export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'yieldToL
   readonly fragmentBytes: number
   /** The heap limit for all watchers together. Further watchers are rejected. */
   readonly watcherBytesMax?: number | undefined
+  /** The memory for events that wait for a round. Defaults to no limit. */
+  readonly roundBytesMax?: (() => number) | undefined
 }
 
-/**
- * Sending to synced watchers for longer than this would delay writes, so the remaining watchers are served
- * incrementally.
- */
-const flushMsMax = 25
-/** The clock is not read for every message, because that would add 5% to the cost of sending a short one. */
-const messagesPerClockCheck = 16
+/** One flush sends at most this much work directly. Direct messages skip the queue, and carry one revision each. */
+const directCostMax = workCost.slice
+/** A range with more watchers is always served in rounds, so that it cannot use up the direct messages of other ranges. */
+const directWatchersMax = 8
 
 /** Heap usage of a watcher, its group and their map entries. */
 const watcherHeapBytes = 300
@@ -66,9 +69,9 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly fragmentBytes: number
   readonly #store: Store
   readonly #options: WatchHubOptions
-  readonly #nowMs: () => number
   readonly #synced = new WatcherGroups()
   readonly #behind: UnsyncedWatchers
+  readonly #rounds: WatchRounds
   readonly #streams = new Set<HubStream>()
   #pending: RevisionChanges[] = []
   /** Set while the first pending batch is being published incrementally. */
@@ -80,21 +83,20 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   watcherBytes = 0
   /** The number of watchers whose stream is full. */
   #blocked = 0
-  /** Counts the messages for synced watchers, to decide when to read the clock. */
-  #messages = 0
-  #flushEndMs = 0
-  /** True once the current flush has run long enough to delay writes. */
-  #flushOverBudget = false
+  /** The cost of the current flush. */
+  #flushCost = 0
+  /** The changes of the current flush that will be queued for a round. */
+  readonly #openBatches = new Map<WatcherGroup, EventBatch>()
 
   constructor(store: Store, options: WatchHubOptions) {
     this.#store = store
     this.#options = options
-    this.#nowMs = options.nowMs
     this.fragmentBytes = options.fragmentBytes
     this.#behind = new UnsyncedWatchers(store.state, {
       ...options,
       onCaughtUp: (watcher) => this.registerWatcher(watcher),
     })
+    this.#rounds = new WatchRounds(store.state.scheduler, (watcher) => this.#fallBehind(watcher))
     store.listen(this)
   }
 
@@ -114,6 +116,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     const batches = this.#pending.splice(0, long < 0 ? this.#pending.length : long)
     this.#beginFlush()
     for (const batch of batches) this.#publish(batch)
+    this.#queueOpenBatches()
     if (long >= 0) this.#incrementalPublish = this.#publishIncrementally()
   }
 
@@ -121,6 +124,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   async close(): Promise<void> {
     this.#closed = true
     await this.#incrementalPublish
+    this.#abandonRounds()
     await this.#behind.close()
   }
 
@@ -135,6 +139,11 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
       stream.moveTo(successor)
     }
     this.#streams.clear()
+  }
+
+  /** The memory of the events that wait for a round. */
+  get roundBytes(): number {
+    return this.#rounds.bytes
   }
 
   get stats(): WatchStats {
@@ -185,9 +194,14 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   }
 
   unregisterWatcher(watcher: Watcher): void {
+    this.#rounds.drop(watcher)
     if (watcher.status === 'synced') this.#synced.remove(watcher)
     else if (watcher.status === 'behind') this.#behind.remove(watcher)
     this.#clearCacheIfAllSynced()
+  }
+
+  serveQueued(stream: HubStream): void {
+    this.#rounds.serveNow(stream)
   }
 
   countBlocked(change: number): void {
@@ -221,20 +235,21 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
    * later revisions.
    */
   async #publishIncrementally(): Promise<void> {
-    const { yieldToLoop, onFailure } = this.#options
+    const { waitForTurn } = this.#store.state
     try {
       const { revision, changes } = defined(this.#pending[0], 'a large revision is pending')
-      for (const group of await this.#synced.routeChangesIncrementally(changes, yieldToLoop)) {
+      for (const group of await this.#synced.routeChangesIncrementally(changes, waitForTurn)) {
         if (this.#closed) return
-        if (this.#nowMs() >= this.#flushEndMs) {
-          await yieldToLoop()
+        if (this.#flushCost >= directCostMax) {
+          await waitForTurn()
           this.#beginFlush()
         }
         this.#notifyGroup(group, revision, group.takeChanges())
+        this.#queueOpenBatches()
       }
       this.#pending.shift()
     } catch (error) {
-      onFailure(error as Error)
+      this.#options.onFailure(error as Error)
       return
     }
     this.#incrementalPublish = undefined
@@ -242,29 +257,72 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   }
 
   #beginFlush(): void {
-    this.#flushEndMs = this.#nowMs() + flushMsMax
-    this.#flushOverBudget = false
+    this.#flushCost = 0
+    if (this.#rounds.bytes > (this.#options.roundBytesMax?.() ?? Number.POSITIVE_INFINITY)) this.#abandonRounds()
+  }
+
+  /** Frees the queued events. Their watchers catch up from the store. */
+  #abandonRounds(): void {
+    for (const watcher of this.#rounds.takeWaitingWatchers()) this.#fallBehind(watcher)
   }
 
   #notifyGroup(group: WatcherGroup, revision: number, changes: readonly Change[]): void {
+    let batch = this.#openBatches.get(group)
+    if (batch === undefined && this.#maySendDirectly(group, changes)) {
+      this.#sendDirectly(group, revision, changes)
+      return
+    }
+    if (batch === undefined || batch.isFull) {
+      if (batch !== undefined) this.#queue(group, batch)
+      batch = new EventBatch()
+      this.#openBatches.set(group, batch)
+    }
+    batch.add(changes)
+  }
+
+  #maySendDirectly(group: WatcherGroup, changes: readonly Change[]): boolean {
+    if (group.size > directWatchersMax || this.#flushCost >= directCostMax) return false
+    if (this.#rounds.bytes > 0 && group.watchers.some(({ queued }) => queued !== undefined)) return false
+    return group.size === 1 || group.size * changes.reduce((sum, each) => sum + changeBytes(each), 0) <= directCostMax
+  }
+
+  #sendDirectly(group: WatcherGroup, revision: number, changes: readonly Change[]): void {
     const lists = new EventLists(changes)
     const previousOnDisk = changes.some((change) => change.previousOnDisk)
     group.forEach((watcher) => {
       if (revision < watcher.next) return
       const events = lists.for(watcher)
       if (events.length === 0) return
-      if (++this.#messages % messagesPerClockCheck === 0) this.#flushOverBudget ||= this.#nowMs() > this.#flushEndMs
-      if (watcher.stream.full || (previousOnDisk && watcher.prevKv) || this.#flushOverBudget) {
+      if ((previousOnDisk && watcher.prevKv) || watcher.stream.full) {
         watcher.next = revision
         this.#fallBehind(watcher)
         return
       }
       watcher.next = revision + 1
-      watcher.stream.sendEvents(watcher, revision, events)
+      this.#flushCost += watcher.stream.sendEvents(watcher, revision, events)
+    })
+  }
+
+  #queueOpenBatches(): void {
+    if (this.#openBatches.size === 0) return
+    for (const [group, batch] of this.#openBatches) this.#queue(group, batch)
+    this.#openBatches.clear()
+  }
+
+  #queue(group: WatcherGroup, batch: EventBatch): void {
+    const { firstRevision, lastRevision, changes } = batch
+    const previousOnDisk = changes.some((change) => change.previousOnDisk)
+    this.#flushCost += workCost.key * group.size
+    group.forEach((watcher) => {
+      if (lastRevision < watcher.next) return
+      if (watcher.queued === undefined) watcher.next = Math.max(watcher.next, firstRevision)
+      if (previousOnDisk && watcher.prevKv) this.#fallBehind(watcher)
+      else this.#rounds.add(watcher, batch)
     })
   }
 
   #fallBehind(watcher: Watcher): void {
+    this.#rounds.drop(watcher)
     this.#synced.remove(watcher)
     if (watcher.stream.full) watcher.stream.block(watcher)
     else this.registerWatcher(watcher)

@@ -1,6 +1,9 @@
 /** One client's watch stream (etcd's `Watch` RPC): its watchers by id, and the messages sent for them. */
+
 import { openEnd } from '../../base/bytes.ts'
 import { errorTable } from '../../base/errors.ts'
+import { type Client, memberItself } from '../../resources/clients.ts'
+import { workCost } from '../../resources/work-scheduler.ts'
 import { type Event, keyValueBytes } from './key-value.ts'
 import { Watcher, type WatchRequest } from './watcher.ts'
 
@@ -21,6 +24,10 @@ export interface WatchMessage {
 
 /** The destination of a stream's messages. */
 export interface WatchSink {
+  /** The client whose turns the stream uses. Defaults to the member itself. */
+  readonly client?: Client
+  /** Asked before events are sent. True has the same effect as `send` returning false. */
+  mustWait?(): boolean
   /**
    * Accepts a message, and returns false if the sink is now full. Until `drained` is called, the stream then sends only
    * responses to requests, and no events. Its watchers fall behind and later catch up from the store.
@@ -58,6 +65,8 @@ export interface WatchStreamHost {
   registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
   unregisterWatcher(watcher: Watcher): void
+  /** Sends the events that wait for the stream's next round. */
+  serveQueued(stream: HubStream): void
   readonly hasCapacityForWatcher: boolean
   countWatcher(watcher: Watcher, change: 1 | -1): void
   /** Adjusts the number of watchers that are blocked on a full stream. */
@@ -82,7 +91,12 @@ export class HubStream implements WatchStream {
     this.#sink = sink
   }
 
+  get client(): Client {
+    return this.#sink.client ?? memberItself
+  }
+
   get full(): boolean {
+    this.#full ||= this.#sink.mustWait?.() === true
     return this.#full
   }
 
@@ -124,6 +138,7 @@ export class HubStream implements WatchStream {
   }
 
   requestProgress(): void {
+    this.#host.serveQueued(this)
     if (this.#watchers.size === 0 || this.#full) return
     const revision = this.#host.publishedRevision
     for (const watcher of this.#watchers.values()) if (!watcher.canReportProgress(revision)) return
@@ -183,13 +198,15 @@ export class HubStream implements WatchStream {
     this.#send({ ...blank, watchId: watcher.id, canceled: true, compactRevision })
   }
 
-  /** Sends the events of one or more complete revisions. */
-  sendEvents(watcher: Watcher, revision: number, events: readonly Event[]): void {
+  /** Sends the events of one or more complete revisions, and returns the cost for the work scheduler. */
+  sendEvents(watcher: Watcher, revision: number, events: readonly Event[]): number {
+    const bytes = totalEventBytes(events)
+    const cost = workCost.message + workCost.key * events.length + bytes
     watcher.sentSinceTick = true
     this.#host.countEvents(events.length)
-    if (!watcher.fragment || events.length < 2 || totalEventBytes(events) < this.#host.fragmentBytes) {
+    if (!watcher.fragment || events.length < 2 || bytes < this.#host.fragmentBytes) {
       this.#send({ ...blank, watchId: watcher.id, revision, events })
-      return
+      return cost
     }
     for (let start = 0; start < events.length; ) {
       const end = this.#fragmentEnd(events, start)
@@ -197,6 +214,7 @@ export class HubStream implements WatchStream {
       this.#send({ ...blank, watchId: watcher.id, revision, fragment, events: events.slice(start, end) })
       start = end
     }
+    return cost
   }
 
   /**

@@ -51,12 +51,14 @@ export function watchOf(request: Partial<WatchRequest> = {}): WatchRequest {
   }
 }
 
-/** @param nowMs the clock that decides when to yield; frozen by default */
-export function hubOf({ store }: TestStore, fragmentBytes = 1_000_000, nowMs = (): number => 0): WatchHub {
+export function hubOf(
+  { store }: TestStore,
+  fragmentBytes = 1_000_000,
+  roundBytesMax = Number.POSITIVE_INFINITY,
+): WatchHub {
   return new WatchHub(store, {
     fragmentBytes,
-    yieldToLoop,
-    nowMs,
+    roundBytesMax: () => roundBytesMax,
     onFailure: (error) => {
       throw error
     },

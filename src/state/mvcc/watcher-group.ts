@@ -31,6 +31,10 @@ export class WatcherGroup implements Interval {
     else if (this.#watcherOrSet !== undefined) visit(this.#watcherOrSet)
   }
 
+  get size(): number {
+    return this.#watcherOrSet instanceof Set ? this.#watcherOrSet.size : this.#watcherOrSet === undefined ? 0 : 1
+  }
+
   get watchers(): readonly Watcher[] {
     if (this.#watcherOrSet instanceof Set) return [...this.#watcherOrSet]
     return this.#watcherOrSet === undefined ? [] : [this.#watcherOrSet]

@@ -1,5 +1,6 @@
 /** One watched range on a watch stream, and its delivery progress. */
 import type { Change } from './change.ts'
+import type { EventBatch } from './watch-rounds.ts'
 import type { HubStream } from './watch-stream.ts'
 
 /**
@@ -44,6 +45,8 @@ export class Watcher {
   readonly start: number
   /** The first revision not yet delivered. */
   next: number
+  /** The events that wait for a round. Only a synced watcher has any. */
+  queued: EventBatch[] | undefined = undefined
   /** True if events were sent since the last progress tick. */
   sentSinceTick = false
 
@@ -86,7 +89,7 @@ export class Watcher {
    * after the last reported revision, and would then receive events that it meant to skip.
    */
   canReportProgress(revision: number): boolean {
-    return this.status === 'synced' && this.start <= revision
+    return this.status === 'synced' && this.queued === undefined && this.start <= revision
   }
 
   /** True if the change passes the watcher's filters. */

@@ -44,7 +44,7 @@ export interface CheckpointStorage {
    * durable, so that the engine never restarts older than its checkpoint.
    * @param blocks non-empty blocks; each is written before the next is requested, so they may share memory
    */
-  write(blocks: Iterable<Buffer>): Promise<void>
+  write(blocks: Blocks): Promise<void>
 
   /**
    * Passes the blocks to `take` in order. They must be discarded unless the result is `whole`.
@@ -56,6 +56,8 @@ export interface CheckpointStorage {
   /** Resolves once the removal is durable. */
   remove(): Promise<void>
 }
+
+export type Blocks = Iterable<Buffer> | AsyncIterable<Buffer>
 
 export interface CheckpointFileOptions {
   /** Uniquely identifies the engine in the directory. */
@@ -75,7 +77,7 @@ export class CheckpointFile implements CheckpointStorage {
     this.#options = options
   }
 
-  async write(blocks: Iterable<Buffer>): Promise<void> {
+  async write(blocks: Blocks): Promise<void> {
     await this.#unlink(unfinishedName)
     const file = await this.#files.open(join(this.#directory, unfinishedName), { mode: 'create' })
     let isComplete = false
@@ -130,7 +132,7 @@ export class CheckpointFile implements CheckpointStorage {
 
 async function writeAll(
   file: OpenFile,
-  { owner, blocks, sync }: { owner: Buffer; blocks: Iterable<Buffer>; sync: () => Promise<void> },
+  { owner, blocks, sync }: { owner: Buffer; blocks: Blocks; sync: () => Promise<void> },
 ): Promise<void> {
   await file.write([fileHeader], 0)
   let crc = crc32c(fileHeader)
@@ -151,7 +153,7 @@ async function writeAll(
     synced = position
   }
   await write(owner)
-  for (const block of blocks) await write(block)
+  for await (const block of blocks) await write(block)
   await write(Buffer.alloc(0))
   await sync()
 }

@@ -33,8 +33,8 @@ export interface EngineFlush {
 }
 
 export interface WriteBehindOptions {
-  /** The buffer is `full` at this many pending bytes. Defaults to 64 MiB. */
-  readonly maxPendingBytes?: number
+  /** The buffer is `full` at this many pending bytes. Defaults to 64 MiB. A function is called each time. */
+  readonly maxPendingBytes?: number | (() => number)
   /**
    * Batches are merged up to this many ops, but a batch is never split. Defaults to 2000: each op takes one to two
    * microseconds on the event loop, so a write blocks it for a few milliseconds at most.
@@ -81,7 +81,7 @@ export class WriteBehind implements AsyncDisposable {
 
   readonly #engine: Engine
   readonly #options: WriteBehindOptions
-  readonly #maxPendingBytes: number
+  readonly #maxPendingBytes: () => number
   readonly #maxOps: number
   readonly #now: () => number
   #queue: Pending[] = []
@@ -109,7 +109,8 @@ export class WriteBehind implements AsyncDisposable {
   constructor(engine: Engine, flushedIndex: number, options: WriteBehindOptions = {}) {
     this.#engine = engine
     this.#options = options
-    this.#maxPendingBytes = options.maxPendingBytes ?? 64 << 20
+    const { maxPendingBytes = 64 << 20 } = options
+    this.#maxPendingBytes = typeof maxPendingBytes === 'number' ? () => maxPendingBytes : maxPendingBytes
     this.#maxOps = options.maxOpsPerWrite ?? 2000
     this.#now = options.now ?? (() => performance.now())
     this.#pushedIndex = flushedIndex
@@ -128,7 +129,7 @@ export class WriteBehind implements AsyncDisposable {
   }
 
   get full(): boolean {
-    return this.#pendingBytes >= this.#maxPendingBytes
+    return this.#pendingBytes >= this.#maxPendingBytes()
   }
 
   /** The applied index of the data in the engine. */

@@ -11,6 +11,7 @@ import { type HostedMethod, hostService } from '../../../src/protocols/api/servi
 import { createServices, type Services } from '../../../src/protocols/api/services.ts'
 import { type Queue, queueDepths } from '../../../src/server/app/metrics/queue-metrics.ts'
 import type { Host } from '../../../src/server/member/host.ts'
+import { limits } from '../../../src/server/member/limits.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
@@ -74,6 +75,7 @@ export class MemberProcess extends Process {
   async #start(): Promise<void> {
     const host = await openHost(this.#hostOptions())
     this.host = host
+    host.resources.memory.responses.limitBytes = limits.longAnswers.bound
     this.#machine.hasOpened = true
     this.#machine.forcesNewCluster = false
     this.#machine.repair = undefined

@@ -149,8 +149,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'log-in-memory-without-bound': [
     patch(
       'server/member/background/log-truncator.ts',
-      '< limits.logInMemory.bound',
-      '< (BROKEN ? Infinity : limits.logInMemory.bound)',
+      'appliedBytes < bytesMax',
+      'appliedBytes < (BROKEN ? Infinity : bytesMax)',
     ),
   ],
   'progress-before-events': [
@@ -171,9 +171,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'long-answer-changes-revision': [
     patch(
-      'protocols/api/large-responses.ts',
-      'key, limit, revision }',
-      'key, limit, revision: BROKEN ? 0 : revision }',
+      'state/mvcc/range.ts',
+      'this.#request, this.current, false)',
+      'this.#request, BROKEN ? this.#state.revision : this.current, false)',
     ),
   ],
   'alarm-stays-after-compaction': [

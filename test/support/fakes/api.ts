@@ -2,6 +2,7 @@
  * Fakes for testing the services, their hosts and the HTTP layer: a backend that responds immediately, manual timers,
  * and calls that record their outcome. The `.fixture` suffix keeps this file out of the build.
  */
+
 import { RequestError } from '../../../src/base/errors.ts'
 import {
   type BidiStream,
@@ -13,6 +14,7 @@ import {
   toFailure,
   type UnaryCall,
 } from '../../../src/protocols/api/service.ts'
+import { Resources } from '../../../src/resources/resources.ts'
 import type {
   ClusterPort,
   CommandRequest,
@@ -55,6 +57,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     raftTerm: 3,
     revision: 7,
     isLearner: false,
+    resources: new Resources(setImmediate),
     limits: {
       maxRequestBytes: 1_572_864,
       maxTxnOps: 128,

@@ -24,6 +24,8 @@ import type { HeaderField } from '../../../src/protocols/rpc/http2/header-field.
 import { HpackDecoder } from '../../../src/protocols/rpc/http2/hpack-decoder.ts'
 import { HpackEncoder, type SentField } from '../../../src/protocols/rpc/http2/hpack-encoder.ts'
 import type { ConnectionLimits } from '../../../src/protocols/rpc/http2/ports.ts'
+import { ResponseMemory } from '../../../src/protocols/rpc/http2/response-memory.ts'
+import { Resources } from '../../../src/resources/resources.ts'
 import { FakeTimers, noopObserver, silentLog } from '../fakes/api.ts'
 
 export interface Frame {
@@ -60,8 +62,9 @@ export class RawConnection {
   #pausedUntilMs = 0
   /** Bytes that the server has not read yet. */
   #unread: Buffer = Buffer.alloc(0)
-  /** Bytes held by the incomplete messages of all connections. */
-  readonly totalUploadBytes = { bytes: 0 }
+  readonly resources = new Resources((next) => void this.#soon.push(next))
+  /** What each aborted transfer was blocking. */
+  readonly stalls: string[] = []
   /** Bytes queued for the clients of all connections. */
   readonly totalWaiting = { bytes: 0 }
   /** Total bytes that the server has sent. */
@@ -82,8 +85,7 @@ export class RawConnection {
         maxMessageBytes: 2 * 1024 * 1024,
         warnUnaryMs: Number.POSITIVE_INFINITY,
         nowMs: () => this.timers.nowMs(),
-        soon,
-        totalUploadBytes: this.totalUploadBytes,
+        resources: this.resources,
       },
       'test',
       undefined,
@@ -107,6 +109,9 @@ export class RawConnection {
         nowMs: () => this.timers.nowMs(),
         soon,
         totalWaiting: this.totalWaiting,
+        responseMemory: new ResponseMemory(this.resources.memory.responses, new Map(), () => session.client),
+        isShared: () => this.resources.clients.isShared,
+        onStalled: (blocked) => void this.stalls.push(blocked),
         onDirty: () => undefined,
         openStream: (connection, id, head) => {
           head.routingResult ??= routes.read(head, false)

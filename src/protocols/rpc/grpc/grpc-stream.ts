@@ -4,10 +4,12 @@
  */
 import { gunzipSync } from 'node:zlib'
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code, errorTable } from '../../../base/errors.ts'
 import { traceIds } from '../../../base/trace-ids.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
-import type { CallContext } from '../../api/service.ts'
+import type { Client } from '../../../resources/clients.ts'
+import type { Reservation } from '../../../resources/memory-pool.ts'
+import type { Blocked, CallContext } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { readUint32 } from '../http2/frames.ts'
 import type { SentField } from '../http2/hpack-encoder.ts'
@@ -18,7 +20,6 @@ import { PartialMessage, prefixBytes } from './message-reader.ts'
 import type { Route, RoutingResult } from './routes.ts'
 import type { GrpcSession } from './session.ts'
 import { metadataField, responseHeaderFields, statusTrailers, trailersOnlyFields } from './status.ts'
-import type { Upload } from './uploads.ts'
 
 interface ResponseMetadataFields {
   readonly initial: SentField[]
@@ -27,8 +28,9 @@ interface ResponseMetadataFields {
 
 export type RoutedCall = RoutingResult & { readonly kind: 'call' }
 
-export abstract class GrpcStream extends Stream implements CallContext, DeadlineEntry, Upload {
+export abstract class GrpcStream extends Stream implements CallContext, DeadlineEntry {
   readonly deadlineMs: number | undefined
+  readonly client: Client
   /** True if the client cancelled or the deadline passed. */
   canceled = false
   span: CallContext['span'] = undefined
@@ -45,8 +47,13 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   readonly #routed: RoutedCall
   readonly #startMs: number
   #partial: PartialMessage | undefined = undefined
-  /** The size of the incoming message if it does not fit the stream window, otherwise 0. */
-  uploadBytes = 0
+  /** The bytes that this call has added to the connection's `RequestMemory`. */
+  #heldBytes = 0
+  /** Set while a message that does not fit the stream window waits for memory or holds it. */
+  #upload: Reservation | undefined = undefined
+  #isUploadAdmitted = false
+  /** The memory of a complete upload, for a call that keeps its message. */
+  #keptUpload: Reservation | undefined = undefined
   /** The extra flow control window granted for the incoming message. */
   #grantedBytes = 0
 
@@ -60,6 +67,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.session = session
     this.route = routing.route
     this.#routed = routing
+    this.client = session.client = session.ports.resources.clients.identify(this)
     this.#startMs = session.ports.nowMs()
     observer.onStarted(routing.route.path)
     if (routing.timeoutMs === undefined) this.deadlineMs = undefined
@@ -71,6 +79,24 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
 
   /** Handles a complete message, which may reference the socket's buffer. */
   protected abstract onMessage(message: unknown): void
+
+  /** True if a message's memory stays reserved until the call finishes, instead of until the message is delivered. */
+  protected get keepsMessage(): boolean {
+    return false
+  }
+
+  override get isUploading(): boolean {
+    return this.#isUploadAdmitted && this.#partial !== undefined
+  }
+
+  override get blocks(): Blocked | undefined {
+    return this.isUploading && this.session.requestMemory.areUploadsWaiting ? 'requests' : undefined
+  }
+
+  protected hold(bytes: number): void {
+    this.#heldBytes += bytes
+    this.session.requestMemory.add(this.client, bytes)
+  }
 
   /** Called when the client has sent its last message. */
   protected abstract onHalfClose(): void
@@ -133,6 +159,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
         const bytes = readUint32(buffer, at + 1)
         const next = at + prefixBytes + bytes
         if (next <= to && bytes <= this.session.ports.maxMessageBytes) {
+          if (this.keepsMessage) this.hold(bytes)
           this.#deliver(buffer, at, next)
           usedBytes += next - at
           at = next
@@ -185,7 +212,8 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     const { deadlines, observer, timers, warnUnaryMs } = this.session.ports
     this.isFinished = true
     if (this.wheelSlot >= 0) deadlines.remove(this)
-    this.#dropPartial()
+    this.#partial = undefined
+    this.#releaseMemory()
     // Read the clock instead of the time cached by `ports.nowMs`, because the handler itself may have been slow.
     const tookMs = timers.nowMs() - this.#startMs
     observer.onHandled(this.route.path, code, tookMs / 1000, this.span)
@@ -212,32 +240,61 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.#partial ??= new PartialMessage()
     const partial = this.#partial
     const at = partial.take(buffer, from, to)
-    const isWithinLimit = this.session.uploads.reserve(at - from)
+    if (!this.#isUploadAdmitted) this.hold(at - from)
     if (partial.hasLength && partial.length > maxMessageBytes) {
       const text = `grpc: received message larger than max (${partial.length} vs. ${maxMessageBytes})`
       this.finish(Code.ResourceExhausted, text)
-    } else if (!isWithinLimit) {
-      this.finish(Code.ResourceExhausted, 'grpc: too many bytes of unfinished messages on this connection')
-    } else if (partial.isComplete) {
-      const { bytes } = partial
-      this.#dropPartial()
-      this.connection.credit(this, bytes - this.#grantedBytes)
-      this.#grantedBytes = 0
-      this.#deliver(partial.buffer, 0, bytes)
-    } else if (partial.hasLength && this.uploadBytes === 0 && this.#missingBytes(partial) > 0) {
-      this.uploadBytes = partial.length
-      this.session.uploads.begin(this)
-    }
+    } else if (partial.isComplete) this.#onCollected(partial)
+    else if (!this.#isUploadAdmitted && this.session.requestMemory.mustDropMessage(this.client))
+      this.rejectAsOverloaded()
+    else this.requestWindow()
     return at
   }
 
-  #dropPartial(): void {
-    if (this.#partial === undefined) return
-    this.session.uploads.reserve(-this.#partial.bytes)
+  #onCollected({ buffer, bytes }: PartialMessage): void {
     this.#partial = undefined
-    if (this.uploadBytes === 0) return
-    this.session.uploads.end(this)
-    this.uploadBytes = 0
+    // A unary call may have a second message, which is ignored. It must not use the first one's admission.
+    const upload =
+      this.keepsMessage && this.#isUploadAdmitted && this.#keptUpload === undefined ? this.#upload : undefined
+    if (upload !== undefined) this.#keptUpload = upload
+    else this.#upload?.release()
+    this.#upload = undefined
+    this.#isUploadAdmitted = false
+    if (!this.keepsMessage) this.#releaseMemory()
+    this.connection.credit(this, Math.max(0, bytes - this.#grantedBytes))
+    this.#grantedBytes = 0
+    this.#deliver(buffer, 0, bytes)
+  }
+
+  protected rejectAsOverloaded(): void {
+    this.session.ports.resources.memory.rejectedRequests++
+    this.finish(errorTable.Overloaded.code, errorTable.Overloaded.text)
+  }
+
+  #releaseMemory(): void {
+    if (this.#heldBytes !== 0) this.hold(-this.#heldBytes)
+    this.#upload?.release()
+    this.#keptUpload?.release()
+  }
+
+  /**
+   * Lets the client send the rest of an incomplete message that exceeds the window, once there is memory for it.
+   * Returns false if no message with a known length is incomplete.
+   */
+  protected requestWindow(): boolean {
+    const partial = this.#partial
+    if (partial === undefined || !partial.hasLength) return false
+    if (this.#missingBytes(partial) <= 0) return true
+    if (this.#isUploadAdmitted) this.#grantRest(partial)
+    else {
+      this.#upload ??= this.session.requestMemory.admitUpload(this.client, partial.length, () => {
+        this.#isUploadAdmitted = true
+        this.hold(-partial.bytes)
+        partial.allocateWhole()
+        this.#grantRest(partial)
+      })
+    }
+    return true
   }
 
   /** The number of bytes of the message that the current window does not cover. */
@@ -245,10 +302,10 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     return prefixBytes + partial.length - partial.bytes - this.receiveWindow
   }
 
-  onAdmitted(): void {
-    if (this.#partial === undefined) return
-    this.#grantedBytes = this.#missingBytes(this.#partial)
-    this.connection.grantWindow(this, this.#grantedBytes)
+  #grantRest(partial: PartialMessage): void {
+    const bytes = Math.max(0, this.#missingBytes(partial))
+    this.#grantedBytes += bytes
+    this.connection.grantWindow(this, bytes)
   }
 
   /** Decodes and delivers the prefixed message in [`from`, `to`). */
@@ -259,6 +316,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     if (compressed !== 0) {
       const unzipped = this.#decompress(compressed, buffer.subarray(start, end))
       if (unzipped === undefined) return
+      if (this.keepsMessage) this.hold(unzipped.length)
       ;[bytes, start, end] = [unzipped, 0, unzipped.length]
     }
     this.session.ports.observer.onMessage(path, 'received', end - start)

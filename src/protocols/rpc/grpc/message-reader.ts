@@ -42,6 +42,11 @@ export class PartialMessage {
     return from + taken
   }
 
+  /** Allocates the whole message, once memory is reserved for it. */
+  allocateWhole(): void {
+    this.#grow(prefixBytes + this.length, 0)
+  }
+
   /**
    * Grows with the bytes received, not the announced length, because announcing a large message costs the sender
    * nothing.

@@ -1,11 +1,13 @@
 /** State shared by the calls of one connection. */
+
+import { type Client, memberItself } from '../../../resources/clients.ts'
+import type { Resources } from '../../../resources/resources.ts'
 import type { Log, Observer, Timers } from '../../api/service.ts'
 import type { HpackEncoder } from '../http2/hpack-encoder.ts'
-import type { SharedByteCount } from '../http2/ports.ts'
-import { ChunkScheduler } from './chunk-scheduler.ts'
+import { ChunkSlots } from './chunk-slots.ts'
 import type { Deadlines } from './deadlines.ts'
+import { RequestMemory } from './request-memory.ts'
 import { okTrailers, responseHeaderFields } from './status.ts'
-import { Uploads } from './uploads.ts'
 
 export interface CallPorts {
   readonly timers: Timers
@@ -17,10 +19,7 @@ export interface CallPorts {
   readonly warnUnaryMs: number
   /** The current time. The value is cached until the next `process.nextTick`. */
   nowMs(): number
-  /** Schedules a callback for the next event loop iteration. */
-  readonly soon: (next: () => void) => void
-  /** Bytes held by incomplete messages across all connections. */
-  readonly totalUploadBytes: SharedByteCount
+  readonly resources: Resources
 }
 
 /** Caches the two encoded header blocks of a successful response for as long as the HPACK table is unchanged. */
@@ -51,15 +50,16 @@ export class GrpcSession {
   /** The common name in the client certificate. */
   readonly commonName: string | undefined
   readonly replyBlocks = new ReplyBlocks()
-  readonly chunkScheduler: ChunkScheduler
-  readonly uploads: Uploads
+  readonly chunkSlots = new ChunkSlots()
+  readonly requestMemory: RequestMemory
+  /** The client of the latest call. Memory that belongs to the connection as a whole is charged to it. */
+  client: Client = memberItself
 
   /** @param peer the client's address, for log lines */
   constructor(ports: CallPorts, peer: string, commonName: string | undefined) {
     this.ports = ports
     this.peer = peer
     this.commonName = commonName
-    this.chunkScheduler = new ChunkScheduler(ports.soon)
-    this.uploads = new Uploads(ports.totalUploadBytes, ports.maxMessageBytes)
+    this.requestMemory = new RequestMemory(ports.resources.memory, ports.maxMessageBytes)
   }
 }

@@ -2,8 +2,11 @@
 
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
+import { workCost } from '../../../resources/work-scheduler.ts'
+import type { Blocked } from '../../api/service.ts'
 import { type ChunkedResponse, toFailure, type UnaryCall } from '../../api/service.ts'
 import { ErrorCode } from '../http2/frames.ts'
+import { narrowWindowBytes } from '../http2/stream-windows.ts'
 import { GrpcStream } from './grpc-stream.ts'
 import { prefixBytes } from './message-reader.ts'
 import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
@@ -11,6 +14,11 @@ import { okTrailers } from './status.ts'
 
 /** grpc-go's error for a call without a message. If a call has several messages, the first is used, as in grpc-go. */
 export const missingRequestText = 'EOF'
+
+/** The heap that a call takes while it waits, apart from its message. */
+const callOverheadBytes = 1536
+/** Health checks are never rejected, because an overloaded member is still alive. */
+const healthCheckPath = '/grpc.health.v1.Health/Check'
 
 /** The unsent remainder of a chunked response. */
 interface PendingChunks {
@@ -24,6 +32,36 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   #request: unknown = undefined
   #cancelListeners: (() => void)[] | undefined = undefined
   #pendingChunks: PendingChunks | undefined = undefined
+
+  override onOpen(): void {
+    const { requestMemory } = this.session
+    if (requestMemory.mustRejectCall(this.client) && this.route.path !== healthCheckPath) this.rejectAsOverloaded()
+    else this.hold(callOverheadBytes)
+  }
+
+  protected override get keepsMessage(): boolean {
+    return true
+  }
+
+  protected override hold(bytes: number): void {
+    super.hold(bytes)
+    if (bytes > 0 && this.session.requestMemory.needsNarrowWindow(this.client)) this.connection.windows.narrow()
+  }
+
+  override onData(buffer: Buffer, from: number, to: number, end: boolean): void {
+    super.onData(buffer, from, to, end)
+    if (!end && this.receiveWindow < prefixBytes) this.onWindowNarrowed()
+  }
+
+  /** Only a message's remainder waits for memory. The client can always send a length prefix, or end the stream. */
+  override onWindowNarrowed(): void {
+    if (this.isFinished || this.requestWindow() || this.receiveWindow >= prefixBytes) return
+    this.connection.grantWindow(this, narrowWindowBytes - this.receiveWindow)
+  }
+
+  override get blocks(): Blocked | undefined {
+    return this.#pendingChunks?.chunks.blocks ?? super.blocks
+  }
 
   protected override onMessage(message: unknown): void {
     this.#request ??= message
@@ -104,7 +142,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.boundsOwnQueue = true
     this.#pendingChunks = { chunks, remainingBytes: bytes, begun: false }
     this.close(Code.OK)
-    this.session.chunkScheduler.add(this)
+    this.#scheduleChunk()
   }
 
   fail(error: unknown): void {
@@ -114,7 +152,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   }
 
   override onDrain(): void {
-    if (this.#pendingChunks !== undefined) this.session.chunkScheduler.onChunkSent(this)
+    this.#scheduleChunk()
   }
 
   override onReset(): void {
@@ -122,23 +160,33 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     super.onReset()
   }
 
-  /** Sends the next chunk of a large response. The session's `ChunkScheduler` is notified once the chunk is written. */
-  sendNextChunk(): void {
+  /** Sends the next chunk of a large response in the client's turn, once the chunk has been read. */
+  #scheduleChunk(): void {
+    if (this.#pendingChunks !== undefined) this.session.chunkSlots.renew(this, () => this.#prepareChunk())
+  }
+
+  #prepareChunk(): void {
+    const schedule = (): void => this.session.ports.resources.scheduler.schedule(this.client, () => this.#sendChunk())
+    const preparing = this.#pendingChunks?.chunks.prepare?.()
+    if (preparing === undefined) schedule()
+    else preparing.then(schedule).catch((error: unknown) => this.#abortResponse(error))
+  }
+
+  /** Returns the cost for the work scheduler. */
+  #sendChunk(): number {
     const pending = this.#pendingChunks
-    if (pending === undefined) return
+    if (pending === undefined) return 0
+    const bytesBefore = pending.remainingBytes
     try {
-      const chunk = pending.chunks.next()
-      if (chunk instanceof Promise) {
-        chunk.then((read) => this.#writeChunk(read)).catch((error: unknown) => this.#abortResponse(error))
-      } else this.#writeChunk(chunk)
+      this.#writeChunk(pending, pending.chunks.next())
     } catch (error) {
       this.#abortResponse(error)
     }
+    // A chunk of small keys has fewer bytes, but takes as long.
+    return Math.max(bytesBefore - pending.remainingBytes, workCost.slice / 2)
   }
 
-  #writeChunk(chunk: unknown): void {
-    const pending = this.#pendingChunks
-    if (pending === undefined) return
+  #writeChunk(pending: PendingChunks, chunk: unknown): void {
     const { sender } = this.connection
     if (chunk === undefined) {
       if (pending.remainingBytes !== 0)
@@ -158,7 +206,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   #closeChunks({ chunks }: PendingChunks): void {
     this.#pendingChunks = undefined
-    this.session.chunkScheduler.remove(this)
+    this.session.chunkSlots.remove(this)
     chunks.close()
   }
 

@@ -11,6 +11,8 @@ interface BacklogPorts {
   readonly waitingBytes: () => number
   /** Bytes queued across all connections. */
   readonly totalWaiting: SharedByteCount
+  /** The size of the pool for all responses. */
+  readonly poolBytes: () => number
   readonly soon: (next: () => void) => void
 }
 
@@ -65,6 +67,7 @@ export class Backlog {
     const { waitingBytesMax, waitingBytesMin, totalWaitingBytesMax } = this.#limits
     const waitingBytes = this.#ports.waitingBytes() + this.#reservedBytes
     if (waitingBytes <= waitingBytesMin) return true
-    return waitingBytes <= waitingBytesMax && this.#ports.totalWaiting.bytes <= totalWaitingBytesMax
+    const bytesMax = Math.min(waitingBytesMax, this.#ports.poolBytes() / 4)
+    return waitingBytes <= bytesMax && this.#ports.totalWaiting.bytes <= totalWaitingBytesMax
   }
 }

@@ -4,6 +4,8 @@
  *
  * Output is buffered during a burst, which is a run of synchronous work, and `flush` then writes it all at once.
  */
+
+import { stallTimeoutsMs } from '../../api/service.ts'
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
 import { FloodLimiter, floodCostMicros } from './flood-limiter.ts'
@@ -17,7 +19,9 @@ import type { ConnectionLimits, ConnectionPorts } from './ports.ts'
 import { RecentIds } from './recent-ids.ts'
 import { areValidTrailers, type RequestHead } from './request-head.ts'
 import { Sender } from './sender.ts'
+import { StallMonitor } from './stall-monitor.ts'
 import type { Stream } from './stream.ts'
+import { StreamWindows } from './stream-windows.ts'
 
 /**
  * Caps the advertised limit on concurrent streams, whose default in etcd is 4,294,967,295. Clients queue any further
@@ -25,6 +29,13 @@ import type { Stream } from './stream.ts'
  */
 const streamsMax = 50_000
 const earlyFlushBytes = 128 * 1024
+/**
+ * While other clients are active, reading pauses for one event loop iteration after this much input. Node.js would
+ * otherwise read up to 2 MiB from each connection before it does anything else.
+ */
+const inputPerIterationBytes = 128 * 1024
+/** Handling a small request takes as long as receiving this many bytes. */
+const requestInputBytes = 4 * 1024
 
 const noBytes = Buffer.alloc(0)
 const drainPing = Buffer.from('keeldran', 'latin1')
@@ -34,11 +45,13 @@ export class Connection {
   readonly limits: ConnectionLimits
   readonly sender: Sender
   readonly backlog: Backlog
+  readonly windows: StreamWindows
   readonly #ports: ConnectionPorts
   readonly #streams = new Map<number, Stream>()
   readonly #frames: FrameReader
   readonly #headers: HeaderReader
   readonly #floodLimiter = new FloodLimiter()
+  readonly #stalls = new StallMonitor()
   readonly #pings: PingPolicy
   /** Streams that we reset. Frames that the client had already sent on them are not errors. */
   readonly #recentlyReset = new RecentIds()
@@ -63,6 +76,8 @@ export class Connection {
   #lastDrainedMs: number
   /** If positive, the flood limiter requires reading to pause for this long. Data already received stays unparsed. */
   #throttleMs = 0
+  /** The input since reading last paused for other clients. */
+  #inputBytes = 0
   #keepalivePingSentMs: number | undefined
 
   constructor(limits: ConnectionLimits, ports: ConnectionPorts) {
@@ -75,10 +90,13 @@ export class Connection {
         onBacklogReduced: () => this.backlog.onBacklogReduced(),
       },
       ports.totalWaiting,
+      ports.responseMemory,
     )
+    this.windows = new StreamWindows(limits.streamWindowBytes, this.sender, this.#streams)
     this.backlog = new Backlog(limits, {
       waitingBytes: () => this.sender.waitingBytes,
       totalWaiting: ports.totalWaiting,
+      poolBytes: () => ports.responseMemory.limitBytes,
       soon: ports.soon,
     })
     this.#frames = new FrameReader(this)
@@ -104,7 +122,11 @@ export class Connection {
 
   /** True if the connection accepts another frame now. */
   get isReading(): boolean {
-    return !this.#closed && this.#throttleMs === 0
+    return !this.#closed && this.#throttleMs === 0 && !this.#mustYield
+  }
+
+  get #mustYield(): boolean {
+    return this.#inputBytes >= inputPerIterationBytes && this.#ports.isShared()
   }
 
   get streamCount(): number {
@@ -120,7 +142,8 @@ export class Connection {
     this.#lastReadMs = this.#ports.nowMs()
     this.#keepalivePingSentMs = undefined
     const used = this.#frames.receive(chunk)
-    if (this.#throttleMs > 0) this.#ports.transport.pauseReading(this.#throttleMs)
+    if (this.#throttleMs > 0 || this.#mustYield) this.#ports.transport.pauseReading(this.#throttleMs)
+    if (this.#inputBytes >= inputPerIterationBytes) this.#inputBytes = 0
     this.#throttleMs = 0
     return this.#closed ? chunk.length : used
   }
@@ -132,6 +155,7 @@ export class Connection {
     while (output.length > 0) {
       if (!this.#ports.transport.write(output.take())) {
         this.#transportFull = true
+        this.#ports.responseMemory.setUnsent(this.sender.unsentBytes)
         return
       }
       if (!this.#transportFull) this.sender.onSent()
@@ -146,6 +170,7 @@ export class Connection {
   /** Called when the transport can accept data again. */
   onTransportDrain(): void {
     this.#transportFull = false
+    this.#ports.responseMemory.setUnsent(0)
     this.#lastDrainedMs = this.#ports.nowMs()
     this.#keepalivePingSentMs = undefined
     this.sender.onSent()
@@ -153,6 +178,7 @@ export class Connection {
 
   /** Called when the transport has closed. */
   onTransportClose(): void {
+    this.#ports.responseMemory.setUnsent(0)
     if (this.#closed && this.#streams.size === 0) return
     this.#closed = true
     this.#resetAll()
@@ -169,7 +195,7 @@ export class Connection {
 
   /** Enlarges a stream's receive window. */
   grantWindow(stream: Stream, bytes: number): void {
-    if (stream.remoteClosed || stream.localClosed) return
+    if (stream.remoteClosed || stream.localClosed || bytes <= 0) return
     stream.receiveWindow += bytes
     this.sender.windowUpdate(stream.id, bytes)
   }
@@ -190,6 +216,7 @@ export class Connection {
 
   /** Enforces timeouts and sends keepalive pings. Called periodically. */
   tick(nowMs: number): void {
+    if (!this.#closed) this.#abortStalledTransfers(nowMs)
     if (this.#closed) return
     const { headersTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = this.limits
     const silentMs = nowMs - Math.max(this.#lastReadMs, this.#lastDrainedMs)
@@ -207,6 +234,22 @@ export class Connection {
     }
   }
 
+  #abortStalledTransfers(nowMs: number): void {
+    const { responseMemory, onStalled } = this.#ports
+    const isSending = this.#transportFull || this.sender.readyCount > 0
+    const stalledMs = this.#stalls.checkConnection(isSending ? this.sender.responseBytesSent : undefined, nowMs)
+    // Only closing the connection frees the bytes that its socket holds.
+    if (this.#transportFull && responseMemory.isShort && stalledMs >= stallTimeoutsMs.requests) {
+      onStalled('requests')
+      this.fail(ErrorCode.NoError, 'stalled')
+      return
+    }
+    const stalled = this.#stalls.findStalled(this.#streams.values(), responseMemory.isShort, nowMs)
+    if (stalled[0] !== undefined) onStalled(stalled[0][1])
+    // Clients report REFUSED_STREAM as `Unavailable`, and resume their watches.
+    for (const [stream] of stalled) if (!this.#closed) this.#reset(stream, ErrorCode.RefusedStream)
+  }
+
   /** True if a header block has been incomplete for too long, not counting time when reading was paused. */
   #areHeadersLate(nowMs: number): boolean {
     if (this.#headers.incompleteBlock === undefined || this.#transportFull) return false
@@ -222,10 +265,14 @@ export class Connection {
 
   /** Resets one stream after a stream error. */
   failStream(stream: Stream, code: ErrorCode): void {
+    this.#reset(stream, code)
+    this.#charge(floodCostMicros.droppedRequest)
+  }
+
+  #reset(stream: Stream, code: ErrorCode): void {
     this.sender.resetStream(stream.id, code)
     this.#recentlyReset.add(stream.id)
     this.#drop(stream)
-    this.#charge(floodCostMicros.droppedRequest)
   }
 
   nowMs(): number {
@@ -282,6 +329,7 @@ export class Connection {
     this.#receiveWindow -= length
     if (this.#receiveWindow < 0) return this.fail(ErrorCode.FlowControlError, '')
     this.#uncreditedBytes += length
+    this.#inputBytes += length
     if (this.#uncreditedBytes * 2 >= this.limits.connectionWindowBytes) {
       this.#receiveWindow += this.#uncreditedBytes
       this.sender.windowUpdate(0, this.#uncreditedBytes)
@@ -291,7 +339,9 @@ export class Connection {
     if (stream === undefined) return this.#onUnknownStream(id)
     if (stream.remoteClosed) return this.failStream(stream, ErrorCode.StreamClosed)
     stream.receiveWindow -= length
-    if (stream.receiveWindow < 0) return this.failStream(stream, ErrorCode.FlowControlError)
+    stream.transferredBytes += length
+    // The window may be negative after it was narrowed.
+    if (stream.receiveWindow < 0 && length > 0) return this.failStream(stream, ErrorCode.FlowControlError)
     const from = padding > 0 ? start + 1 : start
     const to = start + length - (padding > 0 ? padding - 1 : 0)
     if (padding > 0) this.credit(stream, padding)
@@ -378,6 +428,7 @@ export class Connection {
     if (this.#goAwayState === 'finalSent') return
     this.#firstSkippedId = this.#lastId + 2
     this.#lastId = id
+    this.#inputBytes += requestInputBytes
     const errorCode = head === undefined ? ErrorCode.EnhanceYourCalm : this.#checkNewStream(head, dependsOnItself)
     if (head === undefined || errorCode !== undefined) {
       this.sender.resetStream(id, errorCode ?? ErrorCode.ProtocolError)
@@ -392,6 +443,7 @@ export class Connection {
       return
     }
     stream.remoteClosed = endStream
+    if (this.windows.missingBytes > 0) stream.onWindowNarrowed()
     stream.onOpen()
     if (endStream && !stream.localClosed) stream.onData(noBytes, 0, 0, true)
   }
@@ -452,6 +504,7 @@ export class Connection {
     if (id !== 0) return this.fail(ErrorCode.ProtocolError, 'SETTINGS with a stream ID')
     if (flags & Flag.Ack) {
       if (length !== 0) this.fail(ErrorCode.FrameSizeError, 'SETTINGS')
+      else this.windows.onSettingsAcknowledged()
       return
     }
     if (length % 6 !== 0) return this.fail(ErrorCode.FrameSizeError, 'SETTINGS')

@@ -1,7 +1,10 @@
 /** The dependencies and limits of a connection. */
+
+import type { Blocked } from '../../api/service.ts'
 import type { Connection } from './connection.ts'
 import type { FieldsListener } from './header-reader.ts'
 import type { RequestHead } from './request-head.ts'
+import type { ResponseMemory } from './response-memory.ts'
 import type { Stream } from './stream.ts'
 
 /** A byte total shared by all connections. */
@@ -15,7 +18,7 @@ export interface Transport {
    * Takes ownership of the chunks. Returns false under backpressure, which lasts until `Connection.onTransportDrain`.
    */
   write(chunks: readonly Buffer[]): boolean
-  /** Pauses reading for this long. */
+  /** Pauses reading for this long. 0 pauses until the next event loop iteration. */
   pauseReading(ms: number): void
   /** Ends writing. The connection closes once everything is sent. */
   end(): void
@@ -29,7 +32,10 @@ export interface ConnectionLimits {
   /** The receive windows for each stream and for the whole connection. */
   readonly streamWindowBytes: number
   readonly connectionWindowBytes: number
-  /** With more response bytes than this queued for a client, its requests with large responses are held back. */
+  /**
+   * With more response bytes than this queued for a client, its requests with large responses are held back. A quarter
+   * of the response pool is the limit if that is less.
+   */
   readonly waitingBytesMax: number
   /** With more bytes than this queued across all connections, each connection is limited to {@link waitingBytesMin}. */
   readonly totalWaitingBytesMax: number
@@ -50,6 +56,11 @@ export interface ConnectionPorts {
   readonly soon: (next: () => void) => void
   /** Bytes queued across all connections. */
   readonly totalWaiting: SharedByteCount
+  readonly responseMemory: ResponseMemory
+  /** True if other clients need the event loop too. */
+  isShared(): boolean
+  /** Called before a stalled transfer is aborted. */
+  onStalled(blocked: Blocked): void
   /** Called when output is first buffered after a flush. The owner must call `Connection.flush` soon. */
   onDirty(connection: Connection): void
   /** Creates the stream that receives the rest of a new request. */

@@ -5,6 +5,7 @@
  * When the network is busy, short bodies go before long ones, so a watch event is not stuck behind the same client's
  * multi-megabyte ranges. Long bodies are sent one at a time, so that the first completes early.
  */
+
 import { assert } from '../../../base/assert.ts'
 import {
   type ErrorCode,
@@ -20,6 +21,7 @@ import {
 import { HpackEncoder, type SentField } from './hpack-encoder.ts'
 import { OutputBuffer } from './output.ts'
 import type { SharedByteCount } from './ports.ts'
+import type { ResponseMemory } from './response-memory.ts'
 import type { Stream } from './stream.ts'
 
 /** Smaller bodies are copied into the output. Larger ones are cheaper as separate buffers. */
@@ -56,7 +58,6 @@ export class Sender {
   waitingBytes = 0
   /** The sum of `waitingBytes` over all connections. */
   readonly #totalWaiting: SharedByteCount
-  /** Body bytes given to the transport since it last drained. */
   #unsentBytes = 0
   /**
    * Streams with queued data that are blocked by other streams, in FIFO order. Streams blocked by their own window are
@@ -64,8 +65,10 @@ export class Sender {
    */
   readonly #waiting = new Set<Stream>()
   readonly #listener: SenderListener
+  readonly #memory: ResponseMemory
 
-  constructor(listener: SenderListener, totalWaiting: SharedByteCount) {
+  constructor(listener: SenderListener, totalWaiting: SharedByteCount, memory: ResponseMemory) {
+    this.#memory = memory
     this.#listener = listener
     this.#totalWaiting = totalWaiting
   }
@@ -73,6 +76,11 @@ export class Sender {
   /** The number of streams to scan on a connection window update. */
   get readyCount(): number {
     return this.#waiting.size
+  }
+
+  /** Body bytes given to the transport since it last drained. */
+  get unsentBytes(): number {
+    return this.#unsentBytes
   }
 
   settings(settings: readonly (readonly [setting: number, value: number])[]): void {
@@ -136,12 +144,14 @@ export class Sender {
     assert(!stream.localClosed && stream.trailers === undefined, 'nothing is sent after the stream ends', stream.id)
     if (stream.waiting !== undefined) {
       stream.waiting.push(bytes)
+      this.#memory.onQueued(bytes)
       this.#addQueuedBytes(stream, bytes.length)
       return
     }
     const sent = this.#unsentBytes < busyBytes ? this.#sendSome(stream, bytes, bytes.length) : 0
     if (sent === bytes.length) return
     stream.waiting = [bytes.subarray(sent)]
+    this.#memory.onQueued(bytes)
     this.#addQueuedBytes(stream, bytes.length - sent)
     if (stream.sendWindow > 0) this.#waiting.add(stream)
   }
@@ -184,6 +194,7 @@ export class Sender {
     if (stream.waiting === undefined) return
     this.#waiting.delete(stream)
     this.#addQueuedBytes(stream, -stream.waitingBytes)
+    for (const bytes of stream.waiting) this.#memory.onDequeued(bytes)
     stream.waiting = undefined
     stream.trailers = undefined
     this.#listener.onBacklogReduced()
@@ -257,6 +268,7 @@ export class Sender {
         waiting[done] = bytes.subarray(sent)
         break
       }
+      this.#memory.onDequeued(bytes)
     }
     if (done < waiting.length) {
       if (done > 0) waiting.splice(0, done)
@@ -301,6 +313,7 @@ export class Sender {
   /** Deducts one DATA frame from the windows. */
   #consumeWindow(stream: Stream, bytes: number): void {
     stream.sendWindow -= bytes
+    stream.transferredBytes += bytes
     this.window -= bytes
     this.#unsentBytes += bytes
     this.responseBytesSent += bytes + frameHeaderBytes

@@ -2,6 +2,8 @@
  * One request and its response on a connection. The gRPC and HTTP layers extend this class, so that each request needs
  * only one object.
  */
+
+import type { Blocked } from '../../api/service.ts'
 import type { Connection } from './connection.ts'
 import type { SentField } from './hpack-encoder.ts'
 import type { RequestHead } from './request-head.ts'
@@ -28,14 +30,35 @@ export abstract class Stream {
   /** If true, queued data does not count towards the connection's total, because the stream limits its own queue. */
   boundsOwnQueue = false
   trailers: readonly SentField[] | undefined = undefined
+  /** Body bytes sent and received. */
+  transferredBytes = 0
+  /** True once the stream has been compensated for a narrow window. */
+  #hasNormalWindow = false
 
   constructor(connection: Connection, id: number, head: RequestHead) {
     this.connection = connection
     this.id = id
     this.head = head
     this.sendWindow = connection.sender.initialWindow
-    this.receiveWindow = connection.limits.streamWindowBytes
+    this.receiveWindow = connection.windows.initialBytes
     this.remainingContentBytes = head.contentLength
+  }
+
+  /** True while the client may send a message for which memory is reserved. */
+  get isUploading(): boolean {
+    return false
+  }
+
+  /** What is waiting for this stream's transfer to finish, apart from requests that need the memory of queued data. */
+  get blocks(): Blocked | undefined {
+    return undefined
+  }
+
+  /** Called when the stream's window is smaller than normal. By default, the stream gets the difference back. */
+  onWindowNarrowed(): void {
+    if (this.#hasNormalWindow) return
+    this.#hasNormalWindow = true
+    this.connection.grantWindow(this, this.connection.windows.missingBytes)
   }
 
   /** Called when the stream opens. A response may be sent from now on. */

@@ -25,8 +25,13 @@ export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void
     metrics.connectionsRejected.with(kind).value = rejected
   }
   if (host.running === undefined) return
+  const { memory } = host.resources
   const byFlags: Partial<Record<Queue, number | undefined>> = {
-    writeBehind: config.writeBehindBytes,
+    writeBehind: Math.min(config.writeBehindBytes, memory.limitOf('writeBehind')),
+    logInMemory: memory.limitOf('log'),
+    inflightBytes: Math.min(limits.inflightBytes.bound, memory.limitOf('log')),
+    longAnswers: memory.responses.limitBytes,
+    requests: memory.requests.limitBytes,
     peerLog: peerLimits(config.maxRequestBytes).logQueueBytes,
   }
   for (const [queue, depth] of Object.entries(queueDepths(owners)) as [Queue, number][]) {
@@ -34,7 +39,12 @@ export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void
     metrics.queueLimit.with(toQueueLabel(queue)).value = byFlags[queue] ?? limits[queue].bound
   }
   const { proposer, deferred } = host.member.consensus
-  for (const [queue, times] of Object.entries({ ...proposer.refused, deferredProposals: deferred.dropped })) {
+  for (const [queue, times] of Object.entries({
+    ...proposer.refused,
+    waitingWrites: host.member.writes.rejected,
+    requests: memory.rejectedRequests,
+    deferredProposals: deferred.dropped,
+  })) {
     metrics.queueFull.with(toQueueLabel(queue)).value = times
   }
 }
@@ -45,6 +55,8 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
   const followers = [...status.progress.values()]
   const peers = [...(host.peers?.transport.peers() ?? [])]
   return {
+    requests: host.resources.memory.requests.usedBytes,
+    waitingWrites: host.member.writes.waiting,
     proposals: proposals.count,
     applyBacklog: status.commit - machine.appliedIndex,
     uncommitted: status.uncommittedBytes,
@@ -61,7 +73,7 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
     snapshotSends: peers.reduce((sum, peer) => sum + peer.snapshotSendsInFlight, 0),
     passwords: passwords.waiting,
     tracedEntries: consensus.tracedEntries,
-    longAnswers: services.largeResponses.reservedBytes,
+    longAnswers: host.resources.memory.responses.usedBytes,
     leaseRevokes: leases.lessor.revoking,
     ...services.explorerCalls,
   }

@@ -199,7 +199,9 @@ test('a large range that fails because permissions changed releases its revision
   const memory = { check: () => undefined } as unknown as MemoryGuard
   const reads = new KeyReads(parts, at.access, new RequestSpans('off'), memory)
 
-  const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), true)
+  const done = async () => undefined
+  const control = { mayDefer: true, mayReturnInline: () => false, turn: done, reserve: done, tryResize: () => false }
+  const read = reads.range(rangeOf({ key: 'a', rangeEnd: 'z' }), callOf({ token: at.login('root', 7) }), control)
   at.auth.addRole('new')
   await assert.rejects(async () => read, { reason: 'AuthOldRevision' })
   await store.state.pins.waitUntilUnpinned(store.revision + 1)

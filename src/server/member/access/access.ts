@@ -16,6 +16,7 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
+import { type CallOrigin, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
 import { checkLeasePermission, checkTxnPermission } from '../../../state/auth/permission-checks.ts'
@@ -86,13 +87,25 @@ export class Access implements AuthPort {
    */
   #identifyCaller(call: Call): Caller | undefined {
     if (!this.#auth.enabled) return undefined
-    const token = extractToken(call)
+    const token = readToken(call)
     if (token !== undefined) {
       const caller = this.#options.tokens.identify(token, this.#now(), this.#auth.revision)
       if (caller !== undefined) return caller
       this.#options.logger.warn('invalid auth token', traceIds(call.span))
       throw new RequestError('InvalidAuthToken')
     }
+    return this.#identifyByCertificate(call)
+  }
+
+  /** Returns the name of the user whom the call authenticates. Unlike `identify`, it does not throw or log. */
+  findUser(call: CallOrigin): string | undefined {
+    if (!this.#auth.enabled) return undefined
+    const token = readToken(call)
+    if (token === undefined) return this.#identifyByCertificate(call)?.username
+    return this.#options.tokens.identify(token, this.#now(), this.#auth.revision)?.username
+  }
+
+  #identifyByCertificate(call: CallOrigin): Caller | undefined {
     if (!this.#options.clientCertAuth) return undefined
     const { commonName } = call
     // A gateway presents its own certificate, not that of its client.
@@ -135,7 +148,7 @@ export class Access implements AuthPort {
 
   /** True if this member must catch up before it can validate the call's token. */
   #isTokenAhead(call: Call): boolean {
-    const token = extractToken(call)
+    const token = readToken(call)
     return token !== undefined && this.#options.tokens.isFromUnappliedEntry(token, this.#options.appliedIndex())
   }
 
@@ -452,10 +465,3 @@ export class Access implements AuthPort {
 }
 
 type KeyRange = Pick<RangeRequest, 'key' | 'rangeEnd'>
-
-const bearer = 'Bearer '
-
-function extractToken(call: Call): string | undefined {
-  const token = call.metadata('token') ?? call.metadata('authorization')
-  return token?.startsWith(bearer) ? token.slice(bearer.length) : token
-}

@@ -1,6 +1,7 @@
 import { RequestError } from '../../../base/errors.ts'
+import type { Resources } from '../../../resources/resources.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import type { RangeRequest, RangeResult, TxnRequest, TxnResult } from '../../../state/mvcc/requests.ts'
+import type { RangeRequest, RangeResult, ReadControl, TxnRequest, TxnResult } from '../../../state/mvcc/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
@@ -9,7 +10,6 @@ import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/reques
 import type { StateMachine } from '../state/state-machine.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import type { Access } from './access.ts'
-import { createScanPacer, type ScanPacerPorts } from './scan-pacer.ts'
 
 export class KeyReads implements KeysPort {
   readonly #machine: StateMachine
@@ -17,10 +17,10 @@ export class KeyReads implements KeysPort {
   readonly #requestSpans: RequestSpans
   readonly #memory: MemoryGuard
   readonly #chunkBytes: number
-  readonly #pace: ScanPacerPorts
+  readonly #resources: Resources
 
   constructor(
-    { machine, config, clock, proposals }: MemberParts,
+    { machine, config, resources }: MemberParts,
     auth: Access,
     requestSpans: RequestSpans,
     memory: MemoryGuard,
@@ -30,30 +30,35 @@ export class KeyReads implements KeysPort {
     this.#auth = auth
     this.#requestSpans = requestSpans
     this.#chunkBytes = config.maxRequestBytes
-    this.#pace = { clock, yieldToLoop: machine.store.state.yieldToLoop, isWriting: () => proposals.count > 0 }
+    this.#resources = resources
   }
 
-  range(request: RangeRequest, call: Call | undefined, mayDefer = false): RangeResult | Promise<RangeResult> {
-    if (call?.span === undefined) return this.#range(request, call, mayDefer)
-    return this.#requestSpans.range(call.span, request, () => this.#range(request, call, mayDefer))
+  range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult> {
+    if (call?.span === undefined) return this.#range(request, call, control)
+    return this.#requestSpans.range(call.span, request, () => this.#range(request, call, control))
   }
 
-  #range(request: RangeRequest, call: Call | undefined, mayDefer: boolean): RangeResult | Promise<RangeResult> {
+  #range(
+    request: RangeRequest,
+    call: Call | undefined,
+    control: ReadControl | undefined,
+  ): RangeResult | Promise<RangeResult> {
     const { auth, store } = this.#machine
-    if (!auth.enabled || call === undefined) return store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer)
-    const read = () => store.range(this.#checkMemory(request, rangeHeapBytes), mayDefer)
+    if (!auth.enabled || call === undefined) return store.range(this.#checkMemory(request, rangeHeapBytes), control)
+    const read = () => store.range(this.#checkMemory(request, rangeHeapBytes), control)
     return this.#auth.range<RangeResult>(call, request, read, ({ deferred }) => deferred?.close())
   }
 
-  readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
-    if (call.span !== undefined) return this.#requestSpans.txn(call.span, request, () => this.#readTxn(request, call))
-    return this.#readTxn(request, call)
+  readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult> {
+    if (call.span !== undefined)
+      return this.#requestSpans.txn(call.span, request, () => this.#readTxn(request, call, control))
+    return this.#readTxn(request, call, control)
   }
 
-  #readTxn(request: TxnRequest, call: Call): TxnResult | Promise<TxnResult> {
+  #readTxn(request: TxnRequest, call: Call, control: ReadControl | undefined): TxnResult | Promise<TxnResult> {
     const { auth, store } = this.#machine
-    if (!auth.enabled) return store.readTxn(this.#checkMemory(request, txnHeapBytes))
-    return this.#auth.readTxn(call, request, () => store.readTxn(this.#checkMemory(request, txnHeapBytes)))
+    if (!auth.enabled) return store.readTxn(this.#checkMemory(request, txnHeapBytes), control)
+    return this.#auth.readTxn(call, request, () => store.readTxn(this.#checkMemory(request, txnHeapBytes), control))
   }
 
   /** @throws RequestError if the request needs more memory than is available */
@@ -77,7 +82,9 @@ export class KeyReads implements KeysPort {
       // Permissions may have been revoked since the scan started.
       if (auth.enabled && (!enabled || auth.revision !== revision)) throw new RequestError('AuthOldRevision')
     }
-    return new KeyspaceReader(store.state, this.#auth.readable(call), check, createScanPacer(this.#pace))
+    const { scheduler, clients } = this.#resources
+    const client = clients.identify(call)
+    return new KeyspaceReader(store.state, this.#auth.readable(call), check, () => scheduler.turn(client))
   }
 
   openWatch(sink: WatchSink): WatchStream {

@@ -1,13 +1,16 @@
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
-import { createMemoryBudget, type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
+import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { CorruptionCheck } from './corruption-check.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
 import { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
+
+/** The memory limit is read again after this many ticks, which is two seconds. */
+const memoryLimitTicks = 20
 
 /** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {
@@ -19,12 +22,13 @@ export class BackgroundTasks {
   readonly #compactor: AutoCompactor
   readonly #parts: MemberParts
   #engineSizes: EngineSizes
+  #ticks = 0
 
   constructor(parts: MemberParts, isLeader: () => boolean) {
     this.#parts = parts
     this.#engineSizes = parts.machine.engine.sizes()
     this.fullScans = new FullScanOperations(parts)
-    this.memory = new MemoryGuard(createMemoryBudget(parts.config), parts.machine)
+    this.memory = new MemoryGuard(parts.memoryBudget, parts.machine)
     this.space = createSpaceQuota(parts, isLeader, this.memory)
     this.#reclaimer = new SpaceReclaimer(parts)
     this.#compactor = createCompactor(parts)
@@ -58,10 +62,22 @@ export class BackgroundTasks {
     // them.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
     this.refreshSizes()
+    if (this.#ticks++ % memoryLimitTicks === 0) this.#followMemoryLimit()
+    this.memory.resizeLargeReads(this.#parts.resources.memory)
     this.space.tick()
     // The truncator checks after each apply call, but misses entries that are applied asynchronously or during a
     // truncation. Check again here, in case no further write arrives.
     this.#parts.truncator.onApplied()
+  }
+
+  #followMemoryLimit(): void {
+    const { config, memoryBudget, resources, logger } = this.#parts
+    const from = memoryBudget.limits.processBytes
+    const to = config.readMemoryLimits?.().processBytes ?? from
+    if (to === from) return
+    memoryBudget.setProcessBytes(to)
+    resources.memory.setLimits(memoryBudget.limits)
+    logger.info('the memory limit has changed', { 'previous-limit-bytes': from, 'limit-bytes': to })
   }
 
   /** Refreshes the engine's sizes without waiting for the next tick. */

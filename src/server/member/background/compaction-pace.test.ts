@@ -23,11 +23,10 @@ async function pauseAfter(workedMs: number): Promise<number> {
   return clock.monotonicMs() - startMs
 }
 
-test('a pause lasts at least the configured interval, and longer after a slow batch', async () => {
+test('a pause lasts the configured interval, however long the batch took', async () => {
   const near = (figure: number, wanted: number) => assert.ok(Math.abs(figure - wanted) <= 3, `${figure}, not ${wanted}`)
   near(await pauseAfter(1), 10)
-  near(await pauseAfter(20), 80)
-  near(await pauseAfter(3_600_000), 1000)
+  near(await pauseAfter(20), 10)
 })
 
 test('shutdown interrupts a pause', async () => {

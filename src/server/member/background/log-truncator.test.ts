@@ -104,7 +104,7 @@ test('a pin keeps the log only until the pinned entries exceed their limit', asy
   }
   machine.sync = async () => machine.appliedIndex
   const rest = { logger: silentLogger, snapshotCount: 10, keepEntries: 0, onFailure: assert.ifError }
-  const truncator = new LogTruncator({ machine, storage, log, pinnedBytesMax: 2500, ...rest }, 0)
+  const truncator = new LogTruncator({ machine, storage, log, pinnedBytesMax: () => 2500, ...rest }, 0)
   const seen: (readonly [firstIndex: number, pinnedBytes: number])[] = []
   for (let index = 10; index <= 50; index += 10) {
     Object.assign(machine, { appliedIndex: index, appliedBytes: 1000 })

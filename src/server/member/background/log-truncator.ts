@@ -36,7 +36,9 @@ export interface LogTruncatorOptions {
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
   /** Defaults to no limit. */
-  readonly pinnedBytesMax?: number
+  readonly pinnedBytesMax?: () => number
+  /** Lowers `limits.logInMemory`, the size of the applied entries after which the log is truncated. */
+  readonly appliedBytesMax?: () => number
   readonly onFailure: (error: unknown) => void
   /** Called when a snapshot marker is durable. */
   readonly onSnapshotMarked?: (seconds: number) => void
@@ -76,11 +78,12 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, snapshotCount } = this.#options
+    const { machine, snapshotCount, appliedBytesMax } = this.#options
     if (this.#running !== undefined || this.#failed) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
-    if (entries < snapshotCount && machine.appliedBytes < limits.logInMemory.bound) return
+    const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
+    if (entries < snapshotCount && machine.appliedBytes < bytesMax) return
     // Keep fewer entries when they are large, because memory use depends on their size.
     const keepEntries = Math.min(this.#options.keepEntries, entries >> 1)
     this.#running = this.truncate(keepEntries)
@@ -166,7 +169,8 @@ export class LogTruncator {
   }
 
   #dropPinsIfTooLarge(): void {
-    const { pinnedBytesMax = Number.POSITIVE_INFINITY, logger } = this.#options
+    const { logger } = this.#options
+    const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const { pinnedBytes } = this
     if (pinnedBytes <= pinnedBytesMax) return
     this.#pins.clear()

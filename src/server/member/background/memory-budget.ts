@@ -37,7 +37,7 @@ export interface Footprint {
 
 /** The heap of a member without data. */
 const baseHeapBytes = 32 * MiB
-/** Memory reserved for Node.js, RocksDB, the in-memory log and the write-behind buffer. */
+/** Memory reserved for Node.js, RocksDB and the pools of the `MemoryAccount`. */
 const baseProcessBytes = 320 * MiB
 /** A Map with ongoing deletions can hold 2^23 entries in V8. */
 const mapEntriesMax = 8_000_000
@@ -45,29 +45,56 @@ const mapEntriesMax = 8_000_000
 const keysMax = 500_000_000
 
 export class MemoryBudget {
-  /** `--value-cache-bytes`, reduced if the container is too small for it. */
+  /** `--value-cache-bytes`, reduced if the container was too small for it at startup. */
   readonly valueCacheBytes: number
   readonly watcherBytesMax: number
-  /** The maximum size of the log kept for members that are catching up. An entry can take twice its size in memory. */
-  readonly pinnedLogBytesMax: number
   readonly #usableHeapBytes: number
-  /** The container's memory that remains for data and requests. */
-  readonly #usableProcessBytes: number
+  #limits: MemoryLimits
 
-  constructor({ heapBytes, processBytes }: MemoryLimits, valueCacheBytes: number) {
+  constructor(limits: MemoryLimits, valueCacheBytes: number) {
+    const { heapBytes, processBytes } = limits
+    this.#limits = limits
     this.#usableHeapBytes = Math.max(heapBytes - baseHeapBytes, heapBytes / 4)
     this.valueCacheBytes = Math.min(valueCacheBytes, Math.floor(processBytes / 2))
     this.watcherBytesMax = Math.min(0.1 * this.#usableHeapBytes, 2048 * MiB)
-    this.#usableProcessBytes = Math.max(processBytes - this.valueCacheBytes - baseProcessBytes, processBytes / 4)
-    this.pinnedLogBytesMax = this.#usableProcessBytes / 4
+  }
+
+  get limits(): MemoryLimits {
+    return this.#limits
+  }
+
+  /** Follows a change of the container's limit. The limit of V8's heap cannot change in a running process. */
+  setProcessBytes(processBytes: number): void {
+    this.#limits = { ...this.#limits, processBytes }
+  }
+
+  /** The container's memory that remains for data and large requests. */
+  get #usableProcessBytes(): number {
+    const { processBytes } = this.#limits
+    return Math.max(processBytes - this.valueCacheBytes - baseProcessBytes, processBytes / 4)
+  }
+
+  /** The memory that keys, revisions, leases and users may use together. */
+  get dataBytesMax(): number {
+    // The remaining fifth is for requests, and for garbage that has not been collected yet.
+    return 0.8 * this.#usableProcessBytes
+  }
+
+  /** The maximum size of the log kept for members that are catching up. An entry can take twice its size in memory. */
+  get pinnedLogBytesMax(): number {
+    return this.#usableProcessBytes / 4
+  }
+
+  /** The memory that the data leaves free, on and off the heap. */
+  freeBytes({ heapBytes, offHeapBytes }: Footprint): number {
+    return Math.max(this.#usableProcessBytes - heapBytes - offHeapBytes, 0.05 * this.#usableProcessBytes)
   }
 
   /** The used fraction of the tightest limit. At 1 the data must stop growing. */
   usage({ heapBytes, offHeapBytes, keys, leases }: Footprint): number {
     return Math.max(
       heapBytes / (0.65 * this.#usableHeapBytes),
-      // The remaining fifth is for requests, and for garbage that has not been collected yet.
-      (heapBytes + offHeapBytes) / (0.8 * this.#usableProcessBytes),
+      (heapBytes + offHeapBytes) / this.dataBytesMax,
       leases / mapEntriesMax,
       keys / keysMax,
     )

@@ -1,4 +1,5 @@
 import { RequestError } from '../../../base/errors.ts'
+import type { MemoryAccount } from '../../../resources/memory-account.ts'
 import { deletedKeyHeapBytes } from '../../../state/mvcc/key-slots.ts'
 import type { CommandRequest } from '../member-port.ts'
 import { rulesOf } from '../state/command-table.ts'
@@ -15,13 +16,13 @@ const tombstoneAllowance = 0.15
 
 /** Applies a `MemoryBudget` to the state of one member. */
 export class MemoryGuard {
-  readonly #budget: MemoryBudget
+  readonly budget: MemoryBudget
   readonly #machine: StateMachine
   /** The number of deleted keys that remained after the last compaction at the then-current revision. */
   #kept: { readonly compactRevision: number; readonly keys: number } | undefined
 
   constructor(budget: MemoryBudget, machine: StateMachine) {
-    this.#budget = budget
+    this.budget = budget
     this.#machine = machine
   }
 
@@ -41,7 +42,7 @@ export class MemoryGuard {
 
   /** The used fraction of the budget. At 1 the data must stop growing. */
   get usage(): number {
-    return this.#budget.usage(this.footprint) - Math.min(tombstoneAllowance, this.#keptTombstoneUsage())
+    return this.budget.usage(this.footprint) - Math.min(tombstoneAllowance, this.#keptTombstoneUsage())
   }
 
   /**
@@ -58,7 +59,15 @@ export class MemoryGuard {
     const keys = Math.min(this.#kept.keys, deleted)
     const share = keys / index.keys
     const { heapBytes, offHeapBytes } = index.footprint
-    return this.#budget.usage({ heapBytes: share * heapBytes, offHeapBytes: share * offHeapBytes, keys, leases: 0 })
+    return this.budget.usage({ heapBytes: share * heapBytes, offHeapBytes: share * offHeapBytes, keys, leases: 0 })
+  }
+
+  /** Gives the memory that the data leaves free to reads that must be in memory whole. */
+  resizeLargeReads(account: MemoryAccount): void {
+    const { footprint } = this
+    account.readBytesMax = this.budget.freeBytes(footprint)
+    // Half, because sending such a read may copy it once more.
+    account.largeReads.limitBytes = this.budget.requestHeapBytes(footprint, this.#machine.hub.watcherBytes) / 2
   }
 
   /**
@@ -71,7 +80,7 @@ export class MemoryGuard {
     const keyBytes = index.slots.keys.copyHeapBytes
     const atMost = heapBytes(request, () => index.keys, keyBytes)
     if (atMost === 0) return undefined
-    const available = this.#budget.requestHeapBytes(this.footprint, hub.watcherBytes)
+    const available = this.budget.requestHeapBytes(this.footprint, hub.watcherBytes)
     if (atMost <= available || heapBytes(request, createKeyCounter(index), keyBytes) <= available) return undefined
     return new RequestError('RangeTooLargeForMemory')
   }
@@ -93,7 +102,7 @@ export class MemoryGuard {
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */
   #checkHistory(): RequestError | undefined {
     const { revision, compactRevision } = this.#machine.store
-    const isFull = compactRevision < revision && this.#budget.isAtHardLimit(this.footprint)
+    const isFull = compactRevision < revision && this.budget.isAtHardLimit(this.footprint)
     return isFull ? new RequestError('CompactBeforeDeleting') : undefined
   }
 }

@@ -61,7 +61,7 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   // No requests wait for these entries, and the Raft configuration is replaced at the end anyway.
   const machine: StateMachine = await StateMachine.open({
     engine,
-    ...stateMachineOptions(options),
+    ...stateMachineOptions(options, options.resources),
     hooks: {
       take: noop,
       applyConfChange: () => machine.confState,

@@ -22,7 +22,6 @@ import {
   openStateMachine,
 } from '../../../../test/support/fixtures/state-machine.ts'
 import { fuzzedMethods } from '../../../../test/support/rpc/rpc-messages.ts'
-import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { encodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
@@ -142,10 +141,9 @@ async function sent(machine: StateMachine, directory: string): Promise<Engine> {
   const open = (folder: string): Promise<Engine> => engineOf('rocksdb', folder)
   const source = {
     engine: machine.engine,
-    clock: new SimulatedClock(),
+    scheduler: machine.store.state.scheduler,
     appliedIndex: () => machine.appliedIndex,
     drain: () => machine.drain(),
-    pinnedBytes: () => 0,
     pinLog: () => () => undefined,
   }
   await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), (message, chunks) =>

@@ -1,7 +1,7 @@
 /**
  * The replicated state machine: keys, leases, users, members, alarms and the applied index.
  *
- * Applying is synchronous and in memory. At the end of a batch, watchers and pending requests are notified, and the
+ * Applying is synchronous and in memory. At the end of a batch, pending requests and then watchers are notified, and the
  * batch's rows are queued for the engine. They are written atomically with the applied record, so the state and the
  * applied index on disk always agree.
  *
@@ -47,10 +47,11 @@ import { applySourceChanges, applyStateChange, checkReplicaPhase } from './repli
 export interface StateMachineOptions {
   readonly engine: Engine
   readonly store: Omit<StoreOptions, 'engine' | 'leases' | 'counts' | 'flush' | `on${string}`>
-  readonly writeBehindBytes: number
+  readonly writeBehindBytes: NonNullable<WriteBehindOptions['maxPendingBytes']>
   /** Watch responses of this size or more are fragmented for watchers that allow it. */
   readonly watchFragmentBytes: number
   readonly watcherBytesMax?: number
+  readonly watchRoundBytesMax?: () => number
   readonly nowMs: () => number
   /** See `WriteBehindOptions`. */
   readonly scheduleWrite?: WriteBehindOptions['scheduleWrite']
@@ -140,8 +141,7 @@ export class StateMachine {
     this.hub = new WatchHub(parts.store, {
       fragmentBytes: options.watchFragmentBytes,
       watcherBytesMax: options.watcherBytesMax,
-      yieldToLoop: options.store.yieldToLoop,
-      nowMs: options.nowMs,
+      roundBytesMax: options.watchRoundBytesMax,
       onFailure: (error) => options.hooks.onDiskFailure(error),
     })
     this.leases = parts.leases
@@ -354,15 +354,15 @@ export class StateMachine {
 
   #finishBatch(): Promise<void> | undefined {
     this.#finishedIndex = this.appliedIndex
-    const { spans } = this.#hooks
-    if (spans === undefined) this.hub.flush()
-    else spans.dispatch(this.hub)
     const completions = this.#completions
     const confChanges = this.#confChanges
     this.#completions = []
     this.#confChanges = []
     for (const { changeId, failed } of confChanges) this.#hooks.onConfChange(changeId, failed)
     for (const { finish, error, result } of completions) finish(error, result)
+    const { spans } = this.#hooks
+    if (spans === undefined) this.hub.flush()
+    else spans.dispatch(this.hub)
     // Done last, so that the WAL flush triggered by the completions above starts before the engine write.
     this.#push(this.#takeOps())
     if (!this.#writeBehind.full) return undefined

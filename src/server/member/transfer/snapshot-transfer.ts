@@ -8,20 +8,19 @@
  * at the index that the core requested, because the core's next append starts there.
  */
 import { assert } from '../../../base/assert.ts'
-import type { Clock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
+import { memberItself } from '../../../resources/clients.ts'
+import type { WorkScheduler } from '../../../resources/work-scheduler.ts'
 import { appliedKey, encodeApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
-import { WorkThrottle } from '../work-throttle.ts'
 import { buildNextState } from './incoming-state.ts'
 import { openStateStream, readStateStream, SnapshotStreamError, type StateStream } from './state-stream.ts'
 
 export interface SnapshotSource {
   readonly engine: Engine
-  readonly clock: Clock
-  /** Increases while clients write. */
+  readonly scheduler: WorkScheduler
   appliedIndex(): number
   /** Resolves once everything applied is written to the engine. */
   drain(): Promise<void>
@@ -29,8 +28,6 @@ export interface SnapshotSource {
    * Keeps the log from `index` on. The returned function is called when the transfer ends, with whether it succeeded.
    */
   pinLog(index: number): (succeeded: boolean) => void
-  /** The size of the pinned part of the log. */
-  pinnedBytes(): number
 }
 
 /** Streams a snapshot to another member in chunks, and resolves once it is installed there. */
@@ -51,7 +48,7 @@ export async function sendStateSnapshot(
     const { index, term, confState } = state.applied
     assert(index <= source.appliedIndex(), 'a snapshot contains only applied entries', index)
     const snapshot = { index, term, confState: decodeConfState(confState), data: Buffer.alloc(0) }
-    await send({ ...message, snapshot }, throttleDuringWrites(source, state.chunks))
+    await send({ ...message, snapshot }, inTurns(source.scheduler, state.chunks))
     succeeded = true
   } finally {
     onTransferDone(succeeded)
@@ -59,32 +56,14 @@ export async function sendStateSnapshot(
   }
 }
 
-/** The ratio of pause time to work time while clients write. */
-const pausePerWork = 3
-/**
- * How long throttling continues after a write. Kept short so that a single write, such as the one that the receiver
- * makes when it starts, does not slow the transfer in an otherwise idle cluster.
- */
-const throttleAfterWriteMs = 50
-/** The pinned log grows in memory for as long as the transfer takes, so throttling ends at this size. */
-const throttledLogBytesMax = 64 << 20
+/** Reading and encoding a snapshot takes about four times as long as sending it. */
+const costPerByte = 4
 
-/**
- * Throttles the chunks while clients write. At full speed, reading, sending and receiving a snapshot would take CPU
- * time and disk bandwidth from client requests.
- */
-async function* throttleDuringWrites(source: SnapshotSource, chunks: AsyncIterable<Buffer>) {
-  const { clock, appliedIndex, pinnedBytes } = source
-  const throttle = new WorkThrottle(clock, pausePerWork)
-  let lastApplied = appliedIndex()
-  let lastWriteMs = Number.NEGATIVE_INFINITY
+/** Reads each chunk in the member's turn, so that a transfer does not delay client requests. */
+async function* inTurns(scheduler: WorkScheduler, chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   for await (const chunk of chunks) {
     yield chunk
-    const now = clock.monotonicMs()
-    if (appliedIndex() !== lastApplied) lastWriteMs = now
-    lastApplied = appliedIndex()
-    if (now - lastWriteMs < throttleAfterWriteMs && pinnedBytes() < throttledLogBytesMax) await throttle.pause()
-    else throttle.skip()
+    await scheduler.turn(memberItself, costPerByte * chunk.length)
   }
 }
 

@@ -26,7 +26,7 @@ const smallBounds: Partial<Record<Queue, number>> = {
   peerCalls: 2,
   snapshotSends: 1,
   leaseRevokes: 1,
-  longAnswers: 2_000,
+  longAnswers: 20_000,
 }
 
 const largestEntryBytes = 6_200
@@ -81,7 +81,7 @@ function excessAllowed(queue: Queue, { largestMessageBytes }: World, { member }:
       // `checkAdmission` and `isDrained`.
       return Number.POSITIVE_INFINITY
     case 'longAnswers':
-      // Responses that cannot be re-read are kept, however many started while there was capacity.
+      // The results of writes, and tiny reads, take memory without waiting for it.
       return Number.POSITIVE_INFINITY
     case 'forwarded':
       // Proposals accepted while it was the leader were not counted.

@@ -178,7 +178,9 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     const { entropy } = this.#server
     const parts: Buffer[] = []
     while (!this.ended) {
-      const part = await answer.next()
+      await answer.prepare?.()
+      await answer.waitForTurn?.()
+      const part = answer.next()
       if (part === undefined) break
       parts.push(this.#encode(part))
       await this.#server.sleep(entropy.below(entropy.chance(0.1) ? 800 : 5))

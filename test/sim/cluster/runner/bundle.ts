@@ -22,13 +22,17 @@ export const root = fileURLToPath(new URL('../../../..', import.meta.url))
  * index checkpoints and reach tasks that normally run every five minutes.
  */
 const smallSizes = {
-  'protocols/api/large-responses.ts': { chunkingThresholdBytes: 1_000, streamedBytes: 1_000 },
-  'protocols/api/large-read-pacer.ts': { largeResponseBytes: 1_000 },
+  'protocols/api/large-responses.ts': { streamedBytes: 1_000 },
+  'protocols/api/client-read.ts': { tinyBytes: 300, smallResponseBytes: 600, inlineResponseBytesMax: 1_000 },
+  'resources/work-scheduler.ts': { KiB: 16 },
   'protocols/api/chunked-range.ts': { responseChunkBytes: 500 },
   'protocols/api/watch.ts': { maxEventsPerSlice: 8 },
   'state/lease/expiry.ts': { checkpointLeftMs: 500 },
-  'state/mvcc/change.ts': { changesPerYield: 3 },
-  'state/mvcc/change-reader.ts': { rowsMax: 12, sliceBytes: 4_000, loadRows: 4 },
+  'state/mvcc/change.ts': { changesPerYield: 3, messageChangesMax: 12, messageBytesMax: 4_000 },
+  'state/mvcc/change-reader.ts': { loadRows: 4 },
+  'state/mvcc/client-reads.ts': { deferredBytesMin: 2_000 },
+  'state/mvcc/deferred-values.ts': { batchBytes: 1_000 },
+  'state/mvcc/watch-hub.ts': { directWatchersMax: 1 },
   'state/mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
   'state/mvcc/index-checkpointer.ts': { rowsMin: 50 },
   'state/mvcc/slot-page.ts': { pageBits: 5 },
@@ -38,6 +42,8 @@ const smallSizes = {
   'state/mvcc/state.ts': { loadRows: 8 },
   'server/member/disk-recovery.ts': { chunkBytes: 64 },
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
+  'server/member/loop/write-admission.ts': { KiB: 8 },
+  'server/member/loop/write-window.ts': { KiB: 8 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
   'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
@@ -51,11 +57,6 @@ const seams: readonly Patch[] = [
     file: 'src/storage/engine/open.ts',
     find: "await import('./rocksdb.ts')",
     put: '{ openRocksDb: () => simulatedEngines().open(directory, files) }',
-  },
-  {
-    file: 'src/protocols/api/watch.ts',
-    find: "import { setImmediate as nextTurn } from 'node:timers/promises'",
-    put: 'const nextTurn = () => new Promise((resolve) => setImmediate(resolve))',
   },
   {
     file: 'src/platform/io/dns/lookup.ts',

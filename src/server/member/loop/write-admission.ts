@@ -1,0 +1,184 @@
+/**
+ * Admits the writes of clients to the Raft log, in turns between clients and by bytes.
+ *
+ * Once a write is proposed, nothing can overtake it. Writes therefore wait here, where their order can still be chosen,
+ * and only a short window of them is between admission and apply (`WriteWindow`). A client that has little in that
+ * window and nothing waiting does not queue at all.
+ *
+ * The writes of one connection keep their order. The member's own commands, such as lease expiries, bypass admission.
+ */
+import { type Reason, RequestError } from '../../../base/errors.ts'
+import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { Client } from '../../../resources/clients.ts'
+import { FairQueue } from '../../../resources/fair-queue.ts'
+import type { Resources } from '../../../resources/resources.ts'
+import { limits } from '../limits.ts'
+import type { Call, CommandRequest } from '../member-port.ts'
+import { putCost, txnPutCost } from '../state/quota.ts'
+import type { Finish } from './proposals.ts'
+import { WriteWindow } from './write-window.ts'
+
+const KiB = 1024
+/** Added to the size of each write, because small writes cost more per byte. */
+const overheadBytes = 2 * KiB
+/** A client with at most this many bytes in the window is light, and may exceed the window. */
+const lightClientBytes = 64 * KiB
+/** Light clients together may exceed the window by this much. */
+const lightClientsBytes = 512 * KiB
+/** Applying a write takes about as long as sending this many times its cost to a watcher. */
+const deferrableWorkPerByte = 4
+
+export interface WriteAdmissionOptions {
+  readonly resources: Resources
+  readonly nowMs: () => number
+  readonly soon: (next: () => void) => void
+  readonly requestTimeoutMs: number
+  /** True while this member is too far behind in applying to take more writes. */
+  readonly isBacklogged: () => boolean
+  /** Proposes an admitted write. */
+  readonly propose: (request: CommandRequest, call: Call, finish: Finish, span: Span | undefined) => void
+}
+
+interface Write {
+  readonly request: CommandRequest
+  readonly call: Call
+  readonly finish: Finish
+  readonly span: Span | undefined
+  readonly client: Client
+  readonly bytes: number
+}
+
+interface WaitingWrite extends Write {
+  readonly sinceMs: number
+}
+
+export class WriteAdmission {
+  readonly #options: WriteAdmissionOptions
+  readonly #window: WriteWindow
+  readonly #waiting = new FairQueue<WaitingWrite>(lightClientBytes)
+  /** The bytes that each client has in the window. Idle clients are removed on each tick. */
+  readonly #admitted = new Map<string, { bytes: number }>()
+  #admittedBytes = 0
+  #waitingBytes = 0
+  /** True while a write is being timed for the window. */
+  #isSampling = false
+  /** When a timed write last completed without timing out. */
+  #progressMs = Number.NEGATIVE_INFINITY
+  /** Metric: writes that were rejected because too many were waiting. */
+  rejected = 0
+
+  constructor(options: WriteAdmissionOptions) {
+    const { clients, memory } = options.resources
+    this.#options = options
+    this.#window = new WriteWindow(
+      () => clients.isShared,
+      () => memory.limitOf('proposals'),
+    )
+  }
+
+  get waiting(): number {
+    return this.#waiting.length
+  }
+
+  /** Proposes the write now or in its client's turn. A write whose caller has gone by then is not proposed. */
+  submit(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+    const { resources, nowMs, soon } = this.#options
+    const client = resources.clients.identify(call)
+    const write = { request, call, finish, span, client, bytes: overheadBytes + payloadBytes(request) }
+    if (this.#mayStartNow(write)) this.#start(write)
+    else if (this.#isFull && this.#waiting.has(client)) {
+      this.rejected++
+      soon(() => finish(new RequestError('Overloaded'), undefined))
+    } else {
+      this.#waiting.push(client, { ...write, sinceMs: nowMs() })
+      this.#waitingBytes += write.bytes
+    }
+  }
+
+  /**
+   * Call periodically. Waiting has no timeout while the cluster makes progress. Without progress, waiting writes time
+   * out like proposed ones.
+   */
+  tick(): void {
+    for (const [id, { bytes }] of this.#admitted) if (bytes === 0) this.#admitted.delete(id)
+    if (this.#waiting.length === 0) return
+    const expiredMs = this.#options.nowMs() - this.#options.requestTimeoutMs
+    this.#failWaiting('Canceled', ({ call }) => call.canceled)
+    if (this.#progressMs < expiredMs) this.#failWaiting('DeadlineExceeded', ({ sinceMs }) => sinceMs < expiredMs)
+    this.#startWaiting()
+  }
+
+  stop(): void {
+    this.#failWaiting('Stopped', () => true)
+  }
+
+  /** The native gRPC host applies flow control long before this limit. The other hosts cannot. */
+  get #isFull(): boolean {
+    const bytesMax = 2 * this.#options.resources.memory.requests.limitBytes
+    return this.#waiting.length >= limits.waitingWrites.bound || this.#waitingBytes > bytesMax
+  }
+
+  #mayStartNow({ client, bytes }: Write): boolean {
+    if (this.#options.isBacklogged()) return false
+    const windowBytes = this.#window.bytes
+    if (this.#waiting.length === 0 && this.#admittedBytes < windowBytes) return true
+    const isLight = (this.#admitted.get(client.id)?.bytes ?? 0) + bytes <= lightClientBytes
+    return isLight && !this.#waiting.has(client) && this.#admittedBytes < windowBytes + lightClientsBytes
+  }
+
+  #start({ request, call, finish, span, client, bytes }: Write): void {
+    const { resources, nowMs, propose } = this.#options
+    const own = this.#admitted.get(client.id) ?? this.#addClient(client)
+    own.bytes += bytes
+    this.#admittedBytes += bytes
+    const sampledSinceMs = this.#isSampling ? undefined : nowMs()
+    this.#isSampling = true
+    const onFinished: Finish = (error, result) => {
+      own.bytes -= bytes
+      this.#admittedBytes -= bytes
+      resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
+      if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
+      finish(error, result)
+      this.#startWaiting()
+    }
+    propose(request, call, onFinished, span)
+  }
+
+  #addClient({ id }: Client): { bytes: number } {
+    const own = { bytes: 0 }
+    this.#admitted.set(id, own)
+    return own
+  }
+
+  /** A failed write may not have gone through the log, so its latency says nothing about the window. */
+  #onSampleFinished(sinceMs: number, succeeded: boolean): void {
+    const nowMs = this.#options.nowMs()
+    this.#isSampling = false
+    if (nowMs - sinceMs < this.#options.requestTimeoutMs) this.#progressMs = nowMs
+    if (succeeded) this.#window.onSample(nowMs - sinceMs, this.#waiting.length > 0, nowMs)
+  }
+
+  #startWaiting(): void {
+    while (this.#waiting.length > 0 && this.#admittedBytes < this.#window.bytes && !this.#options.isBacklogged()) {
+      const write = this.#waiting.shift() as WaitingWrite
+      this.#waitingBytes -= write.bytes
+      if (write.call.canceled) write.finish(new RequestError('Canceled'), undefined)
+      else {
+        this.#waiting.charge(write.bytes)
+        this.#start(write)
+      }
+    }
+  }
+
+  #failWaiting(reason: Reason, matches: (write: WaitingWrite) => boolean): void {
+    for (const { bytes, finish } of this.#waiting.removeWhere(matches)) {
+      this.#waitingBytes -= bytes
+      finish(new RequestError(reason), undefined)
+    }
+  }
+}
+
+function payloadBytes(request: CommandRequest): number {
+  if (request.case === 'put') return putCost(request.value)
+  return request.case === 'txn' ? txnPutCost(request.value) : 0
+}

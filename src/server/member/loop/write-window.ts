@@ -1,0 +1,65 @@
+/**
+ * Decides how many bytes of writes may be between admission and apply.
+ *
+ * The log is applied in order, so a new write waits for everything in the window. A small window keeps that wait short,
+ * but leaves a slow disk or a long link idle. The window therefore follows the measured delay, as in TCP Vegas: one
+ * write per round trip is timed, and its latency is compared with the lowest latency seen. The difference is the time
+ * that the write spent behind other writes.
+ */
+
+const KiB = 1024
+
+interface Regime {
+  readonly bytesMin: number
+  /** The acceptable wait behind other writes. */
+  readonly delayMs: number
+}
+
+/** A client that is alone delays only itself, and gains throughput from larger batches. */
+const alone: Regime = { bytesMin: 2048 * KiB, delayMs: 30 }
+const shared: Regime = { bytesMin: 256 * KiB, delayMs: 4 }
+
+const growthFactor = 1.5
+const shrinkFactor = 0.6
+/** The lowest latency is measured again at this interval, because the leader or the network may have changed. */
+const remeasureMs = 30_000
+
+export class WriteWindow {
+  readonly #isShared: () => boolean
+  readonly #bytesMax: () => number
+  #bytes = 0
+  #lowestMs = Number.POSITIVE_INFINITY
+  #measuredSinceMs = Number.NEGATIVE_INFINITY
+
+  /** @param isShared true if several clients are active */
+  constructor(isShared: () => boolean, bytesMax: () => number) {
+    this.#isShared = isShared
+    this.#bytesMax = bytesMax
+  }
+
+  get bytes(): number {
+    return Math.max(this.#bytes, this.#regime.bytesMin)
+  }
+
+  get #regime(): Regime {
+    return this.#isShared() ? shared : alone
+  }
+
+  /**
+   * Adjusts the window to the latency of one write.
+   * @param isLimiting true if other writes are waiting for the window
+   */
+  onSample(latencyMs: number, isLimiting: boolean, nowMs: number): void {
+    if (nowMs - this.#measuredSinceMs > remeasureMs) {
+      // The window starts from its minimum, so that the next samples include as little waiting as possible.
+      this.#bytes = 0
+      this.#lowestMs = latencyMs
+      this.#measuredSinceMs = nowMs
+      return
+    }
+    this.#lowestMs = Math.min(this.#lowestMs, latencyMs)
+    const acceptableMs = Math.max(this.#regime.delayMs, this.#lowestMs / 2)
+    if (latencyMs - this.#lowestMs > acceptableMs) this.#bytes *= shrinkFactor
+    else if (isLimiting) this.#bytes = Math.min(this.bytes * growthFactor, this.#bytesMax())
+  }
+}

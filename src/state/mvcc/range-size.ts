@@ -1,0 +1,50 @@
+/** The size of a range's result, which the index knows before any value is read. */
+import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
+import type { FoundKey } from './found-key.ts'
+import type { RangeRequest } from './requests.ts'
+import { varintSize } from './varint.ts'
+
+/** The heap that one key of a result takes, apart from the bytes of its key and value. */
+export const resultKeyHeapBytes = 240
+
+export class RangeSize {
+  readonly #limit: number
+  readonly #keysOnly: boolean
+  /** The number of keys found, which exceeds the limit if the range has more. */
+  found = 0
+  /** The size of the keys within the limit, as a repeated field of a response. */
+  encodedBytes = 0
+  largestBytes = 0
+  #foundBytes = 0
+
+  constructor({ limit, keysOnly }: RangeRequest) {
+    this.#limit = limit > 0 ? limit : Number.POSITIVE_INFINITY
+    this.#keysOnly = keysOnly
+  }
+
+  get returned(): number {
+    return Math.min(this.found, this.#limit)
+  }
+
+  add(key: FoundKey): void {
+    // A row is stored in the encoding that the response uses.
+    const bytes = fieldBytes(this.#keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes)
+    if (this.found++ < this.#limit) this.encodedBytes += bytes
+    this.#foundBytes += bytes
+    this.largestBytes = Math.max(this.largestBytes, bytes)
+  }
+
+  /** The memory that the result takes if it is read whole. Sorting may select any of the keys found. */
+  get memoryBytes(): number {
+    return this.found * resultKeyHeapBytes + Math.min(this.#foundBytes, this.returned * this.largestBytes)
+  }
+}
+
+function bytesWithoutValue({ key, createRevision, modRevision, version }: FoundKey): number {
+  return fieldBytes(key.length) + 3 + varintSize(createRevision) + varintSize(modRevision) + varintSize(version)
+}
+
+/** The size of a length-delimited protobuf field with a one-byte tag. */
+function fieldBytes(bytes: number): number {
+  return 1 + varintSize(bytes) + bytes
+}

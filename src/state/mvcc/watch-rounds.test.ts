@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
+import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { WorkScheduler } from '../../resources/work-scheduler.ts'
+import { Client, hubOf, watchOf } from './watch.fixture.ts'
+
+/** A hub with a thousand watchers of one client, whose rounds run only when the test says so. */
+async function scene(roundBytesMax?: number) {
+  const loop = new ManualLoop()
+  const fixture = await TestStore.open({ scheduler: new WorkScheduler(loop.soon) })
+  const hub = hubOf(fixture, undefined, roundBytesMax)
+  const open = (id: string, watchers: number, key = 'k'): Client => {
+    const client = Object.assign(new Client(hub), { client: { id, connection: {} } })
+    for (let i = 0; i < watchers; i++) client.stream.create(watchOf({ key, rangeEnd: '' }))
+    client.take()
+    return client
+  }
+  const put = (key = 'k', value = 'v'): void => {
+    fixture.store.applyPut(putOf(key, value))
+    hub.flush()
+  }
+  const settle = async (): Promise<void> => {
+    do {
+      loop.settle()
+      await yieldToLoop()
+    } while (hub.stats.slowWatchers > 0)
+  }
+  return { loop, hub, open, put, settle, noisy: open('noisy', 1000) }
+}
+
+function revisionsOf(client: Client, watchId: number): number[][] {
+  return client.messages
+    .filter((each) => each.watchId === watchId)
+    .map(({ events }) => events.map(({ kv }) => kv.modRevision))
+}
+
+test('many watchers get nothing during the flush, and then all pending revisions in one shared list', async () => {
+  const { hub, noisy, put, settle } = await scene()
+  for (let i = 0; i < 5; i++) put()
+  assert.equal(noisy.messages.length, 0)
+  await settle()
+  assert.deepEqual([noisy.messages.length, revisionsOf(noisy, 999)], [1000, [[2, 3, 4, 5, 6]]])
+  assert.deepEqual([new Set(noisy.messages.map(({ events }) => events)).size, noisy.messages[0]?.revision], [1, 6])
+  assert.equal(hub.roundBytes, 0)
+})
+
+test("a few watchers of another key are served directly, and another client's watcher of the same key goes first", async () => {
+  const { loop, noisy, open, put } = await scene()
+  const [sameKey, otherKey] = [open('quiet', 1), open('quiet', 1, 'other')]
+  put()
+  put('other')
+  assert.deepEqual(revisionsOf(otherKey, 0), [[3]])
+  loop.iterate()
+  assert.deepEqual(revisionsOf(sameKey, 0), [[2]])
+  assert.ok(noisy.messages.length < 200)
+})
+
+test('a progress notification never overtakes queued events', async () => {
+  const { noisy, open, put, settle } = await scene()
+  const quiet = open('quiet', 1)
+  put()
+  quiet.stream.requestProgress()
+  assert.deepEqual(
+    quiet.messages.map(({ watchId, revision }) => [watchId, revision]),
+    [
+      [0, 2],
+      [-1, 2],
+    ],
+  )
+  noisy.stream.requestProgress()
+  await settle()
+  const progressAt = noisy.messages.findIndex(({ watchId }) => watchId === -1)
+  assert.ok(progressAt === -1 || progressAt === 1000)
+})
+
+test('a round does not merge revisions into a message that a client could not receive', async () => {
+  const { noisy, put, settle } = await scene()
+  for (let i = 0; i < 4; i++) put('k', 'v'.repeat(100_000))
+  await settle()
+  assert.deepEqual(revisionsOf(noisy, 0), [
+    [2, 3],
+    [4, 5],
+  ])
+})
+
+test('when the queued events exceed their memory, the watchers catch up from the store and miss nothing', async () => {
+  const { hub, noisy, put, settle } = await scene(100_000)
+  for (let i = 0; i < 20; i++) {
+    put()
+    assert.ok(hub.roundBytes < 120_000)
+  }
+  assert.equal(hub.stats.slowWatchers, 1000)
+  await settle()
+  for (const id of [0, 999])
+    assert.deepEqual(
+      revisionsOf(noisy, id).flat(),
+      Array.from({ length: 20 }, (_, i) => i + 2),
+    )
+})
+
+test('a canceled watcher gets none of its queued events, and they are freed', async () => {
+  const { hub, noisy, put, settle } = await scene()
+  put()
+  noisy.stream.close()
+  assert.equal(hub.roundBytes, 0)
+  await settle()
+  assert.equal(noisy.messages.length, 0)
+})

@@ -1,0 +1,190 @@
+/** How a native host connection treats a client that sends too much, or reads too little. */
+import assert from 'node:assert/strict'
+import test from 'node:test'
+import { KvService, PutRequest } from '../../src/generated/etcdserverpb/kv.ts'
+import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
+import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/service.ts'
+import { ErrorCode, Flag, FrameType, readUint31, Setting } from '../../src/protocols/rpc/http2/frames.ts'
+import { frame, limits, RawConnection, resetsOf, uint32 } from '../support/rpc/raw-connection.ts'
+
+const MiB = 1024 * 1024
+const putPath = KvService.methods.put.path
+const watchPath = WatchService.methods.watch.path
+const other = { id: 'other', connection: {} }
+
+/** A client that obeys flow control, and a member in 512 MiB that answers puts when the test says so. */
+function scene() {
+  const calls: UnaryCall<object>[] = []
+  const streams: BidiStream<unknown, object>[] = []
+  const gate = { unary: () => undefined, stream: () => undefined }
+  const watch = (stream: BidiStream<unknown, object>): void => {
+    stream.listen({ onMessage: () => undefined, onHalfClose: () => undefined })
+    streams.push(stream)
+  }
+  const raw = new RawConnection([
+    hostService(KvService, { put: (_request: unknown, call: UnaryCall<object>) => calls.push(call) } as never, gate),
+    hostService(WatchService, { watch }, gate),
+  ]).sendPreface()
+  const acknowledge = frame(FrameType.Settings, Flag.Ack, 0)
+  raw.send(acknowledge)
+  const { memory } = raw.resources
+  memory.setLimits({ processBytes: 512 * MiB, heapBytes: 256 * MiB })
+  const unsent = new Map<number, { body: Buffer; window: number }>()
+  const statuses: string[] = []
+  const client = { initialWindow: limits.streamWindowBytes, nextId: 1, peakBytes: 0 }
+  const open = (path: string, body: Buffer = Buffer.alloc(0)): number => {
+    const id = client.nextId
+    client.nextId += 2
+    raw.send(raw.callHead(id, path))
+    unsent.set(id, { body, window: client.initialWindow })
+    return id
+  }
+  const put = (valueBytes: number): number => {
+    const message = PutRequest.encode({ key: 'k', value: Buffer.alloc(valueBytes) })
+    return open(putPath, Buffer.concat([Buffer.of(0), uint32(message.length), message]))
+  }
+  const readFrames = (): void => {
+    for (const each of raw.take()) {
+      const stream = unsent.get(each.id)
+      if (each.type === FrameType.WindowUpdate && stream !== undefined) stream.window += readUint31(each.payload, 0)
+      if (each.type === FrameType.Headers) statuses.push(raw.decode(each)['grpc-status'] ?? 'headers')
+      if (each.type === FrameType.RstStream) unsent.delete(each.id)
+      if (each.type !== FrameType.Settings || each.payload.readUInt16BE(0) !== Setting.InitialWindowSize) continue
+      const change = readUint31(each.payload, 2) - client.initialWindow
+      client.initialWindow += change
+      for (const open of unsent.values()) open.window += change
+      raw.send(acknowledge)
+    }
+  }
+  /** Interleaves the bodies until flow control blocks all of them. */
+  const sendAll = (): void => {
+    for (let idleRounds = 0; idleRounds < 3; idleRounds++) {
+      raw.turn()
+      readFrames()
+      let count = 0
+      for (const [id, stream] of unsent) {
+        const length = Math.min(16_384, stream.window, stream.body.length)
+        if (length <= 0) continue
+        raw.send(
+          frame(
+            FrameType.Data,
+            length === stream.body.length ? Flag.EndStream : 0,
+            id,
+            stream.body.subarray(0, length),
+          ),
+        )
+        stream.body = stream.body.subarray(length)
+        stream.window -= length
+        client.peakBytes = Math.max(client.peakBytes, memory.requests.usedBytes + memory.uploads.usedBytes)
+        idleRounds = 0
+        if (++count % 64 === 0) readFrames()
+      }
+    }
+  }
+  /** Lets time pass in the host's ticks. */
+  const wait = (seconds: number): void => {
+    for (let i = 0; i <= seconds; i++) {
+      raw.connection.tick(raw.timers.nowMs())
+      raw.timers.pass(1_000)
+    }
+  }
+  return { raw, memory, calls, streams, statuses, client, unsent, open, put, sendAll, wait }
+}
+
+for (const [count, valueBytes] of [
+  [2000, 50_000],
+  [100, 1_500_000],
+  [8000, 5_000],
+] as const) {
+  test(`${count} puts of ${valueBytes} bytes wait through flow control, and none is rejected`, () => {
+    const { raw, memory, calls, statuses, client, put, sendAll } = scene()
+    for (let i = 0; i < count; i++) put(valueBytes)
+    for (sendAll(); calls.length > 0; sendAll()) for (const call of calls.splice(0)) call.reply({})
+    assert.equal(statuses.filter((status) => status === '0').length, count)
+    assert.ok(client.peakBytes < 36 * MiB, `${client.peakBytes} bytes`)
+    assert.deepEqual([memory.requests.usedBytes, memory.uploads.usedBytes, raw.ended], [0, 0, false])
+  })
+}
+
+test('streams and tiny requests keep flowing on a narrowed connection, which is widened again later', () => {
+  const { raw, calls, client, unsent, open, put, sendAll } = scene()
+  const before = open(watchPath)
+  for (let i = 0; i < 1000; i++) put(50_000)
+  sendAll()
+  assert.equal(client.initialWindow, 1024)
+  const after = open(watchPath)
+  const waiting = calls.length
+  put(100)
+  sendAll()
+  assert.deepEqual([calls.length, unsent.get(before)?.window, unsent.get(after)?.window], [waiting + 1, 65_536, 65_536])
+  raw.connection.windows.widen()
+  for (sendAll(); calls.length > 0; sendAll()) for (const call of calls.splice(0)) call.reply({})
+  assert.deepEqual([raw.connection.streamCount, raw.ended], [2, false])
+})
+
+test('calls beyond the request pool are rejected with the error that the Go client retries', () => {
+  const { raw, memory, calls, put, sendAll } = scene()
+  for (let i = 0; i < 200; i++) put(100)
+  sendAll()
+  memory.requests.reserve(other, memory.requests.limitBytes)
+  put(100)
+  const [rejection] = raw.take().filter(({ type }) => type === FrameType.Headers)
+  assert.ok(rejection !== undefined)
+  const { 'grpc-status': status, 'grpc-message': message } = raw.decode(rejection)
+  assert.deepEqual([calls.length, status, message], [200, '14', 'there is no connection available'])
+})
+
+test('a client with few requests is not rejected when others have filled the pool', () => {
+  const { memory, calls, client, put, sendAll } = scene()
+  memory.requests.reserve(other, 2 * memory.requests.limitBytes)
+  put(10_000)
+  sendAll()
+  assert.deepEqual([calls.length, client.initialWindow], [1, limits.streamWindowBytes])
+})
+
+test('a buffer that many unread streams share is counted once, until the last of them is gone', () => {
+  const { raw, memory, streams, open } = scene()
+  const shared = Buffer.alloc(MiB)
+  for (let i = 0; i < 100; i++) open(watchPath)
+  for (const stream of streams) stream.writeEncoded?.([shared.subarray(0, 200_000)])
+  assert.ok(memory.responses.usedBytes >= MiB && memory.responses.usedBytes < 1.1 * MiB)
+  raw.connection.onTransportClose()
+  assert.equal(memory.responses.usedBytes, 0)
+})
+
+test('an unread stream is reset only after it has stalled while other requests wait for its memory', () => {
+  const { raw, memory, streams, open, wait } = scene()
+  const id = open(watchPath)
+  streams[0]?.writeEncoded?.([Buffer.alloc(30 * MiB)])
+  wait(100)
+  assert.equal(resetsOf(raw.take()).size, 0)
+  let isGranted = false
+  memory.responses.request(other, 8 * MiB, () => {
+    isGranted = true
+  })
+  for (let i = 0; i < 5; i++) {
+    raw.send(frame(FrameType.WindowUpdate, 0, 0, uint32(1000)), frame(FrameType.WindowUpdate, 0, id, uint32(1000)))
+    wait(5)
+  }
+  assert.deepEqual([resetsOf(raw.take()).size, isGranted], [0, false])
+  wait(10)
+  raw.turn()
+  assert.deepEqual(
+    [[...resetsOf(raw.take())], raw.stalls, isGranted],
+    [[[id, ErrorCode.RefusedStream]], ['requests'], true],
+  )
+})
+
+test('an upload that stops halfway gives up its memory once other uploads wait', () => {
+  const { raw, memory, open, sendAll, wait } = scene()
+  const begun = Buffer.concat([Buffer.of(0), uint32(2_000_000), Buffer.alloc(100)])
+  const ids = Array.from({ length: 6 }, () => open(putPath))
+  for (const id of ids) raw.send(frame(FrameType.Data, 0, id, begun))
+  sendAll()
+  wait(100)
+  assert.equal(resetsOf(raw.take()).size, 0)
+  memory.uploads.request(other, 8 * MiB, () => undefined)
+  wait(1)
+  raw.turn()
+  assert.deepEqual([[...resetsOf(raw.take()).keys()], memory.uploads.usedBytes], [ids, 8 * MiB])
+})
