@@ -50,7 +50,7 @@ export function buildGenerators(): void {
   if (isInstalled(binaries)) return
   // The same settings as in the build of etcd, so that both share Go's build cache.
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
-  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './kubeload', './large']
+  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './kubeload', './large', './neighbor']
   if (!installOnce(binaries, () => step('go', args, { cwd: goModule, env }))) {
     throw new Error(`cannot build the load generators in ${goModule}: they need Go on the PATH`)
   }
@@ -63,9 +63,11 @@ class Generator {
   /** Resolves to undefined after a clean exit. */
   readonly #failure: Promise<Error | undefined>
 
-  constructor(program: string, flags: Flags, command: readonly string[], signal: AbortSignal) {
+  constructor(program: string, flags: Flags, command: readonly string[], signal: AbortSignal, niceness = 0) {
     const args = [...Object.entries(flags).map(([name, value]) => `-${name}=${value}`), ...command]
-    const child = spawn(join(binaries, program), args, { signal, stdio: ['pipe', 'pipe', 'inherit'] })
+    // `nice` applies to all threads of the generator, which a later change of its priority would not.
+    const words = ['-n', String(niceness), join(binaries, program), ...args]
+    const child = spawn('nice', words, { signal, stdio: ['pipe', 'pipe', 'inherit'] })
     this.#child = child
     this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
     this.#failure = new Promise((resolve) => {
@@ -105,6 +107,25 @@ export async function large<Command extends keyof LargeResults>(
   signal: AbortSignal,
 ): Promise<LargeResults[Command]> {
   await using generator = new Generator('large', flags, [command], signal)
+  return await generator.nextResult()
+}
+
+export type Overload = 'lists' | 'replay' | 'fanout' | 'flood' | 'stalled' | 'compact'
+
+type NeighborResults = Record<Overload | 'fill', Throughput & Failures> & {
+  readonly quiet: Record<'put' | 'get' | 'event', Latency> & Failures
+}
+
+/** An overloading client has a low priority, because on a real network it would not take the other programs' CPU. */
+const overloadNiceness = 15
+
+export async function neighbor<Command extends keyof NeighborResults>(
+  command: Command,
+  flags: Flags,
+  signal: AbortSignal,
+): Promise<NeighborResults[Command]> {
+  const niceness = command === 'quiet' || command === 'fill' ? 0 : overloadNiceness
+  await using generator = new Generator('neighbor', flags, [command], signal, niceness)
   return await generator.nextResult()
 }
 

@@ -13,7 +13,13 @@ const skip = process.platform === 'linux' && hasGo ? false : 'the benchmark need
 
 test('the Go client benchmark reports the figures of each workload and removes its data', { skip }, async () => {
   await using scratch = await temporaryDirectory()
-  const flags = ['--only=leases-1,objects,keys,20gb,6gb', '--no-etcd', '--pairs=1', '--scale=0.0005']
+  const flags = [
+    '--only=leases-1,objects,keys,20gb,6gb,neighbor-1',
+    '--overloads=flood',
+    '--no-etcd',
+    '--pairs=1',
+    '--scale=0.0005',
+  ]
   const { stdout } = await promisify(execFile)(
     process.execPath,
     ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', ...flags],
@@ -25,6 +31,7 @@ test('the Go client benchmark reports the figures of each workload and removes i
     'V8 heap in use after the fill, MiB',
     'whole run: peak anonymous memory, MiB',
     'replacement: duration, s',
+    'flood: put p99, ms',
   ]
   for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
   // tsx keeps its cache in the same directory.

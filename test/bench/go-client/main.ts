@@ -1,11 +1,13 @@
 /** `npm run bench -- go-client`: Kubernetes loads through the official Go client, which sends each request separately. */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
-import { buildGenerators } from './generators.ts'
+import { buildGenerators, type Overload } from './generators.ts'
 import { sixGigabytes, twentyGigabytes } from './large-stores.ts'
+import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { growthRows, keys, leases, objects } from './workloads.ts'
 
@@ -19,12 +21,18 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart
   20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
   6gb        6 GB on three members: compaction, snapshot and member replacement under load; without etcd
+  neighbor-1, neighbor-3
+             a well-behaved client alone and next to each overload, with mutual TLS, on one or three members
+  apart-3    the same on three members, with each client on a different member
+  memory-512, memory-2048
+             ten minutes of each overload and of all together, in a cgroup of that many MiB; without etcd
 
   --only LIST    workloads to run (leases-3,leases-1,objects)
   --pairs N      runs of each server (5; 1 for 20gb and 6gb)
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
+  --overloads LIST  of lists, replay, fanout, flood; for memory-*, also stalled and all (every one)
   --scale F      multiplies all sizes and durations, and the update rate of 6gb (1)
   --help
 `
@@ -36,6 +44,7 @@ const { values: options } = parseArgs({
     beside: { type: 'string' },
     'no-etcd': { type: 'boolean', default: false },
     keys: { type: 'string', default: '10000000' },
+    overloads: { type: 'string' },
     scale: { type: 'string', default: '1' },
     help: { type: 'boolean', default: false },
   },
@@ -62,6 +71,19 @@ const workloads: Readonly<Record<string, Workload>> = {
   keys: { run: compareKeyCounts },
   '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
   '6gb': { huge: true, run: (name, plan) => compare(name, plan, sixGigabytes) },
+  'neighbor-1': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 1, choose(neighborOverloads))) },
+  'neighbor-3': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 3, choose(neighborOverloads))) },
+  'apart-3': {
+    run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 3, choose(neighborOverloads), true)),
+  },
+  'memory-512': {
+    huge: true,
+    run: (name, plan) => compare(name, plan, (run) => memoryLimit(run, 512, overloadGroups())),
+  },
+  'memory-2048': {
+    huge: true,
+    run: (name, plan) => compare(name, plan, (run) => memoryLimit(run, 2048, overloadGroups())),
+  },
 }
 
 const scale = Number(options.scale)
@@ -79,6 +101,18 @@ function parseCount(flag: string, text: string): number {
   const count = Number(text)
   if (!Number.isInteger(count) || count < 1) exitWithUsageError(`${flag} must be an integer above 0, not "${text}"`)
   return count
+}
+
+/** Returns the overloads that `--overloads` names. */
+function choose<Name extends string>(known: readonly Name[]): Name[] {
+  const names = options.overloads?.split(',') ?? known
+  const unknown = names.find((name) => !known.includes(name as Name))
+  if (unknown !== undefined) exitWithUsageError(`--overloads takes ${known.join(', ')} here, not "${unknown}"`)
+  return names as Name[]
+}
+
+function overloadGroups(): (readonly Overload[])[] {
+  return choose([...memoryOverloads, 'all']).map((name) => (name === 'all' ? memoryOverloads : [name]))
 }
 
 function chooseServers({ huge }: Workload): Server[] {

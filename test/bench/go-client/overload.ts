@@ -1,0 +1,178 @@
+/** One client overloads a cluster with mutual TLS, while a well-behaved client is measured. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { TestCa } from '../../support/certificates.ts'
+import { etcdProgram } from '../../support/etcd-programs.ts'
+import { freePorts } from '../../support/free-port.ts'
+import { MemoryCgroup } from '../../support/memory-cgroup.ts'
+import { anonymousBytes, serverEnvironment } from '../subjects.ts'
+import { type Flags, neighbor, type Overload } from './generators.ts'
+import { type Figures, type Run, scaled } from './run.ts'
+import { MiB } from './workloads.ts'
+
+const ownProgram = fileURLToPath(new URL('../../../dist/cli/keelson.js', import.meta.url))
+
+export const neighborOverloads = ['lists', 'replay', 'fanout', 'flood'] as const
+export const memoryOverloads = [...neighborOverloads, 'stalled'] as const
+
+/** From 100 bytes to the largest value that fits into a request. */
+const mixedSizes = '100,1000,5000,100,50000,1000,300000,100,5000,1572000'
+/** The sizing guide's figure for a store with few keys: the reserve and the value cache. */
+const guideMiB = 320 + 64
+const settleMs = 20_000
+
+interface TlsCluster extends AsyncDisposable {
+  readonly endpoints: readonly string[]
+  readonly members: readonly ChildProcess[]
+}
+
+async function writeCertificates(directory: string): Promise<void> {
+  const ca = new TestCa('ca')
+  await writeFile(join(directory, 'ca.crt'), ca.cert)
+  for (const cn of ['member', 'quiet', 'noisy']) {
+    const { cert, key } = ca.issue({ cn, hosts: ['127.0.0.1'] })
+    await writeFile(join(directory, `${cn}.crt`), cert)
+    await writeFile(join(directory, `${cn}.key`), key)
+  }
+}
+
+/** Starts the members without waiting for them. `fill` waits. */
+async function startTlsCluster(
+  run: Run,
+  name: string,
+  count: number,
+  wrapper: readonly string[] = [],
+): Promise<TlsCluster> {
+  const { directory, server } = run
+  const urls = (await freePorts(2 * count)).map((port) => `https://127.0.0.1:${port}`)
+  const [endpoints, peers] = [urls.slice(0, count), urls.slice(count)]
+  const tls = ['', 'peer-'].flatMap((side) => [
+    `--${side}cert-file=${directory}/member.crt`,
+    `--${side}key-file=${directory}/member.key`,
+    `--${side}trusted-ca-file=${directory}/ca.crt`,
+    `--${side}client-cert-auth`,
+  ])
+  const program = server.build === undefined ? [etcdProgram()] : [process.execPath, server.build.program ?? ownProgram]
+  const members = endpoints.map((endpoint, i) => {
+    const [command = '', ...args] = [
+      ...[...wrapper, ...program, ...tls, `--name=m${i}`, `--data-dir=${directory}/${name}-${i}`, '--log-level=error'],
+      ...[
+        `--listen-client-urls=${endpoint}`,
+        `--advertise-client-urls=${endpoint}`,
+        '--quota-backend-bytes=32000000000',
+      ],
+      ...[`--listen-peer-urls=${peers[i]}`, `--initial-advertise-peer-urls=${peers[i]}`],
+      `--initial-cluster=${peers.map((url, n) => `m${n}=${url}`).join(',')}`,
+    ]
+    return spawn(command, args, {
+      env: { ...process.env, ...serverEnvironment },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
+  })
+  const exits = members.map((member) => once(member, 'exit'))
+  return {
+    endpoints,
+    members,
+    [Symbol.asyncDispose]: async () => {
+      for (const member of members) member.kill('SIGKILL')
+      await Promise.all(exits)
+    },
+  }
+}
+
+/**
+ * Measures the well-behaved client alone and next to each overload, each time on a new cluster.
+ * @param isApart true if the two clients use different members
+ */
+export async function noisyNeighbor(
+  run: Run,
+  members: number,
+  overloads: readonly Overload[],
+  isApart = false,
+): Promise<Figures> {
+  await writeCertificates(run.directory)
+  const figures: Record<string, number> = {}
+  for (const overload of ['alone', ...overloads] as const) {
+    await using cluster = await startTlsCluster(run, overload, members)
+    const { endpoints } = cluster
+    const flags = { endpoints: endpoints.join(','), certs: run.directory, objects: scaled(run, 10_000) }
+    const only = (member: number): Flags => (isApart ? { endpoints: endpoints[member] ?? '' } : {})
+    await neighbor('fill', flags, run.signal)
+    const [noisy, quiet] = await Promise.all([
+      overload === 'alone'
+        ? undefined
+        : neighbor(overload, { ...flags, ...only(0), seconds: 11 * run.scale }, run.signal),
+      pause(1000 * run.scale).then(() =>
+        neighbor('quiet', { ...flags, ...only(1), seconds: 10 * run.scale }, run.signal),
+      ),
+    ])
+    for (const kind of ['put', 'get', 'event'] as const) figures[`${overload}: ${kind} p99, ms`] = quiet[kind].p99Ms
+    figures[`${overload}: failed requests`] = quiet.failed
+    if (noisy !== undefined) figures[`${overload}: the other client, per s`] = noisy.perSecond
+  }
+  return figures
+}
+
+export interface MemoryResult {
+  /** How the member ended, or undefined if it survived. */
+  readonly exit: string | undefined
+  readonly peakMiB: number
+  /** Anonymous memory once the load has stopped, above the figure in the sizing guide. Negative if it is below. */
+  readonly aboveGuideMiB: number
+  /** Of the well-behaved client. */
+  readonly failed: number
+}
+
+/** Runs the overloads together, with mixed value sizes, against one member in a cgroup. Lasts ten minutes at scale 1. */
+export async function overloadInCgroup(
+  run: Run,
+  cgroup: MemoryCgroup,
+  overloads: readonly Overload[],
+): Promise<MemoryResult> {
+  await writeCertificates(run.directory)
+  await using cluster = await startTlsCluster(run, overloads.join('-'), 1, cgroup.wrapper)
+  const [member] = cluster.members as [ChildProcess]
+  const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, objects: 300, sizes: mixedSizes }
+  await neighbor('fill', flags, run.signal)
+  const timed = { ...flags, seconds: 600 * run.scale }
+  const loads = Promise.all([
+    neighbor('quiet', timed, run.signal),
+    ...[...overloads, 'compact' as const].map((overload) => neighbor(overload, timed, run.signal)),
+  ])
+  const exit = (): string | undefined => member.signalCode ?? member.exitCode?.toString()
+  // A member that has just died has no memory figures.
+  const sampleMiB = (): number => (exit() === undefined ? anonymousBytes([member.pid as number]) / MiB : Number.NaN)
+  let peakMiB = 0
+  let results: Awaited<typeof loads> | undefined
+  while (results === undefined) {
+    results = await Promise.race([loads, pause(50, undefined)])
+    peakMiB = Math.max(peakMiB, sampleMiB() || 0)
+  }
+  await pause(settleMs * Math.min(1, 10 * run.scale), undefined, { signal: run.signal })
+  return { exit: exit(), peakMiB, aboveGuideMiB: sampleMiB() - guideMiB, failed: results[0].failed }
+}
+
+/** Runs each of the groups of overloads in turn under the limit. */
+export async function memoryLimit(
+  run: Run,
+  limitMiB: number,
+  groups: readonly (readonly Overload[])[],
+): Promise<Figures> {
+  const figures: Record<string, number> = {}
+  for (const overloads of groups) {
+    const created = MemoryCgroup.create(limitMiB * MiB)
+    if (typeof created === 'string') throw new Error(`${created}: run as root, or in a delegated cgroup`)
+    await using cgroup = created
+    const { exit, peakMiB, aboveGuideMiB, failed } = await overloadInCgroup(run, cgroup, overloads)
+    const name = overloads.length > 1 ? 'all' : overloads.join()
+    figures[`${name}: members that ended`] = exit === undefined ? 0 : 1
+    figures[`${name}: peak anonymous memory, MiB`] = peakMiB
+    figures[`${name}: afterwards above the guide, MiB`] = aboveGuideMiB
+    figures[`${name}: failed requests`] = failed
+  }
+  return figures
+}

@@ -1,0 +1,57 @@
+/** A child cgroup with a memory limit that the kernel enforces. */
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { errorCode } from '../../src/platform/io/files.ts'
+import { eventually } from './eventually.ts'
+
+let created = 0
+
+export class MemoryCgroup implements AsyncDisposable {
+  readonly #path: string
+  readonly #isVersion1: boolean
+
+  private constructor(path: string, isVersion1: boolean) {
+    this.#path = path
+    this.#isVersion1 = isVersion1
+  }
+
+  /** Creates a cgroup below this process's own. Returns the reason if this process may not. */
+  static create(limitBytes: number): MemoryCgroup | string {
+    const memberships = existsSync('/proc/self/cgroup') ? readFileSync('/proc/self/cgroup', 'utf8') : ''
+    const version1 = /^\d+:memory:(.*)$/m.exec(memberships)?.[1]
+    const own = version1 === undefined ? /^0::(.*)$/m.exec(memberships)?.[1] : join('memory', version1)
+    if (own === undefined) return 'this system has no memory cgroups'
+    const path = join('/sys/fs/cgroup', own, `keelson-test-${process.pid}-${created++}`)
+    try {
+      mkdirSync(path)
+    } catch (error) {
+      return `cannot create a memory cgroup (${errorCode(error)})`
+    }
+    const limitFile = join(path, version1 === undefined ? 'memory.max' : 'memory.limit_in_bytes')
+    if (!existsSync(limitFile)) {
+      rmdirSync(path)
+      return 'the memory controller is not delegated to child cgroups'
+    }
+    writeFileSync(limitFile, String(limitBytes))
+    return new MemoryCgroup(path, version1 !== undefined)
+  }
+
+  /** Put these words before a command to run it in the cgroup, with the same process ID. */
+  get wrapper(): readonly string[] {
+    return ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', this.#path]
+  }
+
+  /** The number of processes that the kernel has killed at the limit. */
+  get oomKills(): number {
+    const events = readFileSync(join(this.#path, this.#isVersion1 ? 'memory.oom_control' : 'memory.events'), 'utf8')
+    return Number(/^oom_kill (\d+)$/m.exec(events)?.[1])
+  }
+
+  /** The cgroup's processes must have been told to exit. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await eventually('the cgroup is empty', () => {
+      rmdirSync(this.#path)
+      return true
+    })
+  }
+}
