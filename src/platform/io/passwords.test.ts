@@ -2,8 +2,10 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { PasswordThreads } from './passwords.ts'
 
-const wanted = () => true
-const passwords = new PasswordThreads({ cost: 4, waitingMax: 2 })
+const requester = (id: string, isWanted = () => true) => ({ client: { id, connection: {} }, isWanted })
+const wanted = requester('a')
+const gone = requester('a', () => false)
+const passwords = new PasswordThreads({ cost: 4, waitingMax: 4 })
 const slow = new PasswordThreads({ cost: 11, waitingMax: 2 })
 after(() => Promise.all([passwords.close(), slow.close()]))
 
@@ -47,11 +49,11 @@ test('jobs beyond the queue limit are rejected, and cancelled jobs are skipped',
   const ends = await Promise.allSettled(asked)
   assert.ok(ends.some(({ status }) => status === 'fulfilled'))
   const refused = ends.flatMap((end) => (end.status === 'rejected' ? [String(end.reason)] : []))
-  assert.ok(refused.length > 0 && refused.every((text) => text.includes('too many requests')), refused.join())
-  await assert.rejects(
-    passwords.hash('x', () => false),
-    /context canceled/,
+  assert.ok(
+    refused.length > 0 && refused.every((text) => text.includes('there is no connection available')),
+    refused.join(),
   )
+  await assert.rejects(passwords.hash('x', gone), /context canceled/)
   assert.ok((await passwords.hash('x', wanted)).length > 0)
 })
 
@@ -59,7 +61,6 @@ test('a correct password is cached, and a wrong one is not', async () => {
   const passwords = new PasswordThreads({ cost: 4, waitingMax: 10 })
   const hash = await passwords.hash('secret', wanted)
   // A cancelled job never reaches a thread, so a result for one must come from the cache.
-  const gone = (): boolean => false
   await assert.rejects(passwords.matches('secret', hash, gone), { reason: 'Canceled' })
   assert.equal(await passwords.matches('secret', hash, wanted), true)
   assert.equal(await passwords.matches('secret', hash, gone), true)
@@ -71,9 +72,39 @@ test('a correct password is cached, and a wrong one is not', async () => {
 test('concurrent logins with the same password all succeed, even if the first is cancelled', async () => {
   const hash = await passwords.hash('secret', wanted)
   const busy = passwords.hash('other', wanted)
-  const first = passwords.matches('secret', hash, () => false)
+  const first = passwords.matches('secret', hash, gone)
   const others = Array.from({ length: 1_000 }, () => passwords.matches('secret', hash, wanted))
   const all = await Promise.all([first, ...others])
   assert.ok(all.every((matches) => matches))
   await busy
+})
+
+test("a client's burst neither rejects another client nor makes it wait for the whole burst", async () => {
+  const passwords = new PasswordThreads({ cost: 4, waitingMax: 40 })
+  const started: string[] = []
+  const hashFor = (id: string) =>
+    passwords.hash(
+      'x',
+      requester(id, () => started.push(id) > 0),
+    )
+  const burst = Promise.allSettled(Array.from({ length: 50 }, () => hashFor('a')))
+  const other = hashFor('b')
+  started.length = 0
+  await other
+  assert.ok((await burst).some(({ status }) => status === 'rejected'))
+  assert.ok(started.indexOf('b') <= 1, started.join())
+  await passwords.close()
+})
+
+test('jobs whose clients have gone give up their place in a full queue', async () => {
+  const passwords = new PasswordThreads({ cost: 4, waitingMax: 20 })
+  let isConnected = true
+  const leaving = requester('a', () => isConnected)
+  const abandoned: Promise<string>[] = []
+  while (passwords.waiting < 10) abandoned.push(passwords.hash('x', leaving))
+  const settled = Promise.allSettled(abandoned)
+  isConnected = false
+  assert.ok((await passwords.hash('x', wanted)).length > 0)
+  assert.equal((await settled).filter(({ status }) => status === 'rejected').length, 10)
+  await passwords.close()
 })

@@ -4,6 +4,8 @@
  * A hash deliberately takes about 100 ms. It runs on dedicated worker threads, started on first use, because Node's
  * shared thread pool writes the WAL and reads the store and must not be delayed by password guessing.
  *
+ * Clients take turns for the threads, so one client's burst of logins delays another client by one job at most.
+ *
  * Correct passwords are cached, because scripts log in for every call. The cache holds only an HMAC whose key never
  * leaves this process's memory. A wrong password always costs a full comparison.
  */
@@ -11,27 +13,36 @@ import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { RequestError } from '../../base/errors.ts'
+import type { Client } from '../../resources/clients.ts'
+import { FairQueue } from '../../resources/fair-queue.ts'
+
+/** The request that a job serves. */
+export interface PasswordRequester {
+  readonly client: Client
+  /** A job that is no longer wanted fails with `Canceled` instead of running. */
+  readonly isWanted: () => boolean
+}
 
 export interface Passwords {
   /** The number of jobs waiting for a thread. */
   readonly waiting: number
   /**
-   * Returns a salted hash. `isWanted` is called when the job is dequeued; if it returns false, the job is canceled.
-   * @throws RequestError `PasswordTooLong`, or `TooManyRequests` if the queue is full
+   * Returns a salted hash.
+   * @throws RequestError `PasswordTooLong`, or `Overloaded` if the queue is full
    */
-  hash(password: string, isWanted: () => boolean): Promise<string>
+  hash(password: string, requester: PasswordRequester): Promise<string>
   /**
    * True if `hash` is a hash of `password`.
-   * @throws RequestError `TooManyRequests` if the queue is full
+   * @throws RequestError `Overloaded` if the queue is full
    */
-  matches(password: string, hash: string, isWanted: () => boolean): Promise<boolean>
+  matches(password: string, hash: string, requester: PasswordRequester): Promise<boolean>
   close(): Promise<void>
 }
 
 export interface PasswordsOptions {
   /** The bcrypt cost. Each increment doubles the work. */
   readonly cost: number
-  /** The maximum number of queued jobs. */
+  /** The maximum number of queued jobs. The second half is reserved for clients that have no job queued. */
   readonly waitingMax: number
 }
 
@@ -64,7 +75,10 @@ interface Comparison {
 export class PasswordThreads implements Passwords {
   readonly #options: PasswordsOptions
   readonly #threadsMax = Math.max(1, Math.min(threadsMax, availableParallelism() - 1))
-  readonly #waiting: QueuedJob[] = []
+  /** Every job costs one turn. */
+  readonly #waiting = new FairQueue<QueuedJob>(1)
+  /** False from a search for canceled jobs until the next job starts, so that rejecting a request stays cheap. */
+  #mayHoldCanceled = true
   readonly #idle: Worker[] = []
   readonly #threads = new Set<Worker>()
   readonly #key = randomBytes(32)
@@ -81,12 +95,12 @@ export class PasswordThreads implements Passwords {
     return this.#waiting.length
   }
 
-  async hash(password: string, isWanted: () => boolean): Promise<string> {
+  async hash(password: string, requester: PasswordRequester): Promise<string> {
     if (Buffer.byteLength(password) > passwordBytesMax) throw new RequestError('PasswordTooLong')
-    return String(await this.#enqueue({ kind: 'hash', password, cost: this.#options.cost }, isWanted))
+    return String(await this.#enqueue({ kind: 'hash', password, cost: this.#options.cost }, requester))
   }
 
-  async matches(password: string, hash: string, isWanted: () => boolean): Promise<boolean> {
+  async matches(password: string, hash: string, requester: PasswordRequester): Promise<boolean> {
     const digest = createHmac('sha256', this.#key).update(`${hash}\0${password}`).digest()
     const known = this.#verified.get(hash)
     if (known !== undefined && timingSafeEqual(known, digest)) {
@@ -96,11 +110,12 @@ export class PasswordThreads implements Passwords {
     const name = digest.toString('latin1')
     const inFlight = this.#comparing.get(name)
     if (inFlight !== undefined) {
-      inFlight.wantedBy.push(isWanted)
+      inFlight.wantedBy.push(requester.isWanted)
       return inFlight.matches
     }
-    const wantedBy = [isWanted]
-    const matches = this.#enqueue({ kind: 'matches', password, hash }, () => wantedBy.some((isWanted) => isWanted()))
+    const wantedBy = [requester.isWanted]
+    const shared = { client: requester.client, isWanted: () => wantedBy.some((isWanted) => isWanted()) }
+    const matches = this.#enqueue({ kind: 'matches', password, hash }, shared)
       .then((matches) => {
         if (matches === true) this.#remember(hash, digest)
         return matches === true
@@ -118,16 +133,28 @@ export class PasswordThreads implements Passwords {
   }
 
   async close(): Promise<void> {
-    for (const { reject } of this.#waiting.splice(0)) reject(new RequestError('Stopped'))
+    for (const { reject } of this.#waiting.removeWhere(() => true)) reject(new RequestError('Stopped'))
     await Promise.all([...this.#threads].map((thread) => thread.terminate()))
   }
 
-  #enqueue(job: PasswordJob, isWanted: () => boolean): Promise<string | boolean> {
+  #enqueue(job: PasswordJob, { client, isWanted }: PasswordRequester): Promise<string | boolean> {
     return new Promise((resolve, reject) => {
-      if (this.#waiting.length >= this.#options.waitingMax) throw new RequestError('TooManyRequests')
-      this.#waiting.push({ job, isWanted, resolve, reject })
+      if (this.#isFullFor(client)) this.#dropCanceled()
+      if (this.#isFullFor(client)) throw new RequestError('Overloaded')
+      this.#waiting.push(client, { job, isWanted, resolve, reject })
       this.#dispatch()
     })
+  }
+
+  #isFullFor(client: Client): boolean {
+    return this.#waiting.length >= this.#options.waitingMax / (this.#waiting.has(client) ? 2 : 1)
+  }
+
+  #dropCanceled(): void {
+    if (!this.#mayHoldCanceled) return
+    this.#mayHoldCanceled = false
+    for (const { reject } of this.#waiting.removeWhere(({ isWanted }) => !isWanted()))
+      reject(new RequestError('Canceled'))
   }
 
   #dispatch(): void {
@@ -145,6 +172,8 @@ export class PasswordThreads implements Passwords {
   }
 
   #runJob(thread: Worker, { job, resolve, reject }: QueuedJob): void {
+    this.#waiting.charge(1)
+    this.#mayHoldCanceled = true
     // An idle thread must not keep the process alive, but a busy one must.
     thread.ref()
     const detach = (): void => {
@@ -173,7 +202,8 @@ export class PasswordThreads implements Passwords {
     thread.unref()
     this.#threads.add(thread)
     thread.once('error', (cause) => {
-      for (const { reject } of this.#waiting.splice(0)) reject(new Error('a password hashing thread failed', { cause }))
+      for (const { reject } of this.#waiting.removeWhere(() => true))
+        reject(new Error('a password hashing thread failed', { cause }))
     })
     thread.once('exit', () => {
       this.#threads.delete(thread)

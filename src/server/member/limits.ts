@@ -133,10 +133,10 @@ export const limits = {
     why: 'searches of keys and values; each uses a thread or a process',
   },
   passwords: {
-    bound: 256,
+    bound: 20_000,
     unit: 'requests',
     whenFull: 'reject',
-    why: 'passwords waiting to be hashed or compared, at a tenth of a second each',
+    why: 'passwords waiting to be hashed or compared, at a tenth of a second each; above half, only clients with none waiting are admitted',
   },
   tracedEntries: {
     bound: 4096,

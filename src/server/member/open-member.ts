@@ -466,6 +466,7 @@ function createAccess(parts: MemberParts, running: () => Member): Access {
     auth: machine.auth,
     leases: machine.leases,
     alarms: machine.alarms,
+    clients: parts.resources.clients,
     clock,
     logger,
     appliedIndex: () => machine.appliedIndex,

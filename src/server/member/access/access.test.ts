@@ -7,6 +7,7 @@ import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { Clients } from '../../../resources/clients.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
 import { maxAuthRowBytes } from '../../../state/auth/row-limit.ts'
 import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
@@ -59,6 +60,7 @@ function scene(options: { clientCertAuth?: boolean; during?: (auth: AuthStore) =
     tokens,
     passwords: plainPasswords(() => options.during?.(auth)),
     clientCertAuth: options.clientCertAuth ?? false,
+    clients: new Clients(),
     clock: realClock,
     logger: silentLogger,
     appliedIndex: () => index,
@@ -241,6 +243,12 @@ test('authenticating with a password yields a replicated token', async () => {
   assert.equal(await reasonOf('cert', ''), 'NoPasswordUser')
   at.auth.disable()
   assert.equal(await reasonOf('ann', 'secret'), 'AuthNotEnabled')
+})
+
+test('a login whose client has gone is not proposed', async () => {
+  const at = scene()
+  await assert.rejects(at.access.authenticate('ann', 'secret', { ...callOf(), canceled: true }), { reason: 'Canceled' })
+  assert.deepEqual(at.proposed, [])
 })
 
 test('authentication fails if the password changes during the comparison', async () => {

@@ -13,10 +13,10 @@ import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.t
 import { traceIds } from '../../../base/trace-ids.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
-import type { Passwords } from '../../../platform/io/passwords.ts'
+import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import { type CallOrigin, readToken } from '../../../resources/clients.ts'
+import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
 import { checkLeasePermission, checkTxnPermission } from '../../../state/auth/permission-checks.ts'
@@ -53,6 +53,7 @@ export interface AccessOptions extends AccessConfig {
   readonly alarms: Alarms
   readonly clock: Clock
   readonly logger: Logger
+  readonly clients: Pick<Clients, 'identify'>
   readonly appliedIndex: () => number
   readonly propose: (request: CommandRequest, finish: Finish, caller: Caller | undefined, parent?: Span) => void
   readonly linearize: (finish: Finish) => void
@@ -372,7 +373,7 @@ export class Access implements AuthPort {
       await this.#catchUp()
       await this.require(call, 'admin')
     }
-    const hash = await this.#options.passwords.hash(password, () => this.#isCallActive(call))
+    const hash = await this.#options.passwords.hash(password, this.#requesterOf(call))
     return Buffer.from(hash).toString('base64')
   }
 
@@ -388,6 +389,7 @@ export class Access implements AuthPort {
           logger.warn('invalid authentication was requested', { user, error, ...traceIds(call.span) })
         throw error
       }
+      if (!this.#isCallActive(call)) throw new RequestError('Canceled')
       const prefix = tokens.newPrefix()
       const { index, revision } = await this.#login(user, prefix)
       // Do not issue a token if the password may have changed during the comparison.
@@ -409,7 +411,7 @@ export class Access implements AuthPort {
     if (user === undefined) return 'AuthFailed'
     if (user.options?.noPassword) return 'NoPasswordUser'
     const hash = user.password.toString('latin1')
-    const matches = await this.#options.passwords.matches(password, hash, () => this.#isCallActive(call))
+    const matches = await this.#options.passwords.matches(password, hash, this.#requesterOf(call))
     if (matches) return undefined
     this.#options.logger.info('invalid password', { 'user-name': name, ...traceIds(call.span) })
     return 'AuthFailed'
@@ -418,6 +420,10 @@ export class Access implements AuthPort {
   #login(name: string, simpleToken: string): Promise<{ readonly index: number; readonly revision: number }> {
     const value = { name, simpleToken }
     return toPromise((finish) => this.#options.propose({ case: 'authenticate', value }, finish, undefined))
+  }
+
+  #requesterOf(call: Call): PasswordRequester {
+    return { client: this.#options.clients.identify(call), isWanted: () => this.#isCallActive(call) }
   }
 
   /** True if the call has neither been canceled nor passed its deadline. */
