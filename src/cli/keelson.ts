@@ -52,12 +52,12 @@ if (commandLine.kind === 'exit') {
   }
   process.exitCode = commandLine.code
 } else {
-  const { reexecWithLargerHeap } = await import('../server/app/heap-limit.ts')
+  const { reexecWithSettings } = await import('../server/app/startup-settings.ts')
   const { canReexec } = await import('../server/app/can-reexec.ts')
   const mayRestart = await canReexec(commandLine.config, filesRead)
-  const advice = reexecWithLargerHeap(commandLine.config, mayRestart)
+  const advice = reexecWithSettings(commandLine.config, mayRestart)
   const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
-  if (advice !== undefined) logger.info('a larger heap would hold more leases and watchers', { advice })
+  if (advice !== undefined) logger.info('other startup settings would make better use of the memory', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)
   for (const { level, msg, fields } of commandLine.log) logger[level](msg, fields)
   // Imported lazily to keep `--version` and `--help` fast.

@@ -1,15 +1,13 @@
 /**
  * Sizes V8's heap from the memory that the process may use.
  *
- * Node.js limits the heap to half of the container's memory and to 4 GiB at most, and the limit cannot be changed in a
- * running process. If a larger heap would help, the server replaces itself with `execve`, which keeps its process ID.
- * Node.js 20 has no `execve`.
+ * Node.js limits the heap to half of the container's memory and to 4 GiB at most. `startup-settings.ts` applies a
+ * larger size.
  */
 
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { watchCgroupMemoryLimit } from '../../platform/io/cgroup-memory.ts'
-import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 
 const MiB = 1024 * 1024
@@ -40,30 +38,8 @@ export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBy
   return wanted >= gainMin * heapBytes ? Math.floor(wanted / MiB) : undefined
 }
 
-/**
- * Restarts this program with a larger heap, unless the user has chosen a size. Does not return if it restarts.
- * @param mayRestart see `canReexec`
- * @returns advice for the user, if a larger heap would help and the program cannot restart itself
- */
-export function reexecWithLargerHeap(
-  { quotaBackendBytes, memoryLimitBytes }: Pick<Config, 'quotaBackendBytes' | 'memoryLimitBytes'>,
-  mayRestart: boolean,
-): string | undefined {
-  if (nodeOptions().some((option) => /^--max[-_](old[-_]space|heap)[-_]size/.test(option))) return undefined
-  const sizeMiB = largerHeapMiB(memoryLimits(memoryLimitBytes), quotaBackendBytes)
-  if (sizeMiB === undefined) return undefined
-  const option = `--max-old-space-size=${sizeMiB}`
-  const { execve } = process as { execve?: (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never }
-  if (!mayRestart) return `set NODE_OPTIONS=${option}`
-  if (execve === undefined) return `use Node.js 24, or set NODE_OPTIONS=${option}`
-  return execve(
-    process.execPath,
-    [process.execPath, option, ...process.execArgv, ...process.argv.slice(1)],
-    process.env,
-  )
-}
-
-function nodeOptions(): string[] {
+/** The options of the running Node.js, from its command line and its environment. */
+export function nodeOptions(): string[] {
   return [...(process.env['NODE_OPTIONS'] ?? '').split(/[\s"]+/), ...process.execArgv]
 }
 

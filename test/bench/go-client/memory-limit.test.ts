@@ -10,6 +10,7 @@ import { MiB } from './workloads.ts'
 
 test('a member in a cgroup of 512 MiB survives all overloads together, and frees their memory', async (t) => {
   if (spawnSync('go', ['version']).status !== 0) return t.skip('the load generators need Go')
+  if (!('execve' in process)) return t.skip('the server needs Node.js 22.15 to tune malloc')
   const created = MemoryCgroup.create(512 * MiB)
   if (typeof created === 'string') return t.skip(created)
   await using cgroup = created

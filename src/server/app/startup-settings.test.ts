@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { missingSettings } from './startup-settings.ts'
+
+const GiB = 2 ** 30
+const machine = { machineBytes: 16 * GiB, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
+const container = { ...machine, limits: { heapBytes: GiB, processBytes: 2 * GiB } }
+
+test('a member without a memory limit needs no restart', () => {
+  const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
+  assert.deepEqual(missingSettings({ ...machine, limits }), { nodeOptions: [], env: {} })
+})
+
+test("a member under a limit sets its heap sizes and malloc's thresholds, and needs no second restart", () => {
+  const settings = missingSettings(container)
+  assert.deepEqual(settings.nodeOptions, ['--max-old-space-size=1280', '--max-semi-space-size=8'])
+  assert.deepEqual(Object.keys(settings.env), ['MALLOC_MMAP_THRESHOLD_', 'MALLOC_TRIM_THRESHOLD_'])
+  assert.deepEqual(missingSettings({ ...container, ...settings }), { nodeOptions: [], env: {} })
+})
+
+test("the user's settings are kept", () => {
+  const chosen = { nodeOptions: ['--max_old_space_size=100', '--max-semi-space-size=64'], env: { MALLOC_MMAP_THRESHOLD_: '1' } }
+  const { nodeOptions, env } = missingSettings({ ...container, ...chosen })
+  assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_']])
+})

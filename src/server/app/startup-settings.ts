@@ -1,0 +1,72 @@
+/**
+ * Applies the memory settings that can only be chosen before a process starts. If any would help, the server replaces
+ * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`.
+ */
+import { totalmem } from 'node:os'
+import type { Config } from '../config/config.ts'
+import type { MemoryLimits } from '../member/background/memory-budget.ts'
+import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
+
+/**
+ * By default, glibc raises the size above which it maps an allocation separately to that of the largest buffer freed.
+ * Large values then fragment the arenas of all threads, and hundreds of megabytes never return to the system. Fixed
+ * thresholds cost page faults for large values, so they are set only under a memory limit.
+ */
+const mallocThresholds: Readonly<Record<string, string>> = {
+  MALLOC_MMAP_THRESHOLD_: String(160 * 1024),
+  MALLOC_TRIM_THRESHOLD_: String(2 * 1024 * 1024),
+}
+
+export interface StartupSettings {
+  readonly nodeOptions: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+}
+
+interface Situation {
+  readonly limits: MemoryLimits
+  readonly machineBytes: number
+  readonly quotaBytes: number
+  /** The settings of the running process. */
+  readonly nodeOptions: readonly string[]
+  readonly env: NodeJS.ProcessEnv
+}
+
+/** Returns the settings that would help and that the user has not chosen. */
+export function missingSettings({ limits, machineBytes, quotaBytes, nodeOptions, env }: Situation): StartupSettings {
+  const has = (pattern: RegExp): boolean => nodeOptions.some((option) => pattern.test(option))
+  const heapMiB = has(/^--max[-_](old[-_]space|heap)[-_]size/) ? undefined : largerHeapMiB(limits, quotaBytes)
+  const heap = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
+  if (limits.processBytes >= machineBytes) return { nodeOptions: heap, env: {} }
+  const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : ['--max-semi-space-size=8']
+  const unset = Object.entries(mallocThresholds).filter(([name]) => env[name] === undefined)
+  return { nodeOptions: [...heap, ...young], env: Object.fromEntries(unset) }
+}
+
+/**
+ * Restarts this program with the missing settings. Does not return if it restarts.
+ * @param mayRestart see `canReexec`
+ * @returns advice for the user, if settings are missing and the program cannot restart itself
+ */
+export function reexecWithSettings(
+  { quotaBackendBytes, memoryLimitBytes }: Pick<Config, 'quotaBackendBytes' | 'memoryLimitBytes'>,
+  mayRestart: boolean,
+): string | undefined {
+  const missing = missingSettings({
+    limits: memoryLimits(memoryLimitBytes),
+    machineBytes: totalmem(),
+    quotaBytes: quotaBackendBytes,
+    nodeOptions: nodeOptions(),
+    env: process.env,
+  })
+  const assignments = Object.entries(missing.env).map(([name, value]) => `${name}=${value}`)
+  if (missing.nodeOptions.length > 0) {
+    const text = missing.nodeOptions.join(' ')
+    assignments.unshift(`NODE_OPTIONS=${missing.nodeOptions.length > 1 ? `'${text}'` : text}`)
+  }
+  if (assignments.length === 0) return undefined
+  const { execve } = process as { execve?: (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never }
+  if (!mayRestart) return `set ${assignments.join(' ')}`
+  if (execve === undefined) return `use Node.js 24, or set ${assignments.join(' ')}`
+  const args = [process.execPath, ...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
+  return execve(process.execPath, args, { ...process.env, ...missing.env })
+}
