@@ -170,6 +170,18 @@ test('without that memory, the compaction waits and the list still arrives whole
   await finished
 })
 
+test('a store closes although a compaction waits for an unread list', async () => {
+  const { fixture, store, list } = await scene({ poolBytes: 8 * MiB })
+  const { chunks } = await list()
+  overwriteAll(fixture, 'second')
+  const { finished } = defined(store.applyCompaction(store.revision).ok, 'it compacts')
+  while (chunks.blocks === undefined) await yieldToLoop()
+  await store.close()
+  await assert.rejects(finished)
+  assert.equal(store.stats.compactedRows, 0)
+  chunks.close()
+})
+
 test('a closed response releases its revision without reading the remaining values', async () => {
   const { store, list } = await scene()
   const { chunks } = await list()

@@ -19,7 +19,10 @@ test("a member under a limit sets its heap sizes and malloc's thresholds, and ne
 })
 
 test("the user's settings are kept", () => {
-  const chosen = { nodeOptions: ['--max_old_space_size=100', '--max-semi-space-size=64'], env: { MALLOC_MMAP_THRESHOLD_: '1' } }
+  const chosen = {
+    nodeOptions: ['--max_old_space_size=100', '--max-semi-space-size=64'],
+    env: { MALLOC_MMAP_THRESHOLD_: '1' },
+  }
   const { nodeOptions, env } = missingSettings({ ...container, ...chosen })
   assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_']])
 })

@@ -6,6 +6,7 @@ export class RevisionPins {
   readonly #pins = new Map<number, number>()
   readonly #listeners = new Set<{ readonly revision: number; readonly onBlocking: () => void }>()
   #waiting: { readonly below: number; readonly resume: () => void }[] = []
+  #isClosed = false
 
   /**
    * Returns a function that releases the pin. It must be called only once.
@@ -24,9 +25,15 @@ export class RevisionPins {
     }
   }
 
-  /** Resolves when nothing below `revision` is pinned. */
+  /** Ends all waits, now and later. A closing store must not wait for a client to read its list. */
+  close(): void {
+    this.#isClosed = true
+    for (const { resume } of this.#waiting.splice(0)) resume()
+  }
+
+  /** Resolves when nothing below `revision` is pinned, or after `close`. */
   async waitUntilUnpinned(revision: number): Promise<void> {
-    while (this.#pinnedBelow(revision)) {
+    while (!this.#isClosed && this.#pinnedBelow(revision)) {
       await new Promise<void>((resume) => {
         this.#waiting.push({ below: revision, resume })
         this.#notify(revision)

@@ -167,6 +167,7 @@ export class Store {
    */
   async close(hasTime: () => boolean = () => true): Promise<void> {
     this.#closing.abort()
+    this.#state.pins.close()
     await this.#checkpointer.close(hasTime)
     await this.#compactor.idle()
   }
