@@ -113,7 +113,7 @@ const steps: readonly Step[] = [
     stdout: `${headerFields(5)}"More" : false\n"Count" : 2\n`,
   },
   { args: ['get', 'k', '-w', 'table'], status: 4, stderr: /^Error: table not supported as output format$/m },
-  { args: ['get', 'k', '--order=UP'], status: 4, stderr: /^Error: bad sort order UP$/m },
+  { args: ['get', 'k', '--order=UP'], status: 4, stderr: /^Error: bad sort order UP\nUse one of: ASCEND, DESCEND.$/m },
   { args: ['get'], status: 128, stderr: /^Error: get command needs one argument/m },
   {
     args: ['txn'],

@@ -221,7 +221,8 @@ function checkFlags(prefix: string) {
 
 function parseLoad(given: string): Load {
   const load = Object.hasOwn(loadNames, given) ? loadNames[given] : undefined
-  if (load === undefined) throw new Failure(ExitCode.BadFeature, `unknown load option ${given}`)
+  if (load === undefined)
+    throw new Failure(ExitCode.BadFeature, `unknown load option ${given}\nUse one of: s, m, l, xl.`)
   return load
 }
 

@@ -115,7 +115,10 @@ export function parseRangeFlags(
 /** Parses `--consistency`. */
 export function isSerializable(consistency: string): boolean {
   if (consistency === 'l' || consistency === 's') return consistency === 's'
-  throw new Failure(ExitCode.BadFeature, `unknown consistency flag ${quote(consistency)}`)
+  throw new Failure(
+    ExitCode.BadFeature,
+    `unknown consistency flag ${quote(consistency)}\nUse l for linearizable, or s for serializable.`,
+  )
 }
 
 const sortTargets = {
@@ -130,7 +133,7 @@ function parseSortTarget(given: string): (typeof sortTargets)[keyof typeof sortT
   const name = given.toUpperCase()
   if (name === '') return undefined
   if (Object.hasOwn(sortTargets, name)) return sortTargets[name as keyof typeof sortTargets]
-  throw new Failure(ExitCode.BadFeature, `bad sort target ${given}`)
+  throw new Failure(ExitCode.BadFeature, `bad sort target ${given}\nUse one of: CREATE, KEY, MODIFY, VALUE, VERSION.`)
 }
 
 function parseSortOrder(given: string): 'ascending' | 'descending' | undefined {
@@ -138,7 +141,7 @@ function parseSortOrder(given: string): 'ascending' | 'descending' | undefined {
   if (name === '') return undefined
   if (name === 'ASCEND') return 'ascending'
   if (name === 'DESCEND') return 'descending'
-  throw new Failure(ExitCode.BadFeature, `bad sort order ${given}`)
+  throw new Failure(ExitCode.BadFeature, `bad sort order ${given}\nUse one of: ASCEND, DESCEND.`)
 }
 
 function checkOutputFormat(flags: GetValues, format: string): void {

@@ -29,7 +29,11 @@ const grant = command({
     session.rejectFormats('table')
     const given = singleArgument(args, 'lease grant command needs TTL argument')
     const client = await session.client()
-    const request = { ttl: Number(parseArgument(given, parseInt64, (reason) => `bad TTL (${reason})`)) }
+    const request = {
+      ttl: Number(
+        parseArgument(given, parseInt64, (reason) => `bad TTL (${reason})\nUse a number of seconds without a unit.`),
+      ),
+    }
     const response = await client.call(methods.leaseGrant, request).catch((cause: Error) => {
       throw new Failure(ExitCode.Error, `failed to grant lease (${cause.message})`, { cause })
     })

@@ -133,7 +133,7 @@ export const role: Group = {
 function parsePermissionType(given: string): PermissionType {
   const name = given.toLowerCase()
   if (Object.hasOwn(permissionTypes, name)) return permissionTypes[name as keyof typeof permissionTypes]
-  throw badArguments(`invalid permission type: ${given}`)
+  throw badArguments(`invalid permission type: ${given}\nUse one of: read, write, readwrite.`)
 }
 
 function permissionFields({ permType, key, rangeEnd }: Permission): string {

@@ -48,7 +48,8 @@ export class Session implements AsyncDisposable {
 
   constructor(globals: GlobalValues, environment: NodeJS.ProcessEnv, streams: Streams) {
     const format = formats.find((name) => name === globals['write-out'])
-    if (format === undefined) throw new Failure(ExitCode.BadFeature, 'unsupported output format')
+    if (format === undefined)
+      throw new Failure(ExitCode.BadFeature, `unsupported output format\nUse one of: ${formats.join(', ')}.`)
     this.globals = globals
     this.format = format
     this.environment = environment
