@@ -19,7 +19,9 @@ export async function update(kv: Kv, key: Bytes, updater: Updater, options: Call
     checkArgument('the result of the update function', next, must.string)
     const unchanged = compare.modRevision(key, '=', current?.modRevision ?? 0)
     const write = op.put(key, next, { ignoreLease: current !== undefined })
-    if ((await kv.txn({ compare: [unchanged], success: [write] }, options)).succeeded) return next
+    // A repeated transaction would conflict with its own first attempt, and the update would then be applied twice.
+    const once = { ...options, idempotent: false }
+    if ((await kv.txn({ compare: [unchanged], success: [write] }, once)).succeeded) return next
     await sleep(realClock, retryDelayMs(attempt), options.signal)
   }
 }
