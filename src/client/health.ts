@@ -29,13 +29,15 @@ const graceMs = 500
 /** Less than this is the HTTP/2 overhead of the probes, which a member sends even without a quorum. */
 const dataBytesMin = 1024
 
-/** Tracks for how long a link has delivered no data. */
+/** Tracks for how long a link has delivered no data during a survey. */
 export class Silence {
+  readonly #survey: Survey
   readonly #link: Link
   #bytes: number
-  #sinceMs = performance.now()
+  #sinceMs = 0
 
-  constructor(link: Link) {
+  constructor(survey: Survey, link: Link) {
+    this.#survey = survey
     this.#link = link
     this.#bytes = link.bytesReceived
   }
@@ -44,9 +46,9 @@ export class Silence {
     const { bytesReceived } = this.#link
     if (bytesReceived - this.#bytes >= dataBytesMin) {
       this.#bytes = bytesReceived
-      this.#sinceMs = performance.now()
+      this.#sinceMs = this.#survey.elapsedMs
     }
-    return performance.now() - this.#sinceMs >= silenceMsMax
+    return this.#survey.elapsedMs - this.#sinceMs >= silenceMsMax
   }
 }
 
@@ -63,13 +65,12 @@ export async function selectLink(
   first: Link,
   failed: Link | undefined,
 ): Promise<Verdict> {
-  const startMs = performance.now()
   const isHealthy = (link: Link): boolean => survey.read(link).state === 'healthy'
   const preferred = [...new Set([first, ...links])].filter((link) => link !== failed)
   let selected: Link | undefined
   survey.add(first)
   do {
-    const waitedMs = performance.now() - startMs
+    const waitedMs = survey.elapsedMs
     selected = preferred.find(isHealthy)
     if (selected !== undefined) break
     if (first === failed || survey.read(first).state === 'unhealthy' || waitedMs >= headStartMs) {
@@ -100,7 +101,7 @@ export async function checkLink(
   { spare, others }: Alternatives,
   isNeeded: () => boolean,
 ): Promise<Verdict | undefined> {
-  const silence = new Silence(link)
+  const silence = new Silence(survey, link)
   let replaceAtMs: number | undefined
   survey.add(link)
   while ((await survey.next()) && isNeeded()) {
@@ -113,8 +114,8 @@ export async function checkLink(
     const healthy = candidates.find((candidate) => survey.read(candidate).state === 'healthy')
     if (healthy === undefined) replaceAtMs = undefined
     else {
-      replaceAtMs ??= performance.now() + graceMs
-      if (performance.now() >= replaceAtMs) return { link: healthy, reading: survey.read(healthy) }
+      replaceAtMs ??= survey.elapsedMs + graceMs
+      if (survey.elapsedMs >= replaceAtMs) return { link: healthy, reading: survey.read(healthy) }
     }
   }
   return undefined

@@ -54,6 +54,8 @@ const pending: Reading = { state: 'pending', term: 0, hasLostLeader: false }
 const repeatMs = 400
 const probeTimeoutMs = 5000
 const pollMs = 100
+/** A longer wait means that this process was paused, which is not the fault of any member. */
+const countedWaitMsMax = 250
 const unfitReasons: ReadonlySet<Reason> = new Set(['NotSupportedForLearner', 'NotCapable', 'Corrupt'])
 
 /** Probes a set of links repeatedly, until it is disposed of. */
@@ -63,11 +65,17 @@ export class Survey implements Disposable {
   readonly #readings = new Map<Link, Reading>()
   readonly #timers: NodeJS.Timeout[] = []
   #wake = (): void => {}
+  #elapsedMs = 0
 
   constructor(options: SurveyOptions) {
     this.#options = options
     this.#scope = new AbortScope(options.signal)
     this.#scope.signal.addEventListener('abort', () => this.#wake())
+  }
+
+  /** For how long the survey has waited, not counting pauses of this process. */
+  get elapsedMs(): number {
+    return this.#elapsedMs
   }
 
   /** Starts to probe the link, unless it is being probed already. */
@@ -85,6 +93,7 @@ export class Survey implements Disposable {
 
   /** Waits for the next result, but only briefly. Returns false if the survey has ended. */
   async next(): Promise<boolean> {
+    const startMs = performance.now()
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, pollMs)
       this.#wake = () => {
@@ -92,6 +101,7 @@ export class Survey implements Disposable {
         resolve()
       }
     })
+    this.#elapsedMs += Math.min(performance.now() - startMs, countedWaitMsMax)
     return !this.#scope.signal.aborted
   }
 

@@ -27,10 +27,9 @@ export function moveCalls(link: Link): void {
 export async function drainCalls(link: Link, spare: Link, options: Omit<SurveyOptions, 'linearizable'>): Promise<void> {
   while (link.isBusy && !options.signal.aborted && !spare.isClosed) {
     using survey = new Survey({ ...options, linearizable: false })
-    const silence = new Silence(link)
-    const endMs = performance.now() + roundMs
+    const silence = new Silence(survey, link)
     survey.add(spare)
-    while ((await survey.next()) && link.isBusy && performance.now() < endMs) {
+    while ((await survey.next()) && link.isBusy && survey.elapsedMs < roundMs) {
       const { state, hasLostLeader } = survey.read(spare)
       const isSilent = state === 'pending' && silence.isTooLong
       const isLeaderless = state === 'unhealthy' && hasLostLeader

@@ -20,6 +20,8 @@ const ttlSeconds = 45
 const limitMs = 90_000
 /** The default timeout. The table's clients are more patient, so that a slow machine fails no read. */
 const writeOptions = { timeoutMs: 5000 }
+/** On a slow machine, an election can also interrupt the setup. */
+const retried = { idempotent: true }
 
 const until = (what: string, check: () => boolean | Promise<boolean>) =>
   eventually(what, async () => (await check()) || undefined, limitMs)
@@ -55,12 +57,12 @@ function createGate(): { readonly opened: Promise<void>; readonly open: () => vo
 
 export const features: Readonly<Record<string, Feature>> = {
   async read({ client }) {
-    await client.put('read', 'value')
+    await client.put('read', 'value', retried)
     return async () => assert.equal(await client.get('read'), 'value')
   },
 
   async 'streamed read'({ client }) {
-    await client.put('streamed', 'value')
+    await client.put('streamed', 'value', retried)
     return async () => {
       const values: string[] = []
       for await (const { kvs } of client.kv.getStream('streamed')) values.push(...kvs.map(({ value }) => String(value)))
@@ -79,22 +81,26 @@ export const features: Readonly<Record<string, Feature>> = {
       repeatWrite(() => connect().put('new', '', writeOptions)),
 
   async watch({ client, bystander }) {
-    const batches = client.watch('watch', { startRevision: (await client.put('watch', 'before')).header.revision })
+    const batches = client.watch('watch', {
+      startRevision: (await client.put('watch', 'before', retried)).header.revision,
+    })
     const values: string[] = []
+    const revisions: number[] = []
     const reading = awaitedLater(
       (async () => {
         for await (const { events } of batches) {
           values.push(...events.map(({ kv }) => String(kv.value)))
+          revisions.push(...events.map(({ kv }) => kv.modRevision))
           if (values.includes('after')) return
         }
       })(),
     )
     await until('the watch is established', () => values.length > 0)
     return async () => {
-      await bystander.put('watch', 'after', { idempotent: true })
+      await bystander.put('watch', 'after', retried)
       await reading
       assert.deepEqual([...new Set(values)], ['before', 'after'])
-      assert.equal(values.lastIndexOf('before'), 0)
+      assert.equal(new Set(revisions).size, revisions.length, 'no event is repeated')
     }
   },
 
@@ -121,7 +127,7 @@ export const features: Readonly<Record<string, Feature>> = {
         async ({ isHeld }) => {
           isHolding = true
           await done.opened
-          return (await client.kv.txn({ compare: [isHeld()] }, { idempotent: true })).succeeded
+          return (await client.kv.txn({ compare: [isHeld()] }, retried)).succeeded
         },
         { ttlSeconds },
       ),
@@ -180,10 +186,10 @@ export const features: Readonly<Record<string, Feature>> = {
   async cache({ client, bystander }) {
     const errors: string[] = []
     const cache = await client.cache('cache/', { onError: ({ message }) => errors.push(message) })
-    await client.put('cache/key', 'before')
+    await client.put('cache/key', 'before', retried)
     await until('the cache follows', () => cache.has('cache/key'))
     return async () => {
-      await bystander.put('cache/key', 'after', { idempotent: true })
+      await bystander.put('cache/key', 'after', retried)
       await until('the cache has the write', () => cache.get('cache/key') === 'after')
       assert.doesNotMatch(errors.join(), /no longer has the data|token/)
     }
@@ -192,7 +198,7 @@ export const features: Readonly<Record<string, Feature>> = {
   async registration({ client, bystander }) {
     await client.register('registered', 'here', { ttlSeconds })
     return async () => {
-      await bystander.delete('registered', { idempotent: true })
+      await bystander.delete('registered', retried)
       await until('the key is back', async () => (await bystander.get('registered')) === 'here')
     }
   },

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
 import { RequestError } from '../../src/base/errors.ts'
+import { Silence } from '../../src/client/health.ts'
 import {
   Client,
   type ClientOptions,
@@ -10,6 +11,8 @@ import {
   LeaseService,
   WatchService,
 } from '../../src/client/index.ts'
+import { Link } from '../../src/client/link.ts'
+import { ProbeToken, Survey } from '../../src/client/probe.ts'
 import { resolver } from '../../src/platform/io/dns/lookup.ts'
 import { eventually } from '../support/eventually.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../support/fakes/server.ts'
@@ -69,6 +72,8 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
       unaryHandler(memberList, () => ({})),
     )
     const other = await startMember(t, reads)
+    // Let the spare connection respond first, even if this process is paused.
+    other.proxy.latencyMs = 500
     const front = await TcpProxy.start({ host: '127.0.0.1', port: busy.proxy.port })
     t.after(() => front.close())
     // Without a timeout, the client would give a write to a dead member up after 2.5 seconds.
@@ -91,6 +96,18 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
     await assert.rejects(client.put('k', 'v'), /does not respond/)
     assert.equal(other.count(put), 0)
     await client.put('k', 'v')
+  })
+
+  test('a pause of this process does not count as silence', async (t) => {
+    const link = new Link((await startMember(t, reads)).endpoint, { endpoints: [] })
+    const signal = new AbortController().signal
+    using survey = new Survey({ token: new ProbeToken(() => undefined), signal, linearizable: true })
+    const silence = new Silence(survey, link)
+    const polled = survey.next()
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200)
+    await polled
+    link.close()
+    assert.equal(silence.isTooLong, false)
   })
 
   test('a write that requires a leader moves to a member that has one, and fails if none has', async (t) => {

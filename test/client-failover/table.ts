@@ -105,10 +105,13 @@ async function checkColumn(t: TestContext, start: StartCluster, column: Column):
 }
 
 async function enableAuthentication({ auth }: Client): Promise<void> {
-  await auth.addUser(root.user, root.password)
-  await auth.addRole('root')
-  await auth.grantRole(root.user, 'root')
-  await auth.enable()
+  await eventually('authentication is enabled', async () => {
+    if (!(await auth.users()).includes(root.user)) await auth.addUser(root.user, root.password)
+    if (!(await auth.roles()).includes('root')) await auth.addRole('root')
+    await auth.grantRole(root.user, 'root')
+    await auth.enable()
+    return true
+  })
 }
 
 /** Waits until a new token has expired, and with it the tokens of all open streams. */
