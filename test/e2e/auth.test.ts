@@ -104,7 +104,7 @@ test('revoking, renewing or inspecting a lease needs permission on all its keys,
 
 test('users survive a restart but tokens do not, so clients log in again', async () => {
   await using data = await temporaryDirectory()
-  const first = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
+  await using first = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
   await enableTestAuth(first.endpoint)
   const port = Number(first.endpoint.split(':')[1])
   using client = new TestClient(first.endpoint)
@@ -114,7 +114,7 @@ test('users survive a restart but tokens do not, so clients log in again', async
   // A watch and a lease keep-alive must resume on their own.
   await using lasting = new Client({ endpoints: [first.endpoint], credentials: annLogin })
   const { id } = await lasting.leases.grant(60)
-  await using events = lasting.watch('ann/watched')
+  await using events = lasting.watch('ann/watched', { startRevision: 1 })
   const seen = events[Symbol.asyncIterator]()
   const next = seen.next()
   await lasting.kv.put('ann/watched', 'before')
