@@ -15,6 +15,11 @@ import { ProbeToken, Survey } from './probe.ts'
 import { drainCalls, expireForwardedCalls, moveCalls } from './stranded-calls.ts'
 
 const checkIntervalMs = 1000
+/**
+ * The pauses before the first checks, while the term is unknown and a leader change could go unnoticed. A probe learns
+ * the term only after the client has logged in.
+ */
+const earlyIntervalsMs = [0, 200, 400]
 /** How long a check continues after the last call, so that a program whose calls time out quickly fails over too. */
 const lingerMs = 3000
 /**
@@ -41,6 +46,7 @@ export class Balancer {
   #selecting: Promise<Link> | undefined
   /** The Raft term that the latest probe reported. */
   #term = 0
+  #earlyChecks = 0
   #wasUsed = false
   #isMonitoring = false
 
@@ -154,7 +160,8 @@ export class Balancer {
   async #monitor(): Promise<void> {
     this.#isMonitoring = true
     do {
-      await pause(checkIntervalMs, undefined, { ref: false })
+      const intervalMs = (this.#term === 0 ? earlyIntervalsMs[this.#earlyChecks++] : undefined) ?? checkIntervalMs
+      await pause(intervalMs, undefined, { ref: false })
       this.#wasUsed = false
       if (this.#current !== undefined && !this.#current.isClosed) await this.#check(this.#current)
     } while (!this.#closed.aborted && this.#order.length > 1 && (this.#wasUsed || this.#current?.isBusy))
