@@ -15,4 +15,5 @@ requireUtf8Arguments(['ETCDCTL_', 'KEELSONCTL_'], 128)
 process.exitCode = await runProgram(program, process.argv.slice(2), process.env)
 // Exit even if stdin is open or a connection is still closing.
 if (process.stdout.writableLength === 0) process.exit()
-process.stdout.once('drain', () => process.exit())
+// `drain` is emitted only if the buffer was full. A write callback runs after all earlier output, however little.
+process.stdout.write('', () => process.exit())
