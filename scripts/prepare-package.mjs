@@ -4,6 +4,7 @@ import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, u
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { scratchProject } from '../deploy/rocksdb/scratch-project.mjs'
+import { markLockInstalled } from './install-stamp.mjs'
 
 const root = realpathSync(fileURLToPath(new URL('..', import.meta.url)))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -36,6 +37,16 @@ function installBundledDependencies() {
     cpSync(join(scratch, 'node_modules', name), join(root, 'node_modules', name), { recursive: true })
 }
 
+/** Spares a later `npm start` or `npm test` from repeating a complete `npm ci`. */
+function recordInstallation() {
+  const { npm_command: command, npm_config_omit: omitted, npm_config_dry_run: isDryRun } = process.env
+  const hasDevDependencies = Object.keys(manifest.devDependencies).every((name) =>
+    existsSync(join(root, 'node_modules', name)),
+  )
+  if (command === 'ci' && !omitted && !isDryRun && hasDevDependencies) markLockInstalled()
+}
+
 execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-changed'], { stdio: ['ignore', 2, 2] })
 installBundledDependencies()
 restoreGlobalDestination()
+recordInstallation()

@@ -3,10 +3,9 @@
  * `dist/`. Steps that are already done are skipped, so `npm start` and `npm test` call it every time.
  */
 import { spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isLockInstalled, markLockInstalled } from './install-stamp.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const [major, minor] = process.versions.node.split('.').map(Number)
@@ -25,16 +24,11 @@ function run(command, args) {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-/** Holds the digest of the lock file that was installed. */
-const stamp = join(root, 'node_modules', '.keelson-setup')
-const lock = createHash('sha256')
-  .update(readFileSync(join(root, 'package-lock.json')))
-  .digest('hex')
-if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== lock) {
+if (!isLockInstalled()) {
   console.error('keelson: installing packages (npm ci)')
   // Without scripts, because `prepare` would build even if --build is not given.
   run('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'])
-  writeFileSync(stamp, lock)
+  markLockInstalled()
 }
 
 // Imported after the version check, so that an old Node.js gets the message above and not a syntax error.
