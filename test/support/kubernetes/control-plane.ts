@@ -65,7 +65,9 @@ export class ControlPlane implements AsyncDisposable {
   static async up(programs = programsFolder()): Promise<ControlPlane> {
     const work = await mkdtemp(join(tmpdir(), 'keelson-k8s-'))
     const plane = new ControlPlane(work)
-    await run(script('up'), [programs, work, '--images', images], { timeout: upLimitMs })
+    // The pods run the same Node.js as the tests.
+    const env = { ...process.env, KEELSON_NODE: process.execPath }
+    await run(script('up'), [programs, work, '--images', images], { env, timeout: upLimitMs })
     return plane
   }
 
