@@ -39,6 +39,7 @@ const long = [
   'test/e2e/clients',
   'test/e2e/cluster-recovery',
   'test/e2e/crash',
+  'test/e2e/data-transfers',
   'test/e2e/faults',
   'test/e2e/keelsonctl-replica',
   'test/e2e/large-values',

@@ -15,10 +15,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     # .ci/run expects Debian and root. The Kubernetes tests create network and mount namespaces, which needs --privileged.
+    # The image's Node.js only downloads the releases that test/support/node-releases.mjs pins.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v4

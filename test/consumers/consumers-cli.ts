@@ -2,9 +2,10 @@
  * `npm run tools -- consumers`: installs the programs that the tests in this directory run. A failed installation does not stop the others,
  * but sets exit code 1.
  */
+
+import { type Installation, installations } from '../support/external-programs.ts'
 import { createVirtualEnvironment, installOnce, pipInstall } from '../support/install.ts'
 import { createCondaEnvironment } from './conda.ts'
-import { type Installation, installations } from './programs.ts'
 
 function install({ directory, condaPackages, pipPackages }: Installation): boolean {
   if (condaPackages === undefined) return pipPackages !== undefined && createVirtualEnvironment(directory, pipPackages)

@@ -8,11 +8,11 @@ import { existsSync } from 'node:fs'
 import { chmod, chown, cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { installations } from '../support/external-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { createCondaEnvironment } from './conda.ts'
 import { ConsumerProcess } from './consumer-process.ts'
-import { installations } from './programs.ts'
 
 const run = promisify(execFile)
 /** Where pip installs Patroni, for the Python version in `packages/patroni.conda.txt`. */

@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { installations } from '../support/external-programs.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
-const program = process.env['GRPCURL'] ?? 'grpcurl'
+const program = process.env['GRPCURL'] ?? installations.grpcurl.programOrName('grpcurl')
 
 function grpcurl(...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 })
@@ -17,7 +18,7 @@ function grpcurl(...args: string[]): string {
 for (const host of ['native', 'grpc-js']) {
   test(`${host}: grpcurl lists the services, describes all of them, and calls one`, async (t) => {
     const { error } = spawnSync(program, ['--version'])
-    if (error !== undefined) return t.skip(`no grpcurl on the PATH: ${error.message}`)
+    if (error !== undefined) return t.skip(`no grpcurl (${error.message}): run \`npm run tools -- consumers\``)
     await using data = await temporaryDirectory()
     await using server = await KeelsonProcess.start({ dataDir: data.path, args: [`--grpc-host=${host}`] })
     const plain = ['-plaintext', '-max-time', '20']

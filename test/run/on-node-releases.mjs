@@ -1,39 +1,39 @@
 /**
- * `npm run suite -- node [RELEASE...] [PATH...]`: runs the installation tests and a short end-to-end set, or the given paths, on other
- * Node.js releases (22 and 24 by default). The project must be built.
+ * `npm run suite -- node [MAJOR...] [PATH...]`: runs the shorter suite, or the given paths, on the oldest supported release of each
+ * Node.js line, with that release's npm. The project must be built.
  */
 import { spawnSync } from 'node:child_process'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { fetchNode } from './node-releases.mjs'
+import { fetchNode, supportedReleases } from '../support/node-releases.mjs'
 
-/** What depends most on the runtime: npm, the native module, sockets, TLS, worker threads and child processes. */
+/** What depends most on the runtime: npm, the native module, backpressure, TLS, and the code that checks Node.js's version. */
 const defaultPaths = [
-  'test/e2e/package.test.ts',
-  'test/e2e/package-client.test.ts',
-  'test/e2e/package-git.test.ts',
-  'test/e2e/package-systemd.test.ts',
-  'test/e2e/package-image.test.ts',
-  'test/e2e/auth-session.test.ts',
-  'test/e2e/cluster.test.ts',
-  'test/e2e/etcdctl.test.ts',
+  'test/e2e/package-clone.test.ts',
+  'test/e2e/package-git-global.test.ts',
+  'test/e2e/data-transfers.test.ts',
   'test/e2e/heap-size.test.ts',
-  'test/e2e/npm-start.test.ts',
-  'test/e2e/signals.test.ts',
-  'test/e2e/systemd.test.ts',
-  'test/e2e/tls.test.ts',
-  'src/platform/io/dns',
-  'src/platform/tls',
+  'src/protocols/rpc/dead-connections.test.ts',
+  'src/platform/tls/handshake.test.ts',
 ]
 
+function releaseOf(major) {
+  const release = supportedReleases.find(({ node }) => node.startsWith(`${major}.`))
+  if (release !== undefined) return release
+  console.error(
+    `Node.js ${major} is not supported: use ${supportedReleases.map(({ node }) => parseInt(node, 10)).join(', ')}`,
+  )
+  process.exit(2)
+}
+
 const words = process.argv.slice(2)
-const releases = words.filter((word) => /^\d+$/.test(word))
-const paths = words.filter((word) => !releases.includes(word))
+const majors = words.filter((word) => /^\d+$/.test(word))
+const paths = words.filter((word) => !majors.includes(word))
 const runner = fileURLToPath(new URL('../run.mjs', import.meta.url))
 
-for (const release of releases.length > 0 ? releases : ['22', '24']) {
+for (const release of majors.length > 0 ? majors.map(releaseOf) : supportedReleases) {
   const bin = fetchNode(release)
-  console.log(`\nNode.js ${release} (${bin})`)
+  console.log(`\nNode.js ${release.node} with npm ${release.npm}`)
   const env = { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}` }
   const { status, error } = spawnSync(join(bin, 'node'), [runner, ...(paths.length > 0 ? paths : defaultPaths)], {
     env,

@@ -8,7 +8,9 @@
  */
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { credentials } from '@grpc/grpc-js'
 import type { StatusResponse } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { lowestClusterVersion } from '../../src/state/cluster/versions.ts'
 import { methods, TestClient } from './client.ts'
@@ -19,10 +21,19 @@ import { parseCallerId } from './peer/caller.ts'
 import { TcpProxy } from './peer/proxy.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
+/** The paths of a CA certificate and of a pair that it issued for 127.0.0.1 and localhost. */
+export interface TlsFiles {
+  readonly ca: string
+  readonly cert: string
+  readonly key: string
+}
+
 export interface ClusterOptions {
   /** Defaults to 3. */
   readonly members?: number
   readonly proxied?: boolean
+  /** Serves clients over TLS and peers over mutual TLS. Links cannot be cut. */
+  readonly tls?: TlsFiles | undefined
   /** Flags for every member. */
   readonly args?: readonly string[]
   /** Node options for every member, such as a preloaded module that receives `tell` messages. */
@@ -41,6 +52,7 @@ export class ClusterMember {
   /** The member's bootstrap flags and any other flags specific to it. */
   args: readonly string[]
   process: KeelsonProcess | undefined
+  readonly #tls: TlsFiles | undefined
   readonly #nodeArgs: readonly string[]
   readonly #env: Readonly<Record<string, string>>
   #client: TestClient | undefined
@@ -52,17 +64,19 @@ export class ClusterMember {
     clientPort: number
     peerPort: number
     proxy: TcpProxy | undefined
+    tls?: TlsFiles | undefined
     args: readonly string[]
     nodeArgs: readonly string[]
     env?: Readonly<Record<string, string>> | undefined
   }) {
     const { name, directory, clientPort, peerPort, proxy, args, nodeArgs } = options
+    this.#tls = options.tls
     this.name = name
     this.dataDir = join(directory, name)
     this.clientPort = clientPort
-    this.listenPeerUrl = `http://127.0.0.1:${peerPort}`
+    this.listenPeerUrl = this.#url(peerPort)
     this.proxy = proxy
-    this.peerUrl = `http://127.0.0.1:${proxy?.port ?? peerPort}`
+    this.peerUrl = this.#url(proxy?.port ?? peerPort)
     this.args = args
     this.#nodeArgs = nodeArgs
     this.#env = options.env ?? {}
@@ -70,6 +84,10 @@ export class ClusterMember {
 
   get endpoint(): string {
     return `127.0.0.1:${this.clientPort}`
+  }
+
+  get clientUrl(): string {
+    return this.#url(this.clientPort)
   }
 
   /** Available after the first start. */
@@ -92,7 +110,11 @@ export class ClusterMember {
   }
 
   get client(): TestClient {
-    this.#client ??= new TestClient(this.endpoint)
+    // grpc-js sends the host as the TLS server name, which must not be an IP address.
+    this.#client ??=
+      this.#tls === undefined
+        ? new TestClient(this.endpoint)
+        : new TestClient(`localhost:${this.clientPort}`, credentials.createSsl(readFileSync(this.#tls.ca)))
     return this.#client
   }
 
@@ -109,6 +131,7 @@ export class ClusterMember {
         `--name=${this.name}`,
         `--listen-peer-urls=${this.listenPeerUrl}`,
         `--initial-advertise-peer-urls=${this.peerUrl}`,
+        ...this.#tlsArgs(),
         ...this.args,
         ...extra,
       ],
@@ -161,6 +184,25 @@ export class ClusterMember {
     await this.proxy?.close()
   }
 
+  #url(port: number): string {
+    return `${this.#tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`
+  }
+
+  #tlsArgs(): string[] {
+    if (this.#tls === undefined) return []
+    const { ca, cert, key } = this.#tls
+    return [
+      `--listen-client-urls=${this.clientUrl}`,
+      `--advertise-client-urls=${this.clientUrl}`,
+      `--cert-file=${cert}`,
+      `--key-file=${key}`,
+      `--peer-cert-file=${cert}`,
+      `--peer-key-file=${key}`,
+      `--peer-trusted-ca-file=${ca}`,
+      '--peer-client-cert-auth',
+    ]
+  }
+
   #forget(): void {
     this.process = undefined
     this.#client?.[Symbol.dispose]()
@@ -202,6 +244,7 @@ export class TestCluster implements AsyncDisposable {
       clientPort,
       peerPort,
       proxy: this.#options.proxied === true ? await TcpProxy.start({ host: '127.0.0.1', port: peerPort }) : undefined,
+      tls: this.#options.tls,
       args: [...(this.#options.args ?? []), ...args],
       nodeArgs: this.#options.nodeArgs ?? [],
       env: this.#options.env,

@@ -8,7 +8,8 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson')
-const stepTimeoutMs = 420_000
+/** Only ends a step that hangs. CI fails if a step does, and a build on a busy machine can take many minutes. */
+const stepTimeoutMs = 30 * 60_000
 const markerName = '.installed'
 
 /** A directory in the cache whose name includes a hash of `files`, so that changing one of them causes a new installation. */

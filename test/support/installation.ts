@@ -6,13 +6,21 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { KeelsonProcess } from './keelson-process.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
 export const projectRoot = fileURLToPath(new URL('../..', import.meta.url))
-const notCloned = new Set(['.git', 'node_modules', 'dist', 'coverage', 'keelson-data', 'release'])
+const notCloned = new Set([
+  '.git',
+  'node_modules',
+  'dist',
+  'coverage',
+  'keelson-data',
+  'release',
+  'deploy/rocksdb/built',
+])
 
 export interface Machine {
   readonly home: string
@@ -55,6 +63,15 @@ export async function machineWithoutCompiler(t: TestContext): Promise<Machine> {
     return stdout
   }
   return { home, clone, globalBin: join(prefix, 'bin'), env, run }
+}
+
+/** Turns the clone into a git repository with one commit, and returns its URL for npm. */
+export async function commitClone({ clone, run }: Machine): Promise<string> {
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com']
+  await run(clone, 'git', 'init', '--quiet')
+  await run(clone, 'git', 'add', '.')
+  await run(clone, 'git', ...author, 'commit', '--quiet', '-m', 'test')
+  return `git+${pathToFileURL(clone)}`
 }
 
 /** Creates an empty npm project and returns its directory. */

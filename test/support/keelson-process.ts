@@ -24,6 +24,8 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>
   /** A command and arguments that wrap `node keelson.js`, such as a shell that sets limits. */
   readonly wrapper?: readonly string[]
+  /** The command that runs Node.js. Defaults to this process's executable. */
+  readonly node?: readonly string[]
   /** Options for Node itself. */
   readonly nodeArgs?: readonly string[]
   /** Port to bind; 0 lets the system choose. */
@@ -67,7 +69,7 @@ export class KeelsonProcess implements AsyncDisposable {
     const url = `http://127.0.0.1:${options.port ?? 0}`
     const words = [
       ...(options.wrapper ?? []),
-      process.execPath,
+      ...(options.node ?? [process.execPath]),
       ...(options.nodeArgs ?? []),
       path,
       `--data-dir=${options.dataDir}`,
@@ -85,8 +87,13 @@ export class KeelsonProcess implements AsyncDisposable {
 
   /** Starts the program with exactly these arguments, without waiting for it. */
   static spawnWith(words: readonly string[], path = program): KeelsonProcess {
+    return KeelsonProcess.spawnCommand([process.execPath, path, ...words])
+  }
+
+  /** Starts a command that ends up executing the program, without waiting for it. */
+  static spawnCommand([command = '', ...args]: readonly string[]): KeelsonProcess {
     const env = { PATH: process.env['PATH'] ?? '' }
-    return new KeelsonProcess(spawn(process.execPath, [path, ...words], { env, stdio: ['ignore', 'pipe', 'pipe'] }))
+    return new KeelsonProcess(spawn(command, args, { env, stdio: ['ignore', 'pipe', 'pipe'] }))
   }
 
   /** Starts one of the two proxies on a free port and waits until it serves. */

@@ -1,9 +1,9 @@
 /**
- * The programs that these tests run, and where `npm run tools -- consumers` installs them. `packages/` pins their versions.
+ * Third-party programs that tests run, and where `npm run tools -- consumers` installs them. `test/consumers/packages` pins their versions.
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { cacheDirectory, isInstalled } from '../support/install.ts'
+import { cacheDirectory, isInstalled } from './install.ts'
 
 /** One environment in the cache: a conda environment if it has conda packages, otherwise a Python virtual environment. */
 export class Installation {
@@ -15,7 +15,8 @@ export class Installation {
   readonly pipPackages: string | undefined
 
   constructor(name: string, sources: readonly ('conda' | 'pip')[]) {
-    const list = (source: string) => fileURLToPath(new URL(`packages/${name}.${source}.txt`, import.meta.url))
+    const list = (source: string) =>
+      fileURLToPath(new URL(`../consumers/packages/${name}.${source}.txt`, import.meta.url))
     this.name = name
     this.directory = cacheDirectory(name, ...sources.map(list))
     this.condaPackages = sources.includes('conda') ? list('conda') : undefined
@@ -38,11 +39,18 @@ export class Installation {
   program(name: string): string {
     return join(this.directory, 'bin', name)
   }
+
+  /** The installed program, or else its bare name, for a test that also works with the version on the PATH. */
+  programOrName(name: string): string {
+    return isInstalled(this.directory) ? this.program(name) : name
+  }
 }
 
 export const installations = {
   /** Includes PostgreSQL and its own Python, because the `python3` on the PATH may be unreadable for the user that runs PostgreSQL. */
   patroni: new Installation('patroni', ['conda', 'pip']),
+  grpcurl: new Installation('grpcurl', ['conda']),
+  /** Includes promtool. */
   prometheus: new Installation('prometheus', ['conda']),
   tooz: new Installation('tooz', ['pip']),
   vault: new Installation('vault', ['conda']),

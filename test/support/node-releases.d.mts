@@ -1,0 +1,8 @@
+export interface NodeRelease {
+  readonly node: string
+  readonly npm: string
+}
+
+export const mainRelease: NodeRelease
+export const supportedReleases: readonly NodeRelease[]
+export function fetchNode(release: NodeRelease, platform?: string): string

@@ -1,0 +1,57 @@
+/**
+ * The Node.js releases that CI tests, each with its npm. They are downloaded from the npm registry once, and unpacked into the user's cache
+ * directory in the layout of an official archive (`bin`, `include`, `lib/node_modules/npm`).
+ */
+import { execFileSync } from 'node:child_process'
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+
+/** The release that runs the full suite. The image uses the same release line. */
+export const mainRelease = { node: '24.24.0', npm: '11.21.3' }
+
+/** The oldest supported release of each line. These run the shorter suite, and `engines` in package.json names exactly these. */
+export const supportedReleases = [
+  { node: '20.19.0', npm: '10.8.2' },
+  { node: '22.22.0', npm: '10.9.4' },
+  { node: '24.16.0', npm: '11.13.0' },
+  { node: '26.15.1', npm: '11.21.3' },
+]
+
+const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'keelson')
+
+const thisPlatform = `${process.platform}-${process.arch}`
+
+/** The package that the npm package `node` installs on a platform. */
+function nodePackage(platform) {
+  return platform === 'darwin-arm64' ? `node-bin-${platform}` : `node-${platform}`
+}
+
+function unpack(spec, directory) {
+  mkdirSync(directory, { recursive: true })
+  const options = { cwd: directory, encoding: 'utf8' }
+  const archive = execFileSync('npm', ['pack', '--loglevel=error', spec], options).trim()
+  execFileSync('tar', ['-xzf', archive, '--strip-components=1'], options)
+  rmSync(join(directory, archive))
+}
+
+/** Returns the directory that holds `node`, `npm` and `npx` of a release. */
+export function fetchNode(release, platform = thisPlatform) {
+  const home = join(cache, `node-${release.node}-${platform}-npm-${release.npm}`)
+  if (existsSync(home)) return join(home, 'bin')
+
+  mkdirSync(cache, { recursive: true })
+  const staged = mkdtempSync(`${home}.`)
+  try {
+    unpack(`${nodePackage(platform)}@${release.node}`, staged)
+    unpack(`npm@${release.npm}`, join(staged, 'lib/node_modules/npm'))
+    for (const name of ['npm', 'npx'])
+      symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, join(staged, 'bin', name))
+    // Some tests run Node.js as another user.
+    chmodSync(staged, 0o755)
+    renameSync(staged, home)
+  } finally {
+    rmSync(staged, { recursive: true, force: true })
+  }
+  return join(home, 'bin')
+}
