@@ -2,8 +2,9 @@
 #
 #   docker build -f deploy/Dockerfile -t keelson .
 #
-# Builds for the machine's own platform, or for the one named with --platform. linux/amd64 uses a prebuilt RocksDB. Other platforms,
-# such as linux/arm64, compile it, which takes about ten minutes. --build-arg COMPILE_ROCKSDB=1 compiles it on amd64 too.
+# Builds for the machine's own platform, or for the one named with --platform. linux/amd64 uses a prebuilt RocksDB. linux/arm64 uses
+# the result of deploy/rocksdb/cross-compile.mjs if the build context has it, as in a release. Otherwise RocksDB is compiled, which takes
+# about ten minutes. --build-arg COMPILE_ROCKSDB=1 compiles it in any case.
 
 ARG NODE=24
 
@@ -26,7 +27,10 @@ COPY deploy/rocksdb deploy/rocksdb
 ARG TARGETARCH
 ARG COMPILE_ROCKSDB=
 RUN mkdir -p dist/native \
- && if [ "$TARGETARCH" != amd64 ] || [ -n "$COMPILE_ROCKSDB" ]; then node deploy/rocksdb/prepare.mjs --compile; fi
+ && if [ -n "$COMPILE_ROCKSDB" ] || ! { [ "$TARGETARCH" = amd64 ] || [ -e deploy/rocksdb/built/linux-"$TARGETARCH"-*.node ]; }; then \
+      node deploy/rocksdb/prepare.mjs --compile; \
+    fi \
+ && rm -rf deploy/rocksdb/built
 
 FROM node:${NODE}-bookworm AS packages
 WORKDIR /opt/keelson
@@ -38,7 +42,7 @@ COPY --from=rocksdb /opt/keelson/dist/native dist/native
 # Fails the build if RocksDB does not load on the target platform.
 RUN node deploy/rocksdb/prepare.mjs \
  && node dist/cli/keelson.js --version \
- && rm dist/native/darwin.node dist/native/linux-x64-musl.node \
+ && find dist/native -name '*.node' ! -name "*linux-$(node -p process.arch).node" -delete \
  && chmod -R a+rX,go-w .
 
 FROM node:${NODE}-bookworm-slim

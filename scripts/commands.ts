@@ -41,7 +41,10 @@ const groups: Readonly<Record<string, Group>> = {
         'test/clients/clients-cli.ts',
         'build the Go, Python and Rust clients (needs their toolchains, protoc)',
       ],
-      consumers: ['test/consumers/consumers-cli.ts', 'install Patroni, Prometheus, tooz and Vault (needs conda)'],
+      consumers: [
+        'test/consumers/consumers-cli.ts',
+        'install grpcurl, Patroni, Prometheus, tooz and Vault (needs conda)',
+      ],
     },
   },
   suite: {
@@ -49,7 +52,9 @@ const groups: Readonly<Record<string, Group>> = {
     commands: {
       conformance: ['test/conformance/conformance-cli.ts', 'the same API tests against Keelson and etcd'],
       kubernetes: ['test/k8s/main.ts', 'the chart and the controller on a real control plane'],
-      node: ['test/run/on-node-releases.mjs', 'installation and end-to-end tests on other Node.js releases'],
+      node: ['test/run/on-node-releases.mjs', 'installation and data transfers on each supported Node.js release'],
+      arm64: ['test/deploy/arm64-suite.ts', 'the package on arm64, under emulation (needs a cross compiler and QEMU)'],
+      image: ['test/deploy/image-suite.ts', 'build and run the container image (needs root, buildah and debootstrap)'],
       'raft-scenarios': ['test/raft/scenarios-cli.ts', "scenario files in the format of etcd's Raft library"],
       coverage: [
         'node_modules/c8/bin/c8.js',

@@ -26,15 +26,17 @@ const progressStepPercent = 5
 const linesShownOnFailure = 40
 
 /** The build tools that cannot be run on this machine. */
-export function missingTools() {
-  const { PYTHON, MAKE, CXX } = process.env
+export function missingTools({ PYTHON, MAKE, CXX } = process.env) {
   const tools = [PYTHON || 'python3', MAKE || 'make', CXX || 'g++']
   // Through a shell, as make runs them: CXX may be `ccache g++`.
   return tools.filter((tool) => spawnSync(`${tool} --version`, { shell: true, stdio: 'ignore' }).status !== 0)
 }
 
-/** Compiles `rocksdb@version` in a temporary directory, reports progress on stderr, and stores the module at `destination`. */
-export async function compileRocksDb(version, destination) {
+/**
+ * Compiles `rocksdb@version` in a temporary directory, reports progress on stderr, and stores the module at `destination`.
+ * `editSources` receives the package's directory before the build, and `check` the module's path before it is stored.
+ */
+export async function compileRocksDb(version, destination, { env = process.env, editSources, check } = {}) {
   // Fail now rather than after the compilation if the result cannot be stored.
   const staged = `${destination}.${process.pid}`
   mkdirSync(dirname(destination), { recursive: true })
@@ -46,9 +48,12 @@ export async function compileRocksDb(version, destination) {
   // Ctrl-C also stops the compiler, which is in the same process group. Exiting normally removes the scratch project.
   process.once('SIGINT', () => process.exit(130))
   const build = join(work, 'node_modules/rocksdb/build')
-  await nodeGyp(work, ['configure', ...localHeaders()])
-  await nodeGyp(work, ['build', `--jobs=${jobCount()}`], progressReporter(countObjects(build)))
-  copyFileSync(join(build, 'Release/leveldown.node'), staged)
+  editSources?.(dirname(build))
+  await nodeGyp(work, env, ['configure', ...localHeaders()])
+  await nodeGyp(work, env, ['build', `--jobs=${jobCount()}`], progressReporter(countObjects(build)))
+  const module = join(build, 'Release/leveldown.node')
+  check?.(module)
+  copyFileSync(module, staged)
   renameSync(staged, destination)
 }
 
@@ -84,12 +89,11 @@ function progressReporter(total) {
 }
 
 /** Runs node-gyp quietly. If it fails, the error contains the end of its output. */
-async function nodeGyp(cwd, args, onLine = () => {}) {
-  // -w: thousands of warnings about the old sources would bury an error.
-  const env = { ...process.env, CXXFLAGS: `${requiredFlags} -w ${process.env.CXXFLAGS ?? ''}` }
+async function nodeGyp(cwd, env, args, onLine = () => {}) {
   const child = spawn('npm', ['run', '--global=false', 'gyp', '--', ...args], {
     cwd,
-    env,
+    // -w: thousands of warnings about the old sources would bury an error.
+    env: { ...env, CXXFLAGS: `${requiredFlags} -w ${env.CXXFLAGS ?? ''}` },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const output = []

@@ -12,10 +12,13 @@ import { markSymbolic } from './mark-symbolic.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const directory = join(root, 'dist/native')
-const version = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).devDependencies.rocksdb
+export const version = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).devDependencies.rocksdb
 const platform = `${process.platform}-${process.env.npm_config_arch || process.arch}`
 const compiled = join(directory, `compiled-${platform}.node`)
 const prebuiltPlatforms = ['linux-x64', 'darwin-x64', 'darwin-arm64']
+
+/** Where `cross-compile.mjs` stores its result. The directory is part of the image's build context, unlike `dist`. */
+export const crossCompiled = join(root, `deploy/rocksdb/built/linux-arm64-${version}.node`)
 
 const licenses = [
   'LICENSE',
@@ -24,7 +27,7 @@ const licenses = [
   'deps/snappy/snappy-1.1.7/COPYING',
 ]
 
-/** Copies the prebuilt binaries and their licenses from the `rocksdb` package in `project/node_modules`. */
+/** Copies the prebuilt binaries and their licenses from the `rocksdb` package in `project/node_modules`, and the cross-compiled one. */
 export function copyPrebuiltModules(project) {
   const read = (path) => readFileSync(join(project, 'node_modules/rocksdb', path))
   const versionFile = join(directory, 'VERSION')
@@ -34,6 +37,7 @@ export function copyPrebuiltModules(project) {
   store('linux-x64.node', markSymbolic(read('prebuilds/linux-x64/node.napi.glibc.node')))
   store('linux-x64-musl.node', read('prebuilds/linux-x64/node.napi.musl.node'))
   store('darwin.node', read('prebuilds/darwin-x64+arm64/node.napi.node'))
+  if (existsSync(crossCompiled)) store('linux-arm64.node', readFileSync(crossCompiled))
   store(
     'LICENSES.txt',
     Buffer.from(licenses.map((path) => `rocksdb ${version}: ${path}\n\n${read(path)}`).join('\n\n')),
@@ -51,7 +55,9 @@ function store(name, bytes) {
 
 /** True if this platform has neither a prebuilt module nor one compiled earlier. Members do not run on Windows. */
 export function needsCompiling() {
-  return process.platform !== 'win32' && !prebuiltPlatforms.includes(platform) && !existsSync(compiled)
+  if (process.platform === 'win32' || prebuiltPlatforms.includes(platform) || existsSync(compiled)) return false
+  // A release also contains a module for arm64, which needs glibc.
+  return !existsSync(join(directory, `${platform}.node`)) || existsSync('/etc/alpine-release')
 }
 
 /** Says which build tools are missing and how to get them, or returns undefined if RocksDB can be compiled here. */

@@ -6,7 +6,7 @@ import { release } from './release.ts'
 const usage = `usage: npm run release -- TAG --registry HOST/PATH [--out DIR] [--no-image]
 
 Builds the images (amd64 and arm64), the chart and the npm packages of a tag into DIR (release/TAG).
-DIR/publish.sh publishes them. Needs git, Helm, and Docker with emulation (QEMU) for the other architecture.
+DIR/publish.sh publishes them. Needs git, Helm, Debian 12's g++-aarch64-linux-gnu, and Docker with emulation (QEMU).
 The variables HELM and BUILDER name other programs: BUILDER=podman.`
 
 function tell(line: string): void {

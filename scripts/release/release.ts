@@ -54,6 +54,8 @@ export function release(options: ReleaseOptions): void {
       checkVersions,
       writeNotes,
       packChart,
+      installPackages,
+      crossCompileRocksDb,
       buildImages,
       packPackages,
       writePublisher,
@@ -135,6 +137,16 @@ function packChart(build: Build): void {
   renameSync(join(staged, `keelson-${version}.tgz`), join(staged, `keelson-chart-${version}.tgz`))
 }
 
+function installPackages({ source }: Build): void {
+  run(source, 'npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
+}
+
+/** The arm64 image and the npm package both take the module from the source directory. */
+function crossCompileRocksDb({ source, tell }: Build): void {
+  tell('cross-compiling RocksDB for arm64')
+  run(source, process.execPath, 'deploy/rocksdb/cross-compile.mjs')
+}
+
 const architectures = ['amd64', 'arm64'] as const
 
 /** The multi-platform image, and the image of each architecture that it lists. */
@@ -153,26 +165,34 @@ function buildImages(build: Build): void {
   const { builder, source, staged, version, tell } = build
   if (builder === undefined) return
   for (const { arch, name, file } of imagesOf(build).images) {
-    tell(`building ${name}${arch === 'amd64' ? '' : ' (compiles RocksDB, which is slow under emulation)'}`)
+    tell(`building ${name}`)
     const options = [`--platform=linux/${arch}`, `--build-arg=VERSION=${version}`, `--tag=${name}`]
     run(source, builder, 'build', '--file=deploy/Dockerfile', ...options, '.')
     run(source, builder, 'save', `--output=${join(staged, file)}`, name)
   }
 }
 
+/**
+ * With the containerd image store, the default since Docker 29, each image is an index that also lists a provenance attestation.
+ * `docker manifest create` rejects an index as a source, while `buildx imagetools create` accepts both forms. Podman has only `manifest`.
+ */
 function imagePublishCommands(build: Build): string[] {
   const { list, images } = imagesOf(build)
+  const names = images.map(({ name }) => name).join(' ')
   return [
     `: "\${BUILDER:=docker}"`,
     ...images.flatMap(({ name, file }) => [`"$BUILDER" load --input=${file}`, `"$BUILDER" push ${name}`]),
-    `"$BUILDER" manifest create --amend ${list} ${images.map(({ name }) => name).join(' ')}`,
-    `"$BUILDER" manifest push ${list}`,
+    'if "$BUILDER" --version | grep -qi podman; then',
+    `  "$BUILDER" manifest create --amend ${list} ${names}`,
+    `  "$BUILDER" manifest push ${list}`,
+    'else',
+    `  "$BUILDER" buildx imagetools create --tag ${list} ${names}`,
+    'fi',
   ]
 }
 
 function packPackages({ source, staged, tell }: Build): void {
   tell('building the npm packages')
-  run(source, 'npm', 'ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund')
   run(source, 'npm', 'run', 'build')
   run(source, 'npm', 'pack', `--pack-destination=${staged}`)
   run(source, process.execPath, 'scripts/release/pack-client.mjs', staged)

@@ -65,6 +65,13 @@ test('without a prebuilt binary RocksDB is compiled once, with progress, and the
   assert.deepEqual([second.status, second.stderr], [0, ''])
 })
 
+test('the module of a release is loaded without a compiler', { skip }, async (t) => {
+  const installed = await installOnArm64(t)
+  await cp(prebuilt, join(installed.root, 'dist/native/linux-arm64.node'))
+  const { stdout, stderr } = installed.prepare({ CXX: 'false' })
+  assert.match(stdout, /^RocksDB loads/, stderr)
+})
+
 test('a failed compilation shows the error of the compiler and stores nothing', { skip }, async (t) => {
   const installed = await installOnArm64(t)
   const { status, stderr } = installed.prepare({ CXX: await installed.compiler('echo "out of memory" >&2; exit 1') })

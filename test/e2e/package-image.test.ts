@@ -1,9 +1,9 @@
 /**
  * Runs the build stages of deploy/Dockerfile in order without a container engine: each stage is a directory, COPY copies and RUN runs
- * a shell. This finds missing files and failing commands. It does not cover the base images or the final stage.
+ * a shell. This finds missing files and failing commands. `npm run suite -- image` builds and runs the whole image.
  */
 import assert from 'node:assert/strict'
-import { cp, mkdir, readFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
 import { test } from 'node:test'
 import { assertProgramsWork, type Machine, machineWithoutCompiler, projectRoot } from '../support/installation.ts'
@@ -48,8 +48,13 @@ test('the build stages for amd64 produce working programs without a compiler', {
   await assertProgramsWork(machine, join(machine.home, 'packages/dist/cli'), '.js')
 })
 
-test('the build for arm64 compiles RocksDB', { skip }, async (t) => {
+test('the build for arm64 compiles RocksDB, unless a release has cross-compiled it', { skip }, async (t) => {
   const stage = buildStages.find((text) => text.includes(' AS rocksdb\n')) ?? ''
-  const building = runStage(await machineWithoutCompiler(t), stage, { TARGETARCH: 'arm64' })
-  await assert.rejects(building, /cannot compile RocksDB .*g\+\+ not found/)
+  const machine = await machineWithoutCompiler(t)
+  await assert.rejects(runStage(machine, stage, { TARGETARCH: 'arm64' }), /cannot compile RocksDB .*g\+\+ not found/)
+
+  const released = await machineWithoutCompiler(t)
+  await mkdir(join(released.clone, 'deploy/rocksdb/built'))
+  await writeFile(join(released.clone, 'deploy/rocksdb/built/linux-arm64-5.2.1.node'), '')
+  await runStage(released, stage, { TARGETARCH: 'arm64' })
 })

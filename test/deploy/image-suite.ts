@@ -1,0 +1,122 @@
+/**
+ * `npm run suite -- image`: builds deploy/Dockerfile with buildah, and runs a member from the result as the image's user on a read-only
+ * root. Needs root, `buildah` and `debootstrap`, but no container engine and no image registry: a minimal Debian with Node.js
+ * stands in for the official `node` images.
+ */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { freePorts } from '../support/free-port.ts'
+import { cacheDirectory, installOnce } from '../support/install.ts'
+import { projectRoot } from '../support/installation.ts'
+import { KeelsonProcess } from '../support/keelson-process.ts'
+import { fetchNode, mainRelease } from '../support/node-releases.mjs'
+import { testDirectory } from '../support/temporary-directory.ts'
+
+interface ImageConfig {
+  readonly User: string
+  readonly Env: readonly string[]
+  readonly WorkingDir: string
+  readonly Entrypoint: readonly string[]
+  readonly Volumes: Readonly<Record<string, unknown>>
+  readonly StopSignal: NodeJS.Signals
+  readonly Healthcheck: { readonly Test: readonly string[] }
+}
+
+type Buildah = (...args: string[]) => string
+
+function output(program: string, ...args: string[]): string {
+  return execFileSync(program, args, {
+    cwd: projectRoot,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  }).trim()
+}
+
+/** Chroot isolation and the vfs driver need no container runtime or overlay file system. All images stay in `storage`. */
+function buildahIn(storage: string): Buildah {
+  const options = ['--storage-driver=vfs', `--root=${storage}/root`, `--runroot=${storage}/run`]
+  return (...args) => output('env', 'BUILDAH_ISOLATION=chroot', 'buildah', ...options, ...args)
+}
+
+/** Creates both base images, with what the Dockerfile expects of them: Node.js in /usr/local, and the user `node` with uid 1000. */
+function createBaseImages(buildah: Buildah): void {
+  const debian = cacheDirectory('debian-bookworm')
+  installOnce(debian, () => {
+    output('debootstrap', '--variant=minbase', 'bookworm', debian)
+    return true
+  })
+  const container = buildah('from', 'scratch')
+  output('cp', '-a', `${debian}/.`, buildah('mount', container))
+  buildah('copy', container, dirname(fetchNode(mainRelease)), '/usr/local')
+  buildah('config', '--env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', container)
+  buildah('run', container, 'useradd', '--uid=1000', '--user-group', 'node')
+  const name = `docker.io/library/node:${Number.parseInt(mainRelease.node, 10)}-bookworm`
+  buildah('commit', '--quiet', container, `${name}-slim`)
+
+  // The build stages reach the npm registry in the same way as this machine.
+  buildah('config', `--env=npm_config_registry=${output('npm', 'config', 'get', 'registry')}`, container)
+  const extraCas = process.env['NODE_EXTRA_CA_CERTS']
+  if (extraCas !== undefined) {
+    buildah('copy', container, extraCas, '/etc/extra-cas.pem')
+    buildah('config', '--env=NODE_EXTRA_CA_CERTS=/etc/extra-cas.pem', container)
+  }
+  buildah('commit', '--quiet', '--rm', container, name)
+}
+
+/** A command prefix that runs a program as a container runtime would with `--read-only`: only the image's volumes are writable. */
+function inContainer(root: string, { User, Env, WorkingDir, Volumes }: ImageConfig): string[] {
+  const script = [
+    'mount --bind "$0" "$0"',
+    ...Object.keys(Volumes).map((volume) => `mount --bind "$0${volume}" "$0${volume}"`),
+    'mount --bind /proc "$0/proc"',
+    'mount -o remount,bind,ro "$0"',
+    `exec unshare --root="$0" --wd=${WorkingDir} --setuid=${User} --setgid=${User} env -i "$@"`,
+  ]
+  return ['unshare', '--mount', 'sh', '-ec', script.join('\n'), root, ...Env]
+}
+
+test('the image builds, and a member runs from it as a non-root user on a read-only root', async (t) => {
+  const buildah = buildahIn(testDirectory(t))
+  createBaseImages(buildah)
+  // Only Docker's image format has a health check.
+  buildah('build', '--pull-never', '--format=docker', '--file=deploy/Dockerfile', '--tag=keelson', '.')
+  const inspected = JSON.parse(buildah('inspect', '--type=image', 'keelson')) as { Docker: { config: ImageConfig } }
+  const { config } = inspected.Docker
+  const root = buildah('mount', buildah('from', '--pull-never', 'keelson'))
+  const container = inContainer(root, config)
+
+  const [port] = await freePorts(1)
+  const url = `http://127.0.0.1:${port}`
+  const exec = (...words: readonly string[]): string =>
+    output('env', ...container, `ETCDCTL_ENDPOINTS=${url}`, ...words)
+  const start = async (): Promise<KeelsonProcess> => {
+    const urls = [
+      `--listen-client-urls=${url}`,
+      `--advertise-client-urls=${url}`,
+      '--listen-peer-urls=http://127.0.0.1:0',
+    ]
+    const member = KeelsonProcess.spawnCommand([...container, ...config.Entrypoint, ...urls])
+    await member.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+    return member
+  }
+
+  await using first = await start()
+  assert.match(readFileSync(`/proc/${first.pid}/status`, 'utf8'), /^Uid:\t1000\t1000\t1000\t1000$/m)
+  assert.match(readFileSync(`/proc/${first.pid}/mounts`, 'utf8'), /^\S+ \/ \S+ ro\b/m)
+  assert.equal(exec('keelsonctl', 'put', 'greeting', 'hello'), 'OK')
+  exec(...config.Healthcheck.Test.slice(1))
+  exec('keelson-controller', '--help')
+  first.signal(config.StopSignal)
+  assert.deepEqual(await first.ended(), { code: 0, signal: null })
+
+  await using _restarted = await start()
+  assert.equal(exec('keelsonctl', 'get', 'greeting', '--print-value-only'), 'hello')
+  assert.match(readFileSync(join(root, config.WorkingDir, 'default.etcd/member/state/CURRENT'), 'utf8'), /^MANIFEST/)
+  assert.equal(
+    exec('find', '/opt/keelson', '-path', '*/node_modules', '-prune', '-o', '-name', '*.node', '-print'),
+    `/opt/keelson/dist/native/linux-${process.arch}.node`,
+  )
+})
