@@ -5,14 +5,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { installations } from '../support/external-programs.ts'
 import { alertRules } from './monitoring.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, 'deploy/prometheus')
-const promtool = process.env['PROMTOOL'] ?? installations.prometheus.programOrName('promtool')
+const promtool = process.env['PROMTOOL'] ?? 'promtool'
 const missing = spawnSync(promtool, ['--version']).error !== undefined
-const skip = missing ? 'no promtool: run `npm run tools -- consumers`' : false
+const skip = missing ? 'promtool is not on the PATH (Debian: apt-get install prometheus)' : false
 
 for (const args of [
   ['check', 'rules', 'keelson.rules.yaml'],

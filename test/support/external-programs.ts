@@ -50,7 +50,6 @@ export const installations = {
   /** Includes PostgreSQL and its own Python, because the `python3` on the PATH may be unreadable for the user that runs PostgreSQL. */
   patroni: new Installation('patroni', ['conda', 'pip']),
   grpcurl: new Installation('grpcurl', ['conda']),
-  /** Includes promtool. */
   prometheus: new Installation('prometheus', ['conda']),
   tooz: new Installation('tooz', ['pip']),
   vault: new Installation('vault', ['conda']),
