@@ -42,7 +42,7 @@ export class Clients {
   #lastActiveId: string | undefined
   #sharedTicksLeft = 0
 
-  /** True if more than one client was active recently. Otherwise nobody needs protection, and throughput comes first. */
+  /** True if more than one client was active recently. A client that is alone is served for throughput. */
   get isShared(): boolean {
     return this.#sharedTicksLeft > 0
   }

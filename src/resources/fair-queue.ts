@@ -122,7 +122,7 @@ export class FairQueue<T> {
     return undefined
   }
 
-  /** While nobody waits, past costs have delayed nobody. */
+  /** Resets all credit when the queue is empty, because past costs delayed no other client. */
   #forgetDebts(): void {
     this.#lanes.clear()
     this.#new = new Fifo()

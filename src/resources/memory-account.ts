@@ -15,7 +15,7 @@ interface PoolSize {
  * RocksDB and uncollected garbage. Under a higher limit, they grow into the memory that data may not use.
  */
 export const poolSizes = {
-  /** Requests, from their first byte until they are answered. */
+  /** Requests, from their first byte until their response. */
   requests: { fraction: 1 / 16, bytesMin: 24 * MiB, bytesMax: 256 * MiB },
   /** Requests that are too large to be sent without waiting for the member's permission. */
   uploads: { fraction: 1 / 32, bytesMin: 8 * MiB, bytesMax: 64 * MiB },

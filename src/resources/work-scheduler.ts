@@ -1,7 +1,7 @@
 /**
  * Gives all deferrable work one budget per event loop iteration, and rotates it between clients.
  *
- * A write needs several iterations: to be read, proposed, synced, applied and answered. Its latency is therefore a
+ * A write needs several iterations: to be read, proposed, synced and applied, and for its response. Its latency is therefore a
  * multiple of the length of an iteration. Watch rounds, list chunks, searches, snapshots, compaction and checkpoints
  * run here, in small jobs, so that together they add about a millisecond to each iteration. Raft messages, writes,
  * small reads and lease renewals do not pass through the scheduler.

@@ -1,8 +1,10 @@
 /** How a native host connection treats a client that sends too much, or reads too little. */
+
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { KvService, PutRequest } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
+import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
 import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/service.ts'
 import { ErrorCode, Flag, FrameType, readUint31, Setting } from '../../src/protocols/rpc/http2/frames.ts'
 import { frame, limits, RawConnection, resetsOf, uint32 } from '../support/rpc/raw-connection.ts'
@@ -24,6 +26,7 @@ function scene() {
   const raw = new RawConnection([
     hostService(KvService, { put: (_request: unknown, call: UnaryCall<object>) => calls.push(call) } as never, gate),
     hostService(WatchService, { watch }, gate),
+    hostService(LockService, { lock: () => undefined, unlock: (_request, call) => calls.push(call) }, gate),
   ]).sendPreface()
   const acknowledge = frame(FrameType.Settings, Flag.Ack, 0)
   raw.send(acknowledge)
@@ -39,9 +42,11 @@ function scene() {
     unsent.set(id, { body, window: client.initialWindow })
     return id
   }
-  const put = (valueBytes: number): number => {
-    const message = PutRequest.encode({ key: 'k', value: Buffer.alloc(valueBytes) })
-    return open(putPath, Buffer.concat([Buffer.of(0), uint32(message.length), message]))
+  const put = (valueBytes: number, path: string = putPath): number => {
+    const request = path === putPath ? { key: 'k', value: Buffer.alloc(valueBytes) } : { key: 'k'.repeat(valueBytes) }
+    // A lock request has its name where a put has its key.
+    const message = PutRequest.encode(request)
+    return open(path, Buffer.concat([Buffer.of(0), uint32(message.length), message]))
   }
   const readFrames = (): void => {
     for (const each of raw.take()) {
@@ -187,4 +192,25 @@ test('an upload that stops halfway gives up its memory once other uploads wait',
   wait(1)
   raw.turn()
   assert.deepEqual([[...resetsOf(raw.take()).keys()], memory.uploads.usedBytes], [ids, 8 * MiB])
+})
+
+test('the unread response of a write is not reset with the code that makes clients repeat the write', () => {
+  const { raw, memory, calls, put, sendAll, wait } = scene()
+  const id = put(100)
+  sendAll()
+  calls[0]?.reply({ prevKv: { key: 'k', value: Buffer.alloc(30 * MiB) } })
+  memory.responses.request(other, 8 * MiB, () => undefined)
+  wait(11)
+  assert.deepEqual([...resetsOf(raw.take())], [[id, ErrorCode.InternalError]])
+})
+
+test("calls that wait for a lock leave memory for the holder's large puts and its unlock", () => {
+  const { calls, statuses, put, sendAll } = scene()
+  for (let i = 0; i < 40; i++) put(1_000_000, LockService.methods.lock.path)
+  sendAll()
+  put(1_000_000)
+  put(10, LockService.methods.unlock.path)
+  sendAll()
+  assert.equal(calls.length, 2)
+  assert.ok(statuses.length > 0 && statuses.every((status) => status === '14'))
 })

@@ -267,6 +267,17 @@ test('a read that can never fit is rejected, unless it can be read while it is s
   defined(plain.chunks, 'it is sent in chunks').close()
 })
 
+for (const asked of [{ limit: 1 }, { keysOnly: true }]) {
+  test(`a range sorted by value, with ${JSON.stringify(asked)}, reserves all values that sorting loads`, async () => {
+    const { store, memory, start } = await scene()
+    memory.readBytesMax = 3 * MiB
+    const call = start({ sortTarget: 4, sortOrder: 1, ...asked })
+    await call.answered
+    assert.match(call.failure?.message ?? '', /for the memory of this member/)
+    assert.equal(store.stats.cacheMisses, 0)
+  })
+}
+
 test('a response is charged for the cache segments that its values keep alive', async () => {
   const { backend, memory } = await scene()
   const kv = { key: 'k', createRevision: 2, modRevision: 2, version: 1, lease: 0n }

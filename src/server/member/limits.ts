@@ -28,7 +28,7 @@ export const limits = {
     bound: poolSizes.requests.bytesMax,
     unit: 'bytes',
     whenFull: 'reject',
-    why: 'gRPC requests that are not yet answered; flow control slows heavy clients first, and only they are rejected',
+    why: 'gRPC requests that have no response yet; flow control slows heavy clients first, and only they are rejected',
   },
   waitingWrites: {
     bound: 100_000,

@@ -1,5 +1,5 @@
 /**
- * Runs the reads of clients that are too large to answer at once, or that need values from disk.
+ * Runs the reads of clients that are too large for an immediate response, or that need values from disk.
  *
  * A read first measures its result in the index, without keeping anything. It then reserves that much memory in one
  * request, and only then collects keys and loads values. A read that waits for memory therefore holds none, and cannot

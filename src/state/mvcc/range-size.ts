@@ -1,7 +1,7 @@
 /** The size of a range's result, which the index knows before any value is read. */
 import { revisionKeyBytes } from '../../storage/engine/keyspace.ts'
 import type { FoundKey } from './found-key.ts'
-import type { RangeRequest } from './requests.ts'
+import { type RangeRequest, SortTarget } from './requests.ts'
 import { varintSize } from './varint.ts'
 
 /** The heap that one key of a result takes, apart from the bytes of its key and value. */
@@ -16,8 +16,12 @@ export class RangeSize {
   encodedBytes = 0
   largestBytes = 0
   #foundBytes = 0
+  /** The size of all rows found, if sorting has to load them. */
+  #sortedBytes = 0
+  readonly #sortsByValue: boolean
 
-  constructor({ limit, keysOnly }: RangeRequest) {
+  constructor({ limit, keysOnly, sortTarget }: RangeRequest) {
+    this.#sortsByValue = sortTarget === SortTarget.Value
     this.#limit = limit > 0 ? limit : Number.POSITIVE_INFINITY
     this.#keysOnly = keysOnly
   }
@@ -31,12 +35,14 @@ export class RangeSize {
     const bytes = fieldBytes(this.#keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes)
     if (this.found++ < this.#limit) this.encodedBytes += bytes
     this.#foundBytes += bytes
+    if (this.#sortsByValue) this.#sortedBytes += key.rowBytes
     this.largestBytes = Math.max(this.largestBytes, bytes)
   }
 
   /** The memory that the result takes if it is read whole. Sorting may select any of the keys found. */
   get memoryBytes(): number {
-    return this.found * resultKeyHeapBytes + Math.min(this.#foundBytes, this.returned * this.largestBytes)
+    const returnedBytes = Math.min(this.#foundBytes, this.returned * this.largestBytes)
+    return this.found * resultKeyHeapBytes + Math.max(returnedBytes, this.#sortedBytes)
   }
 }
 

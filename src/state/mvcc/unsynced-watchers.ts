@@ -85,7 +85,7 @@ export class UnsyncedWatchers {
   async #run(): Promise<void> {
     try {
       await this.#state.yieldToLoop()
-      for (let chosen = this.#choose(); chosen !== undefined && !this.#closed; chosen = this.#choose()) {
+      for (let chosen = this.#choose(); chosen !== undefined; chosen = this.#choose()) {
         if (this.#credit <= 0) await this.#waitForTurn(chosen)
         if (chosen.status !== 'behind' || this.#closed) continue
         if (chosen.next < this.#state.compactRevision) this.#cancelCompacted()
@@ -101,6 +101,8 @@ export class UnsyncedWatchers {
 
   /** Returns the watcher whose next revision starts the next slice. Watchers of full streams are parked on the way. */
   #choose(): Watcher | undefined {
+    // The streams of a closed hub may belong to its successor.
+    if (this.#closed) return undefined
     const isOldestFirst = this.#slicesChosen++ % 2 === 0
     let chosen: Watcher | undefined
     let lowestRank = Number.POSITIVE_INFINITY

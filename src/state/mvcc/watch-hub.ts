@@ -2,7 +2,7 @@
  * Delivers changes to watchers. Each watcher receives every change in its range exactly once, in order.
  *
  * A watcher is either synced or behind. Synced watchers receive changes when the server flushes a batch of applies,
- * after it has answered the writers. A few messages are sent directly. The rest are sent in rounds (`WatchRounds`). A
+ * after it has responded to the writers. A few messages are sent directly. The rest are sent in rounds (`WatchRounds`). A
  * watcher falls behind if:
  * - it starts at a past revision
  * - its stream is full
@@ -200,8 +200,8 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#clearCacheIfAllSynced()
   }
 
-  serveQueued(stream: HubStream): void {
-    this.#rounds.serveNow(stream)
+  serveQueued(stream: HubStream): boolean {
+    return this.#rounds.serveNow(stream)
   }
 
   countBlocked(change: number): void {

@@ -56,7 +56,7 @@ test("a few watchers of another key are served directly, and another client's wa
   assert.ok(noisy.messages.length < 200)
 })
 
-test('a progress notification never overtakes queued events', async () => {
+test('a progress request gets its response after the queued events', async () => {
   const { noisy, open, put, settle } = await scene()
   const quiet = open('quiet', 1)
   put()
@@ -70,8 +70,10 @@ test('a progress notification never overtakes queued events', async () => {
   )
   noisy.stream.requestProgress()
   await settle()
-  const progressAt = noisy.messages.findIndex(({ watchId }) => watchId === -1)
-  assert.ok(progressAt === -1 || progressAt === 1000)
+  assert.equal(
+    noisy.messages.findIndex(({ watchId }) => watchId === -1),
+    1000,
+  )
 })
 
 test('a round does not merge revisions into a message that a client could not receive', async () => {

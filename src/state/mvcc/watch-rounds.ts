@@ -85,10 +85,12 @@ export class WatchRounds {
     this.#take(watcher, watcher.queued?.length ?? 0)
   }
 
-  /** Sends the stream's queued events now, until the stream is full. */
-  serveNow(stream: HubStream): void {
+  /** Sends a slice of the stream's queued events now. Returns true if none are left. */
+  serveNow(stream: HubStream): boolean {
     const watchers = this.#streams.get(stream)
-    if (watchers !== undefined) this.#scheduler.chargeInline(this.#serve(watchers, workCost.slice))
+    if (watchers === undefined) return true
+    this.#scheduler.chargeInline(this.#serve(watchers, workCost.slice))
+    return watchers.length === 0
   }
 
   /** Cancels the turns of all watchers that have events queued, and returns them. The caller must `drop` each. */
@@ -103,7 +105,10 @@ export class WatchRounds {
     const job = (): number => {
       const cost = this.#serve(watchers, jobCostMax)
       if (watchers.length > 0) this.#scheduler.schedule(stream.client, job)
-      else this.#streams.delete(stream)
+      else {
+        this.#streams.delete(stream)
+        stream.onQueueEmpty()
+      }
       return cost
     }
     this.#streams.set(stream, watchers)

@@ -65,8 +65,8 @@ export interface WatchStreamHost {
   registerWatcher(watcher: Watcher): void
   /** Removes a watcher from the synced or behind set. */
   unregisterWatcher(watcher: Watcher): void
-  /** Sends the events that wait for the stream's next round. */
-  serveQueued(stream: HubStream): void
+  /** Sends a slice of the events that wait for the stream's next round. Returns true if none are left. */
+  serveQueued(stream: HubStream): boolean
   readonly hasCapacityForWatcher: boolean
   countWatcher(watcher: Watcher, change: 1 | -1): void
   /** Adjusts the number of watchers that are blocked on a full stream. */
@@ -85,6 +85,7 @@ export class HubStream implements WatchStream {
   readonly #blocked = new Set<Watcher>()
   #nextId = 0
   #full = false
+  #isProgressRequested = false
 
   constructor(host: WatchStreamHost, sink: WatchSink) {
     this.#host = host
@@ -138,7 +139,14 @@ export class HubStream implements WatchStream {
   }
 
   requestProgress(): void {
-    this.#host.serveQueued(this)
+    this.#isProgressRequested = true
+    if (this.#host.serveQueued(this)) this.onQueueEmpty()
+  }
+
+  /** Called when no events wait for a round. A progress notification must not overtake them. */
+  onQueueEmpty(): void {
+    if (!this.#isProgressRequested) return
+    this.#isProgressRequested = false
     if (this.#watchers.size === 0 || this.#full) return
     const revision = this.#host.publishedRevision
     for (const watcher of this.#watchers.values()) if (!watcher.canReportProgress(revision)) return

@@ -3,6 +3,7 @@
 import { Code } from '../../../base/errors.ts'
 import { type BidiStream, type RequestListener, type ResponseStream, toFailure } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
+import { ErrorCode } from '../http2/frames.ts'
 import type { RequestHead } from '../http2/request-head.ts'
 import type { Stream } from '../http2/stream.ts'
 import { GrpcStream, type RoutedCall } from './grpc-stream.ts'
@@ -40,6 +41,11 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
   #onDrain: (() => void) | undefined = undefined
   /** True after `write` has returned false. */
   #wantsDrain = false
+
+  /** No streaming call changes data. Clients report this code as `Unavailable`, and resume their watches. */
+  override get abortCode(): ErrorCode {
+    return ErrorCode.RefusedStream
+  }
 
   get ended(): boolean {
     return this.isFinished

@@ -266,6 +266,14 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     this.#deliver(buffer, 0, bytes)
   }
 
+  /** Frees the upload pool from a message that may be kept indefinitely. */
+  protected moveUploadToRequests(): void {
+    if (this.#keptUpload === undefined) return
+    this.#keptUpload.release()
+    this.#keptUpload = undefined
+    this.hold(this.transferredBytes)
+  }
+
   protected rejectAsOverloaded(): void {
     this.session.ports.resources.memory.rejectedRequests++
     this.finish(errorTable.Overloaded.code, errorTable.Overloaded.text)

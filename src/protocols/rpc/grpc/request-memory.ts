@@ -64,6 +64,11 @@ export class RequestMemory {
     return this.#isHeavyAbove(client, this.#memory.requests.limitBytes)
   }
 
+  /** Calls that wait for a lock may use half of the pool, so that the lock's holder can still work and unlock. */
+  mustRejectBlockingCall(client: Client): boolean {
+    return this.#isHeavyAbove(client, this.#memory.requests.limitBytes / 2)
+  }
+
   /** True if a message that has begun must be dropped, because the client sends faster than it narrows its window. */
   mustDropMessage(client: Client): boolean {
     return this.#isHeavyAbove(client, 1.5 * this.#memory.requests.limitBytes + this.#messageBytesMax)

@@ -19,6 +19,9 @@ export const missingRequestText = 'EOF'
 const callOverheadBytes = 1536
 /** Health checks are never rejected, because an overloaded member is still alive. */
 const healthCheckPath = '/grpc.health.v1.Health/Check'
+const rangePath = '/etcdserverpb.KV/Range'
+/** Calls that may wait indefinitely for other calls. They must leave memory for the calls that end their wait. */
+const blockingPaths: ReadonlySet<string> = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign'])
 
 /** The unsent remainder of a chunked response. */
 interface PendingChunks {
@@ -32,6 +35,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   #request: unknown = undefined
   #cancelListeners: (() => void)[] | undefined = undefined
   #pendingChunks: PendingChunks | undefined = undefined
+  #hasHandlerRun = false
 
   override onOpen(): void {
     const { requestMemory } = this.session
@@ -59,6 +63,10 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.connection.grantWindow(this, narrowWindowBytes - this.receiveWindow)
   }
 
+  override get abortCode(): ErrorCode {
+    return this.#hasHandlerRun && this.route.path !== rangePath ? ErrorCode.InternalError : ErrorCode.RefusedStream
+  }
+
   override get blocks(): Blocked | undefined {
     return this.#pendingChunks?.chunks.blocks ?? super.blocks
   }
@@ -81,6 +89,14 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     this.#request = undefined
     const { method } = this.route
     if (method.kind !== 'unary') return
+    if (blockingPaths.has(this.route.path)) {
+      this.moveUploadToRequests()
+      if (this.session.requestMemory.mustRejectBlockingCall(this.client)) {
+        this.rejectAsOverloaded()
+        return
+      }
+    }
+    this.#hasHandlerRun = true
     try {
       method.handle(request, this)
     } catch (error) {
@@ -210,15 +226,12 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     chunks.close()
   }
 
-  /**
-   * Aborts a partly sent message. Only a stream reset can tell the client that the rest is not coming. REFUSED_STREAM
-   * is the code that clients map to `Unavailable` and retry.
-   */
+  /** Aborts a partly sent message. Only a stream reset can tell the client that the rest is not coming. */
   #abortResponse(error: unknown): void {
     if (error instanceof BrokenInvariant) throw error
     if (this.#pendingChunks === undefined) return
     this.session.ports.log.warn('a large response was aborted', { remote: this.peer, error: String(error) })
-    this.connection.failStream(this, ErrorCode.RefusedStream)
+    this.connection.failStream(this, this.abortCode)
   }
 
   protected override onFinished(): void {

@@ -246,8 +246,7 @@ export class Connection {
     }
     const stalled = this.#stalls.findStalled(this.#streams.values(), responseMemory.isShort, nowMs)
     if (stalled[0] !== undefined) onStalled(stalled[0][1])
-    // Clients report REFUSED_STREAM as `Unavailable`, and resume their watches.
-    for (const [stream] of stalled) if (!this.#closed) this.#reset(stream, ErrorCode.RefusedStream)
+    for (const [stream] of stalled) if (!this.#closed) this.#reset(stream, stream.abortCode)
   }
 
   /** True if a header block has been incomplete for too long, not counting time when reading was paused. */

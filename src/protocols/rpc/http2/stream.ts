@@ -5,6 +5,7 @@
 
 import type { Blocked } from '../../api/service.ts'
 import type { Connection } from './connection.ts'
+import { ErrorCode } from './frames.ts'
 import type { SentField } from './hpack-encoder.ts'
 import type { RequestHead } from './request-head.ts'
 
@@ -52,6 +53,14 @@ export abstract class Stream {
   /** What is waiting for this stream's transfer to finish, apart from requests that need the memory of queued data. */
   get blocks(): Blocked | undefined {
     return undefined
+  }
+
+  /**
+   * The code with which we abort this stream. Clients resend a request after REFUSED_STREAM, even if its response has
+   * begun, so only a request that is safe to repeat may get that code.
+   */
+  get abortCode(): ErrorCode {
+    return ErrorCode.InternalError
   }
 
   /** Called when the stream's window is smaller than normal. By default, the stream gets the difference back. */
