@@ -179,7 +179,9 @@ export class KeepAlive implements AsyncDisposable {
 
 /** Renews a lease once, on a dedicated stream. A renewal is safe to repeat, so it is retried like a read. */
 export async function renewOnce(transport: Transport, id: bigint, options: CallOptions): Promise<Renewal> {
-  const responses = transport.readStream(LeaseService.methods.leaseKeepAlive, { id }, { timeoutMs: 5000, ...options })
+  const method = LeaseService.methods.leaseKeepAlive
+  // etcd's gRPC proxy cancels a half-closed stream before it responds.
+  const responses = transport.readStream(method, { id }, { timeoutMs: 5000, ...options }, { halfClose: false })
   for await (const response of responses) return toRenewal(response)
   throw new RequestError('Canceled')
 }

@@ -5,6 +5,7 @@
  * processed it. Every call is bounded by the request timeout, which starts once a connection is established.
  */
 
+import { Duplex } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import * as grpc from '@grpc/grpc-js'
 import { RequestError } from '../base/errors.ts'
@@ -151,17 +152,22 @@ export class Transport {
   /**
    * Starts a server-streaming call and yields its messages. Leaving the loop or aborting the signal cancels it. Until the
    * first message, the call is retried like a read.
+   * @param halfClose if false, the request side of a bidirectional stream stays open after the request
    */
   async *readStream<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
     options: CallOptions = {},
+    { halfClose = true } = {},
   ): AsyncGenerator<ResponseOf<M>> {
     const { signal, timeoutMs, triesMax = Number.POSITIVE_INFINITY } = options
     const retryUntilMs = performance.now() + (timeoutMs || this.#timeoutMs || defaultTimeoutMs)
     let rejectedTokens = 0
     for (let attempt = 1; ; attempt++) {
-      const { stream, token } = await this.serverStream(method, request, options)
+      const { stream, token } = halfClose
+        ? await this.serverStream(method, request, options)
+        : await this.duplexStream(method, options)
+      if (stream instanceof Duplex) stream.write(request)
       const cancel = () => stream.cancel()
       signal?.addEventListener('abort', cancel, { once: true })
       let hasStarted = false

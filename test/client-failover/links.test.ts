@@ -64,6 +64,18 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
     assert.ok(slow.count(memberList) > 1)
   })
 
+  test("a single renewal keeps its stream open, because etcd's gRPC proxy cancels a half-closed stream", async (t) => {
+    const renewals: MethodHandler = {
+      method: LeaseService.methods.leaseKeepAlive,
+      stream(call) {
+        call.on('data', () => setTimeout(() => call.writableEnded || call.write({ id: 1n, ttl: 600 }), 200))
+        call.on('end', () => call.end())
+      },
+    }
+    const client = await connect(t, [(await startMember(t, reads, renewals)).endpoint])
+    assert.equal((await client.leases.keepAliveOnce(1n, { timeoutMs: 60_000 })).ttlSeconds, 600)
+  })
+
   test('a member that holds a connection back keeps its calls, and its write completes', async (t) => {
     const busy = await startMember(
       t,
