@@ -181,7 +181,8 @@ export class Balancer {
       others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
     }
     using survey = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: true })
-    const verdict = await checkLink(survey, link, alternatives, isNeeded)
+    using local = new Survey({ token: this.#token, signal: this.#tenure.signal, linearizable: false })
+    const verdict = await checkLink(survey, local, link, alternatives, isNeeded)
     const isValid = verdict !== undefined && link === this.#current && !link.isClosed && !verdict.link.isClosed
     if (isValid && verdict.link !== link) this.#apply(verdict, spare)
     else {

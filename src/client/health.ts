@@ -4,7 +4,8 @@
  * A member that is frozen, unreachable or cut off from its peers reports no error, so the client must ask. From one
  * connection, though, a dead member looks like a slow link, or like a member that holds writes back with flow control.
  * Three rules keep these cases apart:
- *  1. A link that delivers data is not suspected, unless its member reports a problem.
+ *  1. A link that delivers data is not suspected, unless its member reports a problem, or responds to a later probe
+ *     that needs no quorum. Such a member may hear its leader but be unable to send to it.
  *  2. A silent member is asked again on a spare connection, where nothing is queued.
  *  3. A link is left only for one that has proven to reach a quorum, and only after a grace period. An election, or a
  *     pause of this process, affects all links alike and therefore moves nothing.
@@ -93,10 +94,12 @@ export interface Alternatives {
 
 /**
  * Probes the link in use until it has proven its health, or until another link must replace it.
+ * @param local a survey whose probes are not linearizable
  * @returns undefined if the survey ends first, or if `isNeeded` returns false
  */
 export async function checkLink(
   survey: Survey,
+  local: Survey,
   link: Link,
   { spare, others }: Alternatives,
   isNeeded: () => boolean,
@@ -110,6 +113,11 @@ export async function checkLink(
     let candidates: readonly Link[] = []
     if (reading.state === 'unhealthy') candidates = others()
     else if (silence.isTooLong) candidates = [spare(), ...others()]
+    else if (survey.elapsedMs >= silenceMsMax) {
+      // A slow link delays both kinds of probe alike, so this one overtakes only if the member waits for a quorum.
+      local.add(link)
+      if (local.read(link).state === 'healthy') candidates = others()
+    }
     for (const candidate of candidates) survey.add(candidate)
     const healthy = candidates.find((candidate) => survey.read(candidate).state === 'healthy')
     if (healthy === undefined) replaceAtMs = undefined

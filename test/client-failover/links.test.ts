@@ -64,6 +64,21 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
     assert.ok(slow.count(memberList) > 1)
   })
 
+  test('a member that delivers events but cannot reach its leader is left', async (t) => {
+    const events = streamHandler(WatchService.methods.watch, ({ send }) => () => {
+      const timer = setInterval(() => send({ events: [{ kv: { key: 'k', value: Buffer.alloc(2000) } }] }), 50)
+      t.after(() => clearInterval(timer))
+    })
+    const localOnly = streamHandler(memberList, ({ send, end }) => ({ linearizable }) => {
+      if (linearizable) return
+      send({})
+      end()
+    })
+    const [mute, other] = [await startMember(t, reads, events, localOnly), await startMember(t, reads, events)]
+    const client = await connect(t, [mute.endpoint, other.endpoint])
+    for await (const _ of client.watch('k')) if (other.count(WatchService.methods.watch) > 0) break
+  })
+
   test("a single renewal keeps its stream open, because etcd's gRPC proxy cancels a half-closed stream", async (t) => {
     const renewals: MethodHandler = {
       method: LeaseService.methods.leaseKeepAlive,
