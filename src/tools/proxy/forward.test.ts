@@ -4,6 +4,7 @@ import { FakeCall, FakeStream } from '../../../test/support/fakes/api.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../../../test/support/fakes/server.ts'
 import { Code, RequestError } from '../../base/errors.ts'
 import { Transport } from '../../client/transport.ts'
+import { ClusterService, MemberListRequest, type MemberListResponse } from '../../generated/etcdserverpb/cluster.ts'
 import { KvService, PutRequest, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import {
   MaintenanceService,
@@ -13,6 +14,7 @@ import {
 import { LockRequest, LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { createForwardingHandlers } from './forward.ts'
 import { withOrderedReads } from './ordered-reads.ts'
+import { clusterHandlers } from './services.ts'
 
 const { put, range } = KvService.methods
 const key = '\xff\0k'
@@ -29,6 +31,7 @@ async function proxyOf(...behaviours: MethodHandler[]) {
   return {
     server,
     kv: createForwardingHandlers(KvService, transport, new Map()),
+    cluster: clusterHandlers(transport, () => [{ name: 'proxy', address: 'proxy.test:1' }]),
     lock: createForwardingHandlers(LockService, transport, new Map()),
     maintenance: createForwardingHandlers(MaintenanceService, transport, new Map()),
     [Symbol.asyncDispose]: async () => {
@@ -51,6 +54,26 @@ test('a call is forwarded with its payload, token and require-leader flag, and t
   await call.answered
   assert.deepEqual(seen, [key, ['mine'], ['true']])
   assert.equal((call.response as { header: { revision: number } }).header.revision, 5)
+})
+
+test("a client's health check lists the proxies only if a member has a leader", async () => {
+  let hasLeader = false
+  await using proxy = await proxyOf(
+    unaryHandler(ClusterService.methods.memberList, () => {
+      if (!hasLeader) throw new RequestError('NoLeader')
+      return { members: [{ name: 'member' }] }
+    }),
+  )
+  const list = async (metadata: Record<string, string>) => {
+    const call = new FakeCall(metadata)
+    proxy.cluster.memberList(MemberListRequest.create({ linearizable: true }), call)
+    await call.answered
+    return (call.response as MemberListResponse | undefined)?.members.map(({ name }) => name)
+  }
+  assert.deepEqual(await list({}), ['proxy'])
+  assert.equal(await list({ hasleader: 'true' }), undefined)
+  hasLeader = true
+  assert.deepEqual(await list({ hasleader: 'true' }), ['proxy'])
 })
 
 test('other calls are served however many callers wait for a lock', async () => {

@@ -2,7 +2,7 @@
 
 import type { Transport } from '../../client/transport.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
-import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
+import { ClusterService, Member } from '../../generated/etcdserverpb/cluster.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
@@ -22,7 +22,7 @@ import {
   type Observer,
   type Timers,
 } from '../../protocols/api/service.ts'
-import { createForwardingHandlers } from './forward.ts'
+import { createForwardingHandlers, rewriteEntry } from './forward.ts'
 import { leaseHandlers } from './keep-alive-proxy.ts'
 import { Namespace } from './namespace.ts'
 import { withOrderedReads } from './ordered-reads.ts'
@@ -72,17 +72,25 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
   return { hosted, watchedRanges: ranges }
 }
 
-/** `MemberList` returns the proxies, so that clients that sync their endpoints keep using them. */
-function clusterHandlers(
+/**
+ * `MemberList` returns the proxies, so that clients that sync their endpoints keep using them. A linearizable request that
+ * requires a leader is a client's health check, so it succeeds only if a member responds to it.
+ */
+export function clusterHandlers(
   transport: Transport,
   proxies: ProxyServicesOptions['proxies'],
 ): Handlers<typeof ClusterService> {
-  const handlers = createForwardingHandlers(ClusterService, transport, new Map())
-  if (proxies === undefined) return handlers
+  if (proxies === undefined) return createForwardingHandlers(ClusterService, transport, new Map())
+  const list = () => proxies().map(({ name, address }) => Member.create({ name, clientUrls: [address] }))
+  const rewrite = rewriteEntry(ClusterService.methods.memberList, {
+    response: (response) => ({ ...response, members: list() }),
+  })
+  const handlers = createForwardingHandlers(ClusterService, transport, new Map([rewrite]))
   return {
     ...handlers,
-    memberList: (_request, call) => {
-      call.reply({ members: proxies().map(({ name, address }) => ({ name, clientUrls: [address] })) })
+    memberList: (request, call) => {
+      if (request.linearizable && call.metadata('hasleader') === 'true') handlers.memberList(request, call)
+      else call.reply({ members: list() })
     },
   }
 }
