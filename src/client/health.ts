@@ -55,7 +55,8 @@ export class Silence {
 
 /**
  * Selects a link for calls that are waiting for one. Without a quorum it selects a connected link, which can still serve
- * serializable reads and report the member's own errors.
+ * serializable reads and report the member's own errors. A learner comes last, because its errors would end watches and
+ * sessions.
  * @param links in order of preference
  * @param first a connected link, which is preferred to the others
  * @param failed a link on which a call has just failed, and which is selected only as a last resort
@@ -80,8 +81,10 @@ export async function selectLink(
     const isSettled = links.every((link) => survey.read(link).state !== 'pending')
     if (isSettled || waitedMs >= (links.some(isHealthy) ? graceMs : holdMsMax)) break
   } while (await survey.next())
-  const hasResponded = (link: Link): boolean => link.isReady && survey.read(link).state !== 'pending'
-  selected ??= links.find(isHealthy) ?? links.find(hasResponded) ?? links.find(({ isReady }) => isReady) ?? first
+  const hasResponded = (link: Link): boolean => survey.read(link).state !== 'pending'
+  const connected = links.filter(({ isReady }) => isReady)
+  const voters = connected.filter((link) => !survey.read(link).isLearner)
+  selected ??= links.find(isHealthy) ?? voters.find(hasResponded) ?? voters[0] ?? connected[0] ?? first
   return { link: selected, reading: survey.read(selected) }
 }
 

@@ -20,6 +20,8 @@ export interface Reading {
   readonly term: number
   /** True if any probe of this survey found that the member had lost its leader. */
   readonly hasLostLeader: boolean
+  /** True if the member is a learner, which rejects most calls with an error that is not retried. */
+  readonly isLearner: boolean
 }
 
 /** The client's token, until a member rejects it. Probes never log in, and etcd logs a warning for each invalid token. */
@@ -49,7 +51,7 @@ export interface SurveyOptions {
   readonly linearizable: boolean
 }
 
-const pending: Reading = { state: 'pending', term: 0, hasLostLeader: false }
+const pending: Reading = { state: 'pending', term: 0, hasLostLeader: false, isLearner: false }
 /** A probe is sent even if earlier ones are pending, because a member rejects only new calls when it loses its leader. */
 const repeatMs = 400
 const probeTimeoutMs = 5000
@@ -136,12 +138,13 @@ export class Survey implements Disposable {
       // A timeout says nothing new, because later probes have been sent since.
       if (reason === 'DeadlineExceeded' || reason === 'Canceled') return
       const isUnfit = isUnavailable(error) || codeOf(error) === Code.Internal || (reason && unfitReasons.has(reason))
-      this.#record(link, isUnfit ? 'unhealthy' : 'healthy', 0, reason === 'NoLeader' || reason === 'LeaderChanged')
+      this.#record(link, isUnfit ? 'unhealthy' : 'healthy', 0, reason)
     }
   }
 
-  #record(link: Link, state: Reading['state'], term = 0, hasLostLeader = false): void {
-    this.#readings.set(link, { state, term, hasLostLeader: hasLostLeader || this.read(link).hasLostLeader })
+  #record(link: Link, state: Reading['state'], term = 0, reason?: Reason): void {
+    const hasLostLeader = reason === 'NoLeader' || reason === 'LeaderChanged' || this.read(link).hasLostLeader
+    this.#readings.set(link, { state, term, hasLostLeader, isLearner: reason === 'NotSupportedForLearner' })
     this.#wake()
   }
 }

@@ -156,6 +156,18 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
     await client.put('k', 'v', { requireLeader: true })
   })
 
+  test('during an election, a voter without a leader is preferred to a learner', async (t) => {
+    const reject = (reason: 'NoLeader' | 'NotSupportedForLearner') => (): never => {
+      throw new RequestError(reason)
+    }
+    const asLearner = reject('NotSupportedForLearner')
+    const learner = await startMember(t, unaryHandler(range, asLearner), unaryHandler(memberList, asLearner))
+    const voter = await startMember(t, reads, unaryHandler(memberList, reject('NoLeader')))
+    await using client = new Client({ endpoints: [learner.endpoint, voter.endpoint], ...patient })
+    await client.get('connect', { endpoint: voter.endpoint })
+    await client.get('k')
+  })
+
   test('a watch leaves an endpoint that is removed', async (t) => {
     const watches = streamHandler(
       WatchService.methods.watch,
