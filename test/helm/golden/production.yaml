@@ -638,7 +638,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-f692b023
+  name: keelson-backup-bind-1bd3d19f
   namespace: keelson
   labels:
     helm.sh/chart: keelson-0.3.0
