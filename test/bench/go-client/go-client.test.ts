@@ -11,30 +11,32 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const hasGo = spawnSync('go', ['version']).status === 0
 const skip = process.platform === 'linux' && hasGo ? false : 'the benchmark needs Linux and Go'
 
-test('the Go client benchmark reports the figures of each workload and removes its data', { skip }, async () => {
-  await using scratch = await temporaryDirectory()
-  const flags = [
-    '--only=leases-1,objects,keys,20gb,6gb,neighbor-1',
-    '--overloads=flood',
-    '--no-etcd',
-    '--pairs=1',
-    '--scale=0.0005',
-  ]
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', ...flags],
-    { cwd: root, env: { ...process.env, TMPDIR: scratch.path } },
-  )
-  const rows = [
-    'fill, objects/s',
-    'second list, objects/s',
-    'V8 heap in use after the fill, MiB',
-    'whole run: peak anonymous memory, MiB',
-    'replacement: duration, s',
-    'flood: put p99, ms',
-  ]
-  for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
-  // tsx keeps its cache in the same directory.
-  const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('keelson-'))
-  assert.deepEqual(leftovers, [])
-})
+const groups = [
+  {
+    flags: ['--only=leases-1,objects,keys,20gb,6gb', '--scale=0.0005'],
+    rows: [
+      'fill, objects/s',
+      'second list, objects/s',
+      'V8 heap in use after the fill, MiB',
+      'whole run: peak anonymous memory, MiB',
+      'replacement: duration, s',
+    ],
+  },
+  // The well-behaved client has a fixed rate, so it needs more time to send any request.
+  { flags: ['--only=neighbor-1', '--overloads=lists', '--scale=0.2'], rows: ['lists: put p99, ms'] },
+]
+
+for (const { flags, rows } of groups) {
+  test(`the Go client benchmark reports its figures and removes its data: ${flags[0]}`, { skip }, async () => {
+    await using scratch = await temporaryDirectory()
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', '--no-etcd', '--pairs=1', ...flags],
+      { cwd: root, env: { ...process.env, TMPDIR: scratch.path } },
+    )
+    for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
+    // tsx keeps its cache in the same directory.
+    const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('keelson-'))
+    assert.deepEqual(leftovers, [])
+  })
+}
