@@ -77,6 +77,8 @@ interface Step {
   readonly status?: number
   readonly stdout?: string
   readonly stderr?: RegExp
+  /** A line that keelsonctl adds to etcdctl's error. */
+  readonly remedy?: RegExp
 }
 
 const header = (revision: number) => `"header":{"cluster_id":0,"member_id":0,"revision":${revision},"raft_term":0}`
@@ -113,7 +115,12 @@ const steps: readonly Step[] = [
     stdout: `${headerFields(5)}"More" : false\n"Count" : 2\n`,
   },
   { args: ['get', 'k', '-w', 'table'], status: 4, stderr: /^Error: table not supported as output format$/m },
-  { args: ['get', 'k', '--order=UP'], status: 4, stderr: /^Error: bad sort order UP\nUse one of: ASCEND, DESCEND.$/m },
+  {
+    args: ['get', 'k', '--order=UP'],
+    status: 4,
+    stderr: /^Error: bad sort order UP$/m,
+    remedy: /^Use one of: ASCEND, DESCEND.$/m,
+  },
   { args: ['get'], status: 128, stderr: /^Error: get command needs one argument/m },
   {
     args: ['txn'],
@@ -183,12 +190,13 @@ function normalise(text: string): string {
 }
 
 async function runSteps(endpoint: string, program?: string): Promise<void> {
-  for (const { args, stdin = '', status = 0, stdout, stderr } of steps) {
+  for (const { args, stdin = '', status = 0, stdout, stderr, remedy } of steps) {
     const ran = await keelsonctl(['--endpoints', endpoint, ...args], { stdin }, program)
     const about = `${args.join(' ')}\n${ran.stdout}${ran.stderr}`
     assert.equal(ran.status, status, about)
     if (stdout !== undefined) assert.equal(normalise(ran.stdout), stdout, about)
     if (stderr !== undefined) assert.match(ran.stderr, stderr, about)
+    if (remedy !== undefined && program === undefined) assert.match(ran.stderr, remedy, about)
   }
 }
 
