@@ -67,6 +67,12 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     return this.#hasHandlerRun && this.route.path !== rangePath ? ErrorCode.InternalError : ErrorCode.RefusedStream
   }
 
+  override get isSending(): boolean {
+    return (
+      super.isSending || (this.#pendingChunks !== undefined && this.session.chunkSlots.isWaiting(this.#pendingChunks))
+    )
+  }
+
   override get blocks(): Blocked | undefined {
     return this.#pendingChunks?.chunks.blocks ?? super.blocks
   }
@@ -178,7 +184,8 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
 
   /** Sends the next chunk of a large response in the client's turn, once the chunk has been read. */
   #scheduleChunk(): void {
-    if (this.#pendingChunks !== undefined) this.session.chunkSlots.renew(this, () => this.#prepareChunk())
+    const pending = this.#pendingChunks
+    if (pending !== undefined) this.session.chunkSlots.renew(pending, () => this.#prepareChunk())
   }
 
   #prepareChunk(): void {
@@ -218,12 +225,13 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     pending.begun = true
     sender.body(this, body)
     if (this.waiting === undefined) this.onDrain()
+    else if (this.waitingBytes > this.sendWindow) this.session.chunkSlots.park(pending)
   }
 
-  #closeChunks({ chunks }: PendingChunks): void {
+  #closeChunks(pending: PendingChunks): void {
     this.#pendingChunks = undefined
-    this.session.chunkSlots.remove(this)
-    chunks.close()
+    this.session.chunkSlots.remove(pending)
+    pending.chunks.close()
   }
 
   /** Aborts a partly sent message. Only a stream reset can tell the client that the rest is not coming. */

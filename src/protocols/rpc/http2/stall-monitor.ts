@@ -36,7 +36,7 @@ export class StallMonitor {
     const stalled: [Stream, Blocked][] = []
     this.#streams = new Map()
     for (const stream of streams) {
-      const isSending = stream.waiting !== undefined
+      const { isSending } = stream
       if (!isSending && !stream.isUploading) continue
       const progress = update(before.get(stream), stream.transferredBytes, nowMs)
       this.#streams.set(stream, progress)

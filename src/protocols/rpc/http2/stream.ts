@@ -45,6 +45,11 @@ export abstract class Stream {
     this.remainingContentBytes = head.contentLength
   }
 
+  /** True while response data is waiting to be sent. */
+  get isSending(): boolean {
+    return this.waiting !== undefined
+  }
+
   /** True while the client may send a message for which memory is reserved. */
   get isUploading(): boolean {
     return false
