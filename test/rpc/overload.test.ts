@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import { KvService, PutRequest } from '../../src/generated/etcdserverpb/kv.ts'
+import { KvService, PutRequest, PutResponse } from '../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
 import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/service.ts'
@@ -178,6 +178,41 @@ test('an unread stream is reset only after it has stalled while other requests w
     [[...resetsOf(raw.take())], raw.stalls, isGranted],
     [[[id, ErrorCode.RefusedStream]], ['requests'], true],
   )
+})
+
+/** A response of four chunks, whose memory other requests are waiting for. */
+function chunkedResponse() {
+  const chunk = { prevKv: { key: 'k', value: Buffer.alloc(100_000) } }
+  const chunks = Array(4).fill(chunk)
+  return {
+    bytes: chunks.length * PutResponse.size(chunk),
+    blocks: 'requests' as const,
+    waitForTurn: () => Promise.resolve(),
+    next: () => chunks.pop(),
+    close: () => undefined,
+  }
+}
+
+test('a large response that the client does not read does not hold up the next one', () => {
+  const { raw, calls, statuses, put, sendAll } = scene()
+  put(10)
+  const read = put(10)
+  sendAll()
+  for (const id of [0, read]) raw.send(frame(FrameType.WindowUpdate, 0, id, uint32(MiB)))
+  for (const call of calls) call.replyInChunks?.(chunkedResponse())
+  for (let i = 0; i < 5; i++) sendAll()
+  assert.deepEqual(statuses, ['headers', 'headers', '0'])
+})
+
+test('large responses that wait for their turn on a stalled connection are all reset together', () => {
+  const { raw, calls, put, sendAll, wait } = scene()
+  const ids = Array.from({ length: 20 }, () => put(10))
+  sendAll()
+  for (const id of ids) raw.send(frame(FrameType.WindowUpdate, 0, id, uint32(MiB)))
+  for (const call of calls) call.replyInChunks?.(chunkedResponse())
+  sendAll()
+  wait(11)
+  assert.deepEqual([...resetsOf(raw.take()).keys()], ids)
 })
 
 test('an upload that stops halfway gives up its memory once other uploads wait', () => {
