@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { constants, createServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { FakeServer, streamHandler, unaryHandler } from '../../test/support/fakes/server.ts'
@@ -42,6 +45,25 @@ test('a write that may have been applied is not retried', async () => {
   await using client = new Client({ endpoints: [server.endpoint] })
   await assert.rejects(client.kv.put('k', 'v'), isReason('Timeout'))
   assert.equal(server.calls.length, 1)
+})
+
+test('a write is repeated if its stream is refused, however much of it has been sent', async (t) => {
+  const server = createServer()
+  let streams = 0
+  server.on('stream', (stream) => {
+    stream.on('error', () => stream.destroy())
+    if (streams++ % 2 === 0) return stream.close(constants.NGHTTP2_REFUSED_STREAM)
+    stream.resume().on('end', () => {
+      stream.respond({ 'content-type': 'application/grpc' }, { waitForTrailers: true })
+      stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
+      stream.end(Buffer.alloc(5))
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close())
+  await using client = new Client({ endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`] })
+  for (const bytes of [1, 1_000_000]) await client.kv.put('k', Buffer.alloc(bytes))
+  assert.equal(streams, 4)
 })
 
 test('a write goes to a live endpoint when the first one is down', async () => {

@@ -108,6 +108,8 @@ export function wasNeverProcessed(error: unknown): boolean {
     'No connection established',
     'Name resolution failed',
     'Stream refused by server',
+    // grpc-js reports the same refusal differently if it arrives before the request has been written.
+    'Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM',
     'Channel closed before call started',
   ]
   return texts.some((text) => error.message.startsWith(text))

@@ -176,6 +176,8 @@ export class ClientPort {
     this.#listeners.clear()
     this.#http.close()
     const graceTimer = setTimeout(() => {
+      const connections = this.#connections.size
+      if (graceMs > 0) this.#options.log.info('closing connections that did not finish in time', { connections })
       for (const connection of this.#connections) connection.destroy()
     }, graceMs)
     const empty = new Promise<void>((resolve) => {
