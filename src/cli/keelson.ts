@@ -57,7 +57,7 @@ if (commandLine.kind === 'exit') {
   const mayRestart = await canReexec(commandLine.config, filesRead)
   const advice = reexecWithSettings(commandLine.config, mayRestart)
   const logger = createLogger({ ...commandLine.config.log, caller: 'cli/keelson.ts' })
-  if (advice !== undefined) logger.info('other startup settings would make better use of the memory', { advice })
+  if (advice !== undefined) logger.info('other startup settings would suit this machine better', { advice })
   if (translated !== undefined) logger.info(translated.msg, translated.fields)
   for (const { level, msg, fields } of commandLine.log) logger[level](msg, fields)
   // Imported lazily to keep `--version` and `--help` fast.

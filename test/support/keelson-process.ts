@@ -70,6 +70,8 @@ export class KeelsonProcess implements AsyncDisposable {
     const words = [
       ...(options.wrapper ?? []),
       ...(options.node ?? [process.execPath]),
+      // On a small machine, the server would otherwise restart itself to set this option.
+      '--v8-pool-size=1',
       ...(options.nodeArgs ?? []),
       path,
       `--data-dir=${options.dataDir}`,

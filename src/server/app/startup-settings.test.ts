@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { missingSettings } from './startup-settings.ts'
 
 const GiB = 2 ** 30
-const machine = { machineBytes: 16 * GiB, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
+const machine = { machineBytes: 16 * GiB, processors: 8, quotaBytes: 2 * GiB, nodeOptions: [], env: {} }
 const container = { ...machine, limits: { heapBytes: GiB, processBytes: 2 * GiB } }
 
 test('a member without a memory limit needs no restart', () => {
@@ -25,4 +25,15 @@ test("the user's settings are kept", () => {
   }
   const { nodeOptions, env } = missingSettings({ ...container, ...chosen })
   assert.deepEqual([nodeOptions, Object.keys(env)], [[], ['MALLOC_TRIM_THRESHOLD_']])
+})
+
+test("V8's background threads leave one processor to the main thread", () => {
+  const limits = { heapBytes: 4 * GiB, processBytes: 16 * GiB }
+  const optionsFor = (processors: number, nodeOptions: string[] = []) =>
+    missingSettings({ ...machine, limits, processors, nodeOptions }).nodeOptions.join()
+  assert.deepEqual(
+    [1, 2, 4, 5].map((processors) => optionsFor(processors)),
+    ['--v8-pool-size=1', '--v8-pool-size=1', '--v8-pool-size=3', ''],
+  )
+  assert.equal(optionsFor(2, ['--v8-pool-size=4']), '')
 })

@@ -1,8 +1,8 @@
 /**
- * Applies the memory settings that can only be chosen before a process starts. If any would help, the server replaces
+ * Applies the settings that can only be chosen before a process starts. If any would help, the server replaces
  * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`.
  */
-import { totalmem } from 'node:os'
+import { availableParallelism, totalmem } from 'node:os'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/background/memory-budget.ts'
 import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
@@ -17,6 +17,12 @@ const mallocThresholds: Readonly<Record<string, string>> = {
   MALLOC_TRIM_THRESHOLD_: String(2 * 1024 * 1024),
 }
 
+/**
+ * Node.js gives V8 this many background threads, whatever the number of processors. A garbage collection uses all of
+ * them, so on a small machine they would take the processors from the main thread for tens of milliseconds.
+ */
+const v8ThreadsDefault = 4
+
 export interface StartupSettings {
   readonly nodeOptions: readonly string[]
   readonly env: Readonly<Record<string, string>>
@@ -25,6 +31,7 @@ export interface StartupSettings {
 interface Situation {
   readonly limits: MemoryLimits
   readonly machineBytes: number
+  readonly processors: number
   readonly quotaBytes: number
   /** The settings of the running process. */
   readonly nodeOptions: readonly string[]
@@ -32,14 +39,17 @@ interface Situation {
 }
 
 /** Returns the settings that would help and that the user has not chosen. */
-export function missingSettings({ limits, machineBytes, quotaBytes, nodeOptions, env }: Situation): StartupSettings {
+export function missingSettings(situation: Situation): StartupSettings {
+  const { limits, machineBytes, processors, quotaBytes, nodeOptions, env } = situation
   const has = (pattern: RegExp): boolean => nodeOptions.some((option) => pattern.test(option))
   const heapMiB = has(/^--max[-_](old[-_]space|heap)[-_]size/) ? undefined : largerHeapMiB(limits, quotaBytes)
   const heap = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
-  if (limits.processBytes >= machineBytes) return { nodeOptions: heap, env: {} }
+  const threads = Math.max(1, processors - 1)
+  const pool = threads >= v8ThreadsDefault || has(/^--v8[-_]pool[-_]size/) ? [] : [`--v8-pool-size=${threads}`]
+  if (limits.processBytes >= machineBytes) return { nodeOptions: [...heap, ...pool], env: {} }
   const young = has(/^--max[-_]semi[-_]space[-_]size/) ? [] : ['--max-semi-space-size=8']
   const unset = Object.entries(mallocThresholds).filter(([name]) => env[name] === undefined)
-  return { nodeOptions: [...heap, ...young], env: Object.fromEntries(unset) }
+  return { nodeOptions: [...heap, ...young, ...pool], env: Object.fromEntries(unset) }
 }
 
 /**
@@ -54,6 +64,7 @@ export function reexecWithSettings(
   const missing = missingSettings({
     limits: memoryLimits(memoryLimitBytes),
     machineBytes: totalmem(),
+    processors: availableParallelism(),
     quotaBytes: quotaBackendBytes,
     nodeOptions: nodeOptions(),
     env: process.env,
