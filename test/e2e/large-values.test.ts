@@ -83,3 +83,15 @@ for (const { engine, sizes } of rows) {
     for (const name of ['sent', 'replicated'] as const) assert.equal(await local(reader, name), digest(value(name)))
   })
 }
+
+test('lists of cached values that are scattered over the cache return every value intact', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  using client = new TestClient(cluster.endpoints[0] as string)
+  const count = 2000
+  const valueFor = (i: number) => Buffer.alloc(3000 + i, `value ${i} `)
+  // The order of the writes differs from the order of the keys.
+  const shuffled = Array.from({ length: count }, (_, i) => (i * 769) % count)
+  await Promise.all(shuffled.map((i) => client.call(methods.put, { key: `k${10_000 + i}`, value: valueFor(i) })))
+  const lists = await Promise.all([1, 2, 3].map(() => client.call(methods.range, { key: 'k', rangeEnd: 'l' })))
+  for (const { kvs } of lists) assert.equal(kvs.filter(({ value }, i) => valueFor(i).equals(value)).length, count)
+})

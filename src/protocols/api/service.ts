@@ -42,7 +42,7 @@ export interface ChunkedResponse<Response> {
   readonly bytes: number
   /** What is waiting for the client to receive this response, if anything. */
   readonly blocks?: Blocked | undefined
-  /** Called before each `next`. Returns a promise if the next chunk must be read first. */
+  /** Called before each `next`, and may overwrite the previous chunk. Returns a promise if the next must be read first. */
   prepare?(): Promise<void> | undefined
   /** Resolves in the client's turn, for a host that does not use the work scheduler itself. */
   waitForTurn?(): Promise<void>

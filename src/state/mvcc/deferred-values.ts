@@ -19,6 +19,14 @@ import { LoadedRows, type StoreState } from './state.ts'
 const batchBytes = 384 << 10
 /** Batches that are read ahead of the sender: one for each of the engine's reading threads, and one ready to send. */
 const batchesAhead = 3
+/** A buffer for copied values is rounded up to this size, so that it usually fits the next batch too. */
+const copyStepBytes = 32 << 10
+
+interface Batch {
+  readonly kvs: readonly KeyValue[]
+  /** The buffer that holds the values, if they were copied. */
+  readonly copy?: Buffer | undefined
+}
 
 /** The most memory that a deferred range holds: the batches read ahead, and the one being sent. */
 export function deferredMemoryBytes({ memoryBytes, largestBytes }: RangeSize): number {
@@ -34,7 +42,13 @@ export class DeferredValues implements DeferredKeyValues {
   readonly #keysOnly: boolean
   readonly #keys: AsyncGenerator<FoundKey[], void>
   /** The batches that have been started and not yet returned, in order. */
-  #batches: Promise<readonly KeyValue[]>[] = []
+  #batches: Promise<Batch>[] = []
+  /**
+   * The buffer of the batch that was returned last, and the one before it, which may be reused. New buffers would live
+   * long enough to leave the young generation, and V8 runs a full collection for every 64 MiB of those.
+   */
+  #lent: Buffer | undefined
+  #spare: Buffer | undefined
   #reading = 0
   #isExhausted = false
   #mayReadAll = false
@@ -59,8 +73,11 @@ export class DeferredValues implements DeferredKeyValues {
   }
 
   async next(): Promise<readonly KeyValue[]> {
+    this.#spare = this.#lent ?? this.#spare
+    this.#lent = undefined
     this.#readAhead()
-    const kvs = await defined(this.#batches.shift(), 'some values have not been returned yet')
+    const { kvs, copy } = await defined(this.#batches.shift(), 'some values have not been returned yet')
+    this.#lent = copy
     for (const { value } of kvs) this.#remainingBytes -= value.length + resultKeyHeapBytes
     return kvs
   }
@@ -109,29 +126,32 @@ export class DeferredValues implements DeferredKeyValues {
     }
   }
 
-  async #readBatch(): Promise<readonly KeyValue[]> {
+  async #readBatch(): Promise<Batch> {
     const { value: keys, done } = await this.#keys.next()
     if (done === true) this.#isExhausted = true
-    if (done === true || this.#keysOnly) return keys ?? []
+    if (done === true || this.#keysOnly) return { kvs: keys ?? [] }
     const state = this.#state
     const loaded = new LoadedRows()
     for (let missing = fillValues(keys, state, loaded); missing.length > 0; missing = fillValues(keys, state, loaded)) {
       await state.load(missing, loaded, true)
     }
-    detachFromLargeBuffers(keys)
-    return keys
+    return { kvs: keys, copy: this.#detachFromLargeBuffers(keys) }
   }
-}
 
-/** Copies the values if they are small views of many cache segments, which a slow client would keep alive. */
-function detachFromLargeBuffers(keys: readonly FoundKey[]): void {
-  const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0)
-  if (retainedValueBytes(keys) <= valueBytes + batchBytes) return
-  const copy = Buffer.allocUnsafeSlow(valueBytes)
-  let at = 0
-  for (const key of keys) {
-    copy.set(key.value, at)
-    key.value = copy.subarray(at, at + key.value.length)
-    at += key.value.length
+  /** Copies the values if they are small views of many cache segments, which a slow client would keep alive. */
+  #detachFromLargeBuffers(keys: readonly FoundKey[]): Buffer | undefined {
+    const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0)
+    if (retainedValueBytes(keys) <= valueBytes + batchBytes) return undefined
+    const spare = this.#spare
+    this.#spare = undefined
+    const fits = spare !== undefined && spare.length >= valueBytes
+    const copy = fits ? spare : Buffer.allocUnsafeSlow(Math.ceil(valueBytes / copyStepBytes) * copyStepBytes)
+    let at = 0
+    for (const key of keys) {
+      copy.set(key.value, at)
+      key.value = copy.subarray(at, at + key.value.length)
+      at += key.value.length
+    }
+    return copy
   }
 }

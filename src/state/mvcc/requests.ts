@@ -102,7 +102,10 @@ export interface DeferredKeyValues {
   readonly encodedBytes: number
   /** True while a compaction cannot delete its rows until the remaining key-values are read. */
   readonly blocksCompaction: boolean
-  /** Returns the next key-values, at least one. Must not be called after the last ones, or after `close`. */
+  /**
+   * Returns the next key-values, at least one. The call may overwrite the values that the previous call returned. Must
+   * not be called after the last ones, or after `close`.
+   */
   next(): Promise<readonly KeyValue[]>
   close(): void
 }
