@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
 import { putOf } from '../../../../test/support/fixtures/store.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Resources } from '../../../resources/resources.ts'
 import type { Finish } from './proposals.ts'
 import { WriteAdmission } from './write-admission.ts'
@@ -24,8 +25,8 @@ function scene() {
     requestTimeoutMs: 7_000,
     isBacklogged: () => state.isBacklogged,
     propose: (request, _call, finish) => {
-      assert.equal(request.case, 'put')
-      log.push({ key: request.value.key, bytes: request.value.value.length, sinceMs: state.nowMs, finish })
+      const { key, value } = request.case === 'put' ? request.value : putOf(request.case, '')
+      log.push({ key, bytes: value.length, sinceMs: state.nowMs, finish })
     },
   })
   const zeros = Buffer.alloc(2 * MiB)
@@ -155,4 +156,13 @@ test('writes wait while the member is behind in applying, and fail when it stops
   put('quiet', 'second', 1)
   admission.stop()
   assert.equal(outcomes.get('second'), 'Stopped')
+})
+
+test('a transaction counts with its full size, even if it puts nothing', () => {
+  const { put, admission, log } = scene()
+  const call = put('noisy', 'first', 100)
+  const compare = [{ key: 'k', targetUnion: { case: 'value', value: Buffer.alloc(MiB) } } as const]
+  const value = TxnRequest.decode(TxnRequest.encode({ compare }))
+  for (let i = 0; i < 10; i++) admission.submit({ case: 'txn', value }, call, () => {}, undefined)
+  assert.deepEqual([log.length, admission.waiting], [3, 8])
 })

@@ -8,13 +8,13 @@
  * The writes of one connection keep their order. The member's own commands, such as lease expiries, bypass admission.
  */
 import { type Reason, RequestError } from '../../../base/errors.ts'
+import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Client } from '../../../resources/clients.ts'
 import { FairQueue } from '../../../resources/fair-queue.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { limits } from '../limits.ts'
 import type { Call, CommandRequest } from '../member-port.ts'
-import { putCost, txnPutCost } from '../state/quota.ts'
 import type { Finish } from './proposals.ts'
 import { WriteWindow } from './write-window.ts'
 
@@ -178,7 +178,9 @@ export class WriteAdmission {
   }
 }
 
+/** Keys and compared values count too, because they are written to the log. */
 function payloadBytes(request: CommandRequest): number {
-  if (request.case === 'put') return putCost(request.value)
-  return request.case === 'txn' ? txnPutCost(request.value) : 0
+  if (request.case === 'put') return request.value.key.length + request.value.value.length
+  if (request.case === 'deleteRange') return request.value.key.length + request.value.rangeEnd.length
+  return request.case === 'txn' ? TxnRequest.size(request.value) : 0
 }
