@@ -24,6 +24,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   neighbor-1, neighbor-3
              a well-behaved client alone and next to each overload, with mutual TLS, on one or three members
   apart-3    the same on three members, with each client on a different member
+  control-1  the same with each client on a one-member cluster of its own, so that they share only the machine
   memory-512, memory-2048
              ten minutes of each overload and of all together, in a cgroup of that many MiB; without etcd
 
@@ -74,7 +75,10 @@ const workloads: Readonly<Record<string, Workload>> = {
   'neighbor-1': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 1, choose(neighborOverloads))) },
   'neighbor-3': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 3, choose(neighborOverloads))) },
   'apart-3': {
-    run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 3, choose(neighborOverloads), true)),
+    run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 3, choose(neighborOverloads), 'cluster')),
+  },
+  'control-1': {
+    run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 1, choose(neighborOverloads), 'machine')),
   },
   'memory-512': {
     huge: true,

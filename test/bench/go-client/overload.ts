@@ -84,28 +84,31 @@ async function startTlsCluster(
   }
 }
 
-/**
- * Measures the well-behaved client alone and next to each overload, each time on a new cluster.
- * @param isApart true if the two clients use different members
- */
+/** What the two clients share. Sharing only the machine shows the latency that no scheduling in a member can beat. */
+type Sharing = 'members' | 'cluster' | 'machine'
+
+/** Measures the well-behaved client alone and next to each overload, each time on a new cluster. */
 export async function noisyNeighbor(
   run: Run,
   members: number,
   overloads: readonly Overload[],
-  isApart = false,
+  sharing: Sharing = 'members',
 ): Promise<Figures> {
   await writeCertificates(run.directory)
   const figures: Record<string, number> = {}
   for (const overload of ['alone', ...overloads] as const) {
     await using cluster = await startTlsCluster(run, overload, members)
+    await using other = sharing === 'machine' ? await startTlsCluster(run, `${overload}-other`, members) : undefined
     const { endpoints } = cluster
     const flags = { endpoints: endpoints.join(','), certs: run.directory, objects: scaled(run, 10_000) }
-    const only = (member: number): Flags => (isApart ? { endpoints: endpoints[member] ?? '' } : {})
+    const only = (member: number): Flags => (sharing === 'cluster' ? { endpoints: endpoints[member] ?? '' } : {})
+    const noisyFlags = { ...flags, endpoints: (other ?? cluster).endpoints.join(',') }
     await neighbor('fill', flags, run.signal)
+    if (other !== undefined) await neighbor('fill', noisyFlags, run.signal)
     const [noisy, quiet] = await Promise.all([
       overload === 'alone'
         ? undefined
-        : neighbor(overload, { ...flags, ...only(0), seconds: 11 * run.scale }, run.signal),
+        : neighbor(overload, { ...noisyFlags, ...only(0), seconds: 11 * run.scale }, run.signal),
       pause(1000 * run.scale).then(() =>
         neighbor('quiet', { ...flags, ...only(1), seconds: 10 * run.scale }, run.signal),
       ),
