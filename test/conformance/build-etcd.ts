@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { hasGo } from '../support/install.ts'
 
 const packages = {
   etcd: 'go.etcd.io/etcd/server/v3',
@@ -19,7 +20,7 @@ export function buildEtcd(module: string, output: string, names: readonly (keyof
     process.stdout.write(`${output} exists already\n`)
     return
   }
-  if (spawnSync('go', ['version']).error !== undefined) {
+  if (!hasGo()) {
     process.stderr.write('cannot build etcd: install Go and put it on the PATH\n')
     process.exit(1)
   }

@@ -4,10 +4,11 @@
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { hasGo } from '../support/install.ts'
 import { controlPlaneMissing, programsFolder, script } from '../support/kubernetes/control-plane.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-if (process.platform === 'linux' && process.getuid?.() === 0 && spawnSync('go', ['version']).status === 0) {
+if (process.platform === 'linux' && process.getuid?.() === 0 && hasGo()) {
   const built = spawnSync(script('build'), [programsFolder()], { stdio: ['ignore', 'inherit', 'inherit'] })
   if (built.status !== 0) process.exit(built.status ?? 1)
 } else if (process.argv.includes('--build')) {

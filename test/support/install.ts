@@ -61,3 +61,7 @@ export function pipInstall(directory: string, requirements: string): boolean {
 export function createVirtualEnvironment(directory: string, requirements: string): boolean {
   return step('python3', ['-m', 'venv', directory]) && pipInstall(directory, requirements)
 }
+
+export function hasGo(): boolean {
+  return spawnSync('go', ['version']).status === 0
+}

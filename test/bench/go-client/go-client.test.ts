@@ -1,15 +1,15 @@
 /** Runs every workload of `npm run bench -- go-client` at a tiny scale, against Keelson only. */
 import assert from 'node:assert/strict'
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { readdir } from 'node:fs/promises'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { hasGo } from '../../support/install.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const hasGo = spawnSync('go', ['version']).status === 0
-const skip = process.platform === 'linux' && hasGo ? false : 'the benchmark needs Linux and Go'
+const skip = process.platform === 'linux' && hasGo() ? false : 'the benchmark needs Linux and Go'
 
 const groups = [
   {

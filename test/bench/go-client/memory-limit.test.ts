@@ -1,7 +1,7 @@
 /** The short form of `npm run bench -- go-client --only memory-512`. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
+import { hasGo } from '../../support/install.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
 import { buildGenerators } from './generators.ts'
 import { memoryOverloads, overloadInCgroup } from './overload.ts'
@@ -9,7 +9,7 @@ import { runIsolated } from './run.ts'
 import { MiB } from './workloads.ts'
 
 test('a member in a cgroup of 512 MiB survives all overloads together, and frees their memory', async (t) => {
-  if (spawnSync('go', ['version']).status !== 0) return t.skip('the load generators need Go')
+  if (!hasGo()) return t.skip('the load generators need Go')
   if (!('execve' in process)) return t.skip('the server needs Node.js 22.15 to tune malloc')
   const created = MemoryCgroup.create(512 * MiB)
   if (typeof created === 'string') return t.skip(created)

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { skipUnlessCi } from '../../support/etcd-programs.ts'
+import { hasGo } from '../../support/install.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { casesPerSeed, compareWithGo } from './compare-with-go.ts'
-import { buildGoVerifier, hasGo } from './go-verifier.ts'
+import { buildGoVerifier } from './go-verifier.ts'
 
 const skip = hasGo() ? false : skipUnlessCi('Go is not installed')
 

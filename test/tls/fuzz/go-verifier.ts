@@ -1,10 +1,8 @@
 /** Runs `go-verifier/main.go`, the reference for the certificate fuzzer. */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ChainCase } from './draw-chain.ts'
-
-export const hasGo = (): boolean => spawnSync('go', ['version']).status === 0
 
 /** Returns Go's reason for rejecting each case, or the empty string where Go accepts it. */
 export type GoVerifier = (cases: readonly ChainCase[]) => string[]
