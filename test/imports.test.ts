@@ -54,6 +54,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [api]: [member, 'state/mvcc'],
   [rpc]: [api, io, tls],
   [http]: [api, io],
+  // The Clients service asks the other members on their peer port.
+  'protocols/activity': [api, member, peer, io, telemetry],
   'protocols/stores': [api, http, member, config, io, telemetry],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
   'server/regions': [member, raft, wal, 'state/cluster', api, config, io, telemetry],
@@ -99,7 +101,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       'state/auth',
       'state/cluster',
     ],
-    ...[api, rpc, http, 'protocols/console', 'protocols/stores'],
+    ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
     ...['client', commandLine, 'tools/archive', 'tools/backup', io, telemetry, processSetup],
   ],
   // Runs the composition root inside a test, and controls its members and their connections.

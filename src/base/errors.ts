@@ -209,6 +209,18 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: "keelson: the replica's state changed during the request: see 'keelsonctl replica status'",
   },
+  ClientBlocked: {
+    code: Code.PermissionDenied,
+    text: "keelson: an administrator has blocked this client for a limited time: see 'keelsonctl clients'",
+  },
+  TooManyBlockedClients: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: 1024 clients are blocked already: lift a block, or wait until one expires',
+  },
+  AuditUnavailable: {
+    code: Code.Unavailable,
+    text: 'keelson: this member cannot write its audit log, and rejects the requests that it must record: try another member',
+  },
   /** The reason is appended to the message. */
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: the region change was rejected' },
   NotAuthorized: {

@@ -9,6 +9,7 @@
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 import { checkArgument, checkOptions, must, type Rule } from './arguments.ts'
 import { Auth } from './auth.ts'
+import { Clients } from './clients.ts'
 import { Cluster } from './cluster.ts'
 import type { Election } from './election.ts'
 import { KeyPrefix } from './key-prefix.ts'
@@ -38,6 +39,7 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly cluster: Cluster
   readonly maintenance: Maintenance
   readonly auth: Auth
+  readonly clients: Clients
   readonly #transport: Transport
 
   /**
@@ -52,6 +54,7 @@ export class Client extends Namespace implements AsyncDisposable {
     this.cluster = new Cluster(this.#transport)
     this.maintenance = new Maintenance(this.#transport)
     this.auth = new Auth(this.#transport)
+    this.clients = new Clients(this.#transport)
   }
 
   /** The current endpoints, in the order in which they will be tried. */

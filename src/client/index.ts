@@ -13,6 +13,16 @@ export { type Access, Auth, type Permission } from './auth.ts'
 export type { BackgroundOptions } from './background.ts'
 export type { Cache, CacheChange, CacheOptions } from './cache.ts'
 export { Client } from './client.ts'
+export {
+  type Author,
+  AuthorKind,
+  type AuthorsResponse,
+  type ClientDisconnectResponse,
+  type ClientInfo,
+  type ClientListResponse,
+  Clients,
+  type MissingMember,
+} from './clients.ts'
 export { Cluster, type Member, type Members } from './cluster.ts'
 export { Election, type Leader, type Leadership } from './election.ts'
 export { readTlsFiles, type TlsOptions } from './endpoint.ts'

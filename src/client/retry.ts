@@ -12,6 +12,7 @@ import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
+import { ClientsService } from '../generated/keelson/clients.ts'
 import type { MethodDefinition } from '../generated/runtime/service.ts'
 
 const retryableMethods: readonly MethodDefinition[] = [
@@ -33,6 +34,8 @@ const retryableMethods: readonly MethodDefinition[] = [
   AuthService.methods.userGet,
   AuthService.methods.roleGet,
   AuthService.methods.roleList,
+  ClientsService.methods.clientList,
+  ClientsService.methods.authors,
 ]
 
 /** What happens to a call in flight when its link is left or the leader changes. See `stranded-calls.ts`. */

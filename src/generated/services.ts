@@ -7,6 +7,7 @@ import { MaintenanceService } from './etcdserverpb/maintenance.ts'
 import { WatchService } from './etcdserverpb/watch.ts'
 import { HealthService } from './grpc/health/v1/health.ts'
 import { ServerReflectionService } from './grpc/reflection/v1/reflection.ts'
+import { ClientsService } from './keelson/clients.ts'
 import { ExplorerService } from './keelson/explorer.ts'
 import { ElectionService } from './v3electionpb/v3election.ts'
 import { LockService } from './v3lockpb/v3lock.ts'
@@ -21,6 +22,7 @@ export const services = {
   'etcdserverpb.Watch': WatchService,
   'grpc.health.v1.Health': HealthService,
   'grpc.reflection.v1.ServerReflection': ServerReflectionService,
+  'keelson.clients.Clients': ClientsService,
   'keelson.explorer.Explorer': ExplorerService,
   'v3electionpb.Election': ElectionService,
   'v3lockpb.Lock': LockService,

@@ -82,8 +82,37 @@ export class Clients {
 function clientId(user: string | undefined, { commonName, peer }: CallOrigin): string {
   if (user !== undefined) return `user:${user}`
   if (commonName !== undefined && commonName !== '') return `cert:${commonName}`
-  const portAt = peer?.lastIndexOf(':') ?? -1
-  return peer === undefined || portAt < 0 ? 'local' : `address:${peer.slice(0, portAt)}`
+  const address = addressOf(peer)
+  return address === '' ? 'local' : `address:${address}`
+}
+
+function addressOf(peer = ''): string {
+  return peer.slice(0, Math.max(0, peer.lastIndexOf(':')))
+}
+
+export function isClientId(text: string): boolean {
+  return text === 'local' || /^(?:user|cert|address):./s.test(text)
+}
+
+/** Returns the user name in a client id, or undefined if the client is not a user. */
+export function userOf(id: string): string | undefined {
+  return id.startsWith('user:') ? id.slice('user:'.length) : undefined
+}
+
+/** What operators see of a client on one connection. Unknown fields are empty. */
+export interface ClientDetails {
+  readonly id: string
+  readonly certificateName: string
+  /** Without the port. */
+  readonly address: string
+  readonly userAgent: string
+}
+
+const userAgentBytesMax = 200
+
+export function describeClient({ id }: Client, call: CallOrigin): ClientDetails {
+  const userAgent = Buffer.from(call.metadata('user-agent') ?? '', 'latin1').toString('utf8', 0, userAgentBytesMax)
+  return { id, certificateName: call.commonName ?? '', address: addressOf(call.peer), userAgent }
 }
 
 const bearer = 'Bearer '

@@ -1,10 +1,12 @@
 import { Clients } from './clients.ts'
 import { MemoryAccount } from './memory-account.ts'
+import { RecentAuthors } from './recent-authors.ts'
 import { WorkScheduler } from './work-scheduler.ts'
 
 /** What the clients of one member or proxy share. It outlives the replacement of a member by a snapshot. */
 export class Resources {
   readonly clients = new Clients()
+  readonly authors = new RecentAuthors()
   readonly scheduler: WorkScheduler
   readonly memory: MemoryAccount
 

@@ -601,6 +601,20 @@ const replica = {
   replicaLostRevisions: gauge('keelson_replica_lost_revisions_count', 'Revisions that the former source has beyond the promoted revision, on the leader.', ['remote']),
 }
 
+// biome-ignore format: a table
+const activity = {
+  topClientRequests: gauge('keelson_top_client_requests_count', "Requests in the last 10 seconds, by kind (read or write), for this member's 10 heaviest clients.", ['client', 'kind']),
+  topClientBytes: gauge('keelson_top_client_traffic_bytes', "Bytes of requests, responses and events in the last 10 seconds, for this member's 10 heaviest clients.", ['client', 'kind']),
+  topClientWait: gauge('keelson_top_client_wait_seconds', "Total time that the requests of the last 10 seconds waited for responses, for this member's 10 heaviest clients.", ['client', 'kind']),
+  topClientConnections: gauge('keelson_top_client_connections_count', "Open connections of this member's 10 heaviest clients.", ['client']),
+  topClientWatchers: gauge('keelson_top_client_watchers_count', "Watchers of this member's 10 heaviest clients.", ['client']),
+  auditLines: counter('keelson_audit_written_lines_total', 'Lines written to the audit log.'),
+  auditDropped: counter('keelson_audit_dropped_lines_total', 'Audit lines dropped because the output was slow or failing.'),
+  auditRejected: counter('keelson_audit_rejected_requests_total', 'Requests rejected because the audit log was slow or failing, with --audit-log-on-failure=reject.'),
+  auditQueueBytes: gauge('keelson_audit_queue_bytes', 'Audit lines that wait to be written. The limit is 16 MiB.'),
+  auditFailing: gauge('keelson_audit_failing_count', 'Whether the last write to the audit log failed: 1 or 0.'),
+}
+
 /** All metrics, keyed by the name used in code. */
 export const metricTable = {
   ...server,
@@ -610,6 +624,7 @@ export const metricTable = {
   ...proxy,
   ...grpc,
   ...keelson,
+  ...activity,
   ...regions,
   ...replica,
 }

@@ -29,6 +29,7 @@ export function chunkShareBytes({ key, value }: KeyValue): number {
 
 export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> {
   readonly bytes: number
+  readonly summary: RangeResponseInit
   readonly #deferred: DeferredKeyValues
   readonly #read: ClientRead
   /** All fields except the keys. They are sent with the first chunk. */
@@ -41,6 +42,7 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   /** @param response the response without its keys */
   constructor(deferred: DeferredKeyValues, response: RangeResponseInit, read: ClientRead) {
     this.bytes = RangeResponse.size(response) + deferred.encodedBytes
+    this.summary = response
     this.#deferred = deferred
     this.#read = read
     this.#otherFields = response

@@ -32,6 +32,10 @@ export class DelegatingCall<Caller extends CallContext = CallContext> {
     return this.caller.connection
   }
 
+  get socket(): CallContext['socket'] {
+    return this.caller.socket
+  }
+
   metadata(name: string): string | undefined {
     return this.caller.metadata(name)
   }

@@ -78,7 +78,7 @@ export class LargeResponseSender {
     // Counting a key takes about as long as sending a byte.
     else if (!this.#tryReplyWhole(call, response, sumKvBytes(kvs), workCost.key * kvs.length + count, read)) {
       const parts = splitIntoChunks(response, kvs, chunkShareBytes, (some) => ({ kvs: some }))
-      this.#replyInChunks(call, RangeResponse.size(response), parts, kvs, read)
+      this.#replyInChunks(call, response, RangeResponse.size(response), parts, kvs, read)
     }
   }
 
@@ -89,7 +89,7 @@ export class LargeResponseSender {
   ): void {
     if (this.#tryReplyWhole(call, response, sumKvBytes(prevKvs), 0, undefined)) return
     const parts = splitIntoChunks(response, prevKvs, chunkShareBytes, (some) => ({ prevKvs: some }))
-    this.#replyInChunks(call, DeleteRangeResponse.size(response), parts, prevKvs, undefined)
+    this.#replyInChunks(call, response, DeleteRangeResponse.size(response), parts, prevKvs, undefined)
   }
 
   /**
@@ -107,7 +107,7 @@ export class LargeResponseSender {
       () => responseChunkBytes,
       (some) => ({ responses: some }),
     )
-    this.#replyInChunks(call, TxnResponse.size(response), parts, lists.flat(), read)
+    this.#replyInChunks(call, response, TxnResponse.size(response), parts, lists.flat(), read)
   }
 
   /**
@@ -133,6 +133,7 @@ export class LargeResponseSender {
 
   #replyInChunks<T>(
     call: UnaryCall<T>,
+    summary: T,
     bytes: number,
     parts: Iterator<T, undefined>,
     kvs: readonly KeyValue[],
@@ -141,6 +142,7 @@ export class LargeResponseSender {
     read.hold(Math.max(bytes, retainedValueBytes(kvs)) + kvs.length * resultKeyHeapBytes)
     call.replyInChunks?.({
       bytes,
+      summary,
       get blocks() {
         return read.blocksOthers ? 'requests' : undefined
       },

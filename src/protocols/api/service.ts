@@ -13,6 +13,7 @@ import { traceIds } from '../../base/trace-ids.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../../generated/runtime/service.ts'
 import type { Call } from '../../server/member/member-port.ts'
 import { isStoreClosed } from '../../state/mvcc/store-closed.ts'
+import type { ClientSocket } from './call-record.ts'
 
 /** The status code and message sent to the client for a failed call. `RequestError` implements it. */
 export interface Failure {
@@ -22,6 +23,8 @@ export interface Failure {
 
 /** Properties common to unary and streaming calls. */
 export interface CallContext extends Call {
+  /** The client's connection, if the call is recorded. */
+  readonly socket?: ClientSocket | undefined
   /** Returns the first value of a binary metadata key (lower case, ending in `-bin`), or undefined. */
   metadataBytes(name: string): Buffer | undefined
   /**
@@ -40,6 +43,8 @@ export type Blocked = keyof typeof stallTimeoutsMs
 export interface ChunkedResponse<Response> {
   /** The total encoded size of all chunks. */
   readonly bytes: number
+  /** The response for the call's record. Its list may be missing. */
+  readonly summary?: Response
   /** What is waiting for the client to receive this response, if anything. */
   readonly blocks?: Blocked | undefined
   /** Called before each `next`, and may overwrite the previous chunk. Returns a promise if the next must be read first. */
@@ -202,6 +207,12 @@ export function toFailure(error: unknown, log: Log, span?: Call['span']): Failur
   if (isStoreClosed(error)) return new RequestError('Stopped')
   log.error('request failed with an unexpected error', { error: errorStack(error), ...traceIds(span) })
   return { code: Code.Unknown, message: error instanceof Error ? error.message : 'unknown error' }
+}
+
+/** Like `toFailure`, for code that only observes a failure. It neither logs nor throws. */
+export function statusOf(error: unknown): Failure {
+  if (error instanceof RequestError || isFailure(error)) return error
+  return isStoreClosed(error) ? new RequestError('Stopped') : failure(Code.Unknown, '')
 }
 
 function isFailure(error: unknown): error is Failure {

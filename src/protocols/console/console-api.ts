@@ -16,6 +16,7 @@ import type { RequiredPermission } from '../../server/member/member-port.ts'
 import { probeKeyRead, recheckIdentity } from '../api/authorization.ts'
 import type { RevisionTimes } from '../api/explorer/revision-times.ts'
 import { snapshotMessages } from '../api/maintenance.ts'
+import { type RecordedRoute, recordDenial, recordRoute } from '../api/recorded.ts'
 import { failure } from '../api/service.ts'
 import { createGateway, type Gateway, type GatewayOptions } from '../http/gateway.ts'
 import { HttpCallContext } from '../http/http-call-context.ts'
@@ -54,10 +55,12 @@ export class ConsoleApi {
     [`${routes.gateway}*`]: (response, route, session) => this.#forward(route, response, session),
     [routes.cluster]: (response) => this.#streamCluster(response),
     [routes.timeline]: (response) => this.#sendTimeline(response),
-    [routes.snapshot]: (response) => this.#sendSnapshot(response),
-    [routes.compareHashes]: (response) => this.#compareHashes(response),
-    [routes.moveLeader]: (response) => this.#runMemberAction(response, (id) => this.#calls.moveLeader(id)),
-    [routes.defragment]: (response) => this.#runMemberAction(response, (id) => this.#calls.defragment(id)),
+    [routes.snapshot]: (response, route) => this.#record(route, response, {}, () => this.#sendSnapshot(response)),
+    [routes.compareHashes]: (response, route) => this.#record(route, response, {}, () => this.#compareHashes(response)),
+    [routes.moveLeader]: (response, route) =>
+      this.#runMemberAction(route, response, (id) => this.#calls.moveLeader(id)),
+    [routes.defragment]: (response, route) =>
+      this.#runMemberAction(route, response, (id) => this.#calls.defragment(id)),
   })
 
   constructor(options: ApiOptions, calls: MemberCalls) {
@@ -101,6 +104,30 @@ export class ConsoleApi {
     })
   }
 
+  /** Runs and records a route that acts on the member without calling a service. */
+  #record<T>(route: string, response: ServerResponse, request: object, run: () => Promise<T>): Promise<T> {
+    return recordRoute(this.#options.gateway.recording, { ...this.#describeRoute(route, response), request }, run)
+  }
+
+  #describeRoute(route: string, response: ServerResponse): RecordedRoute {
+    const call = new HttpCallContext(response.req, response, this.#sessions.find(response.req)?.token)
+    return { path: `/ui/${route}`, call }
+  }
+
+  /** Records that a route needs a login, and throws the error for that. */
+  #denyAnonymous(route: string, response: ServerResponse): never {
+    recordDenial(this.#options.gateway.recording, this.#describeRoute(route, response), logInFirst)
+    throw logInFirst
+  }
+
+  /** Like requiring any user, for a route that is recorded only if it is denied. */
+  async #requireUser(route: string, response: ServerResponse): Promise<void> {
+    await this.#require(response, 'authenticated').catch((error: unknown) => {
+      if (error === logInFirst) this.#denyAnonymous(route, response)
+      throw error
+    })
+  }
+
   async #checkPermission(
     response: ServerResponse,
     session: UserSession | undefined,
@@ -119,7 +146,9 @@ export class ConsoleApi {
     const { name, password } = await readStringFields(response.req, 'name', 'password')
     const call = new HttpCallContext(response.req, response, undefined)
     const { host } = this.#options
-    const token = await host.auth.authenticate(name, password, call)
+    const token = await this.#record(routes.login, response, { name }, () =>
+      host.auth.authenticate(name, password, call),
+    )
     return this.#sessions.begin(name, token, host.auth.findIdentity(name))
   }
 
@@ -151,7 +180,8 @@ export class ConsoleApi {
   async #forward(route: string, response: ServerResponse, session: UserSession | undefined): Promise<void> {
     const path = `/v3/${route.slice(routes.gateway.length)}`
     const need = path.startsWith('/v3/auth/') ? 'authenticated' : probeKeyRead
-    if (loginReasons.has(await this.#checkPermission(response, session, need))) throw logInFirst
+    if (loginReasons.has(await this.#checkPermission(response, session, need)))
+      this.#denyAnonymous(routes.gateway, response)
     if (session !== undefined) response.req.headers.authorization = session.token
     const { host } = this.#options
     // A stream closes as soon as its user loses any of the read permissions that they have now. The page then reopens
@@ -168,7 +198,7 @@ export class ConsoleApi {
     while (!response.closed) {
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
       // The permission check also extends the TTL of a simple (non-JWT) token while the page is open.
-      await this.#require(response, 'authenticated')
+      await this.#requireUser(routes.cluster, response)
       if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)
     }
@@ -176,7 +206,7 @@ export class ConsoleApi {
 
   async #sendTimeline(response: ServerResponse): Promise<void> {
     const { host, clock, times } = this.#options
-    await this.#require(response, 'authenticated')
+    await this.#requireUser(routes.timeline, response)
     const { revision, compactRevision } = host.summary()
     const oldestRevision = Math.max(1, compactRevision)
     const result: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.downsample() }
@@ -209,15 +239,19 @@ export class ConsoleApi {
     sendJson(response, 200, JSON.stringify(result))
   }
 
-  async #runMemberAction(response: ServerResponse, act: (id: bigint) => Promise<void>): Promise<void> {
-    if (this.#options.readOnly) throw readOnlyError
-    const { memberId } = await readStringFields(response.req, 'memberId')
-    await this.#require(response, 'admin')
-    const member = this.#options.host.cluster.members().find(({ id }) => hexId(id) === memberId)
-    if (member === undefined) throw new RequestError('MemberNotFound')
-    await act(member.id).catch((error: unknown) => {
-      if (!(error instanceof PeerCallError)) throw error
-      throw failure(Code.Unavailable, `keelson: cannot reach the member from here; try keelsonctl: ${error.message}`)
+  async #runMemberAction(route: string, response: ServerResponse, act: (id: bigint) => Promise<void>): Promise<void> {
+    const request = { memberId: '' }
+    await this.#record(route, response, request, async () => {
+      if (this.#options.readOnly) throw readOnlyError
+      const { memberId } = await readStringFields(response.req, 'memberId')
+      request.memberId = memberId
+      await this.#require(response, 'admin')
+      const member = this.#options.host.cluster.members().find(({ id }) => hexId(id) === memberId)
+      if (member === undefined) throw new RequestError('MemberNotFound')
+      await act(member.id).catch((error: unknown) => {
+        if (!(error instanceof PeerCallError)) throw error
+        throw failure(Code.Unavailable, `keelson: cannot reach the member from here; try keelsonctl: ${error.message}`)
+      })
     })
     sendJson(response, 200, '{}')
   }

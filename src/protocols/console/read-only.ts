@@ -16,6 +16,7 @@ const readMethods: ReadonlySet<string> = new Set([
   ...['MemberList', 'Status', 'Hash', 'HashKV'],
   ...['AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'],
   ...['Tree', 'Search', 'Weigh', 'History', 'Changes', 'Locks', 'Preview'],
+  ...['ClientList', 'Authors'],
   'Snapshot',
 ])
 

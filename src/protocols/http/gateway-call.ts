@@ -18,6 +18,7 @@ import {
   type UnaryCall,
 } from '../api/service.ts'
 import type { GatewayTransport } from './gateway-transport.ts'
+import { plainHeaders } from './http-call-context.ts'
 import type { JsonText } from './json-text.ts'
 import { paceResponse } from './paced-response.ts'
 import { UnreadMessages } from './unread-messages.ts'
@@ -98,7 +99,7 @@ class GatewayCall {
   metadata(name: string): string | undefined {
     return (
       this.transport.header(`grpc-metadata-${name}`) ??
-      (name === 'authorization' ? this.transport.header(name) : undefined)
+      (name === 'authorization' || plainHeaders.has(name) ? this.transport.header(name) : undefined)
     )
   }
 

@@ -9,6 +9,7 @@ import { Code } from '../../base/errors.ts'
 import { parseTimeout } from '../../base/grpc-timeout.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
+import { type Recording, recordedServices } from '../api/recorded.ts'
 import { failure, type HostedMethod, type HostedService, type Log, type Observer, type Timers } from '../api/service.ts'
 import {
   deadlineExceeded,
@@ -30,6 +31,8 @@ export interface GatewayOptions {
   readonly log: Log
   /** The maximum size of a message in its protobuf encoding. */
   readonly maxMessageBytes: number
+  /** Undefined in a proxy. */
+  readonly recording?: Recording | undefined
 }
 
 export interface Gateway {
@@ -48,7 +51,7 @@ const largeResponseBytes = 1024 * 1024
 
 export function createGateway(options: GatewayOptions): Gateway {
   const methods = new Map<string, HostedMethod>()
-  for (const service of options.services) {
+  for (const service of recordedServices(options.services, options.recording)) {
     for (const method of service.methods) for (const path of method.definition.rest) methods.set(path, method)
   }
   const sockets = new WebSocketUpgrader(options.maxMessageBytes * jsonExpansion, options.log)

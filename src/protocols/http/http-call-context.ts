@@ -2,6 +2,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { formatRemoteAddress, getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import type { CallContext } from '../api/service.ts'
 
+/** HTTP headers that are metadata without the `Grpc-Metadata-` prefix too. */
+export const plainHeaders: ReadonlySet<string> = new Set(['user-agent', 'traceparent'])
+
 /** Presents an HTTP request to the services as the context of a call. */
 export class HttpCallContext implements CallContext {
   readonly deadlineMs = undefined
@@ -28,7 +31,8 @@ export class HttpCallContext implements CallContext {
 
   metadata(name: string): string | undefined {
     if (name === 'authorization') return this.#token
-    const value = this.#request.headers[`grpc-metadata-${name}`]
+    const { headers } = this.#request
+    const value = headers[`grpc-metadata-${name}`] ?? (plainHeaders.has(name) ? headers[name] : undefined)
     return typeof value === 'string' ? value : value?.[0]
   }
 

@@ -1,4 +1,5 @@
 /** Adapts grpc-js calls to the services' call interfaces. */
+import type { Http2Session } from 'node:http2'
 import type { PeerCertificate } from 'node:tls'
 import {
   Metadata,
@@ -9,6 +10,7 @@ import {
   type sendUnaryData,
 } from '@grpc/grpc-js'
 import { throwToProcess } from '../../base/assert.ts'
+import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -21,6 +23,7 @@ import {
   type UnaryCall,
 } from '../api/service.ts'
 import { commonName } from './common-name.ts'
+import { getHttp2Session } from './grpc-js-hooks.ts'
 
 export interface CallPorts {
   readonly timers: Timers
@@ -32,6 +35,8 @@ export class GrpcUnaryCall implements UnaryCall<unknown> {
   readonly #callback: sendUnaryData<unknown>
   readonly #ports: CallPorts
   readonly deadlineMs: number | undefined
+  readonly connection: Http2Session | undefined
+  readonly peer: string | undefined
   span: CallContext['span'] = undefined
   readonly #responseMetadata = new ResponseMetadata()
   #responded = false
@@ -40,6 +45,8 @@ export class GrpcUnaryCall implements UnaryCall<unknown> {
     this.#call = call
     this.#callback = callback
     this.#ports = ports
+    this.connection = getHttp2Session(call)
+    this.peer = peerOf(this.connection)
     this.deadlineMs = monotonicDeadline(call.getDeadline(), ports.timers)
   }
 
@@ -96,6 +103,8 @@ export class GrpcResponseStream<S extends AnyStream = AnyStream> implements Resp
   protected readonly stream: S
   readonly #ports: CallPorts
   readonly deadlineMs: number | undefined
+  readonly connection: Http2Session | undefined
+  readonly peer: string | undefined
   span: CallContext['span'] = undefined
   readonly #endListeners: (() => void)[] = []
   readonly #responseMetadata = new ResponseMetadata()
@@ -104,6 +113,8 @@ export class GrpcResponseStream<S extends AnyStream = AnyStream> implements Resp
   constructor(stream: S, ports: CallPorts) {
     this.stream = stream
     this.#ports = ports
+    this.connection = getHttp2Session(stream)
+    this.peer = peerOf(this.connection)
     this.deadlineMs = monotonicDeadline(stream.getDeadline(), ports.timers)
     if (stream.cancelled) this.#ended = true
     else stream.once('cancelled', () => this.#onEnded())
@@ -238,6 +249,10 @@ function errorResponse(
   trailing: Metadata | undefined,
 ): ServerErrorResponse & { readonly code: number } {
   return { name: 'Failure', message, code, details: message, ...(trailing === undefined ? {} : { metadata: trailing }) }
+}
+
+function peerOf(session: Http2Session | undefined): string | undefined {
+  return session === undefined || session.destroyed ? undefined : formatRemoteAddress(session.socket)
 }
 
 function firstBytes(metadata: Metadata, name: string): Buffer | undefined {

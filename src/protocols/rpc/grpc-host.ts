@@ -20,6 +20,8 @@ import {
 } from '@grpc/grpc-js'
 import { assert, unreachable } from '../../base/assert.ts'
 import { Code } from '../../base/errors.ts'
+import { Clients } from '../../resources/clients.ts'
+import { recordedServices } from '../api/recorded.ts'
 import type { HostedMethod, Observer } from '../api/service.ts'
 import { closeDeadConnections } from './dead-connections.ts'
 import { type CallPorts, GrpcBidiStream, GrpcResponseStream, GrpcUnaryCall, runHandler } from './grpc-call.ts'
@@ -49,7 +51,7 @@ export class GrpcHost {
       'grpc.enable_channelz': 0,
       interceptors: [
         (definition, call) => {
-          if (this.#paths.has(definition.path)) this.#instrumentCall(definition, call)
+          if (this.#paths.has(definition.path)) this.#instrumentCall(definition.path, call)
           // Return the call itself, although the type requires a forwarding wrapper.
           return call as unknown as ServerInterceptingCall
         },
@@ -58,7 +60,10 @@ export class GrpcHost {
     // Unregistered methods are not counted, because a client could invent any number of them.
     this.#paths = new Set(options.services.flatMap(({ methods }) => methods.map(({ definition }) => definition.path)))
     const ports: CallPorts = { timers: options.timers, log: options.log }
-    for (const { methods } of options.services) {
+    const { recorder, timers } = options
+    const clients = options.resources?.clients ?? new Clients()
+    const recording = recorder && ({ recorder, clients, timers, protocol: 'grpc' } as const)
+    for (const { methods } of recordedServices(options.services, recording)) {
       for (const method of methods) register(this.#server, method, options.observer, ports)
     }
     emulateGrpcGo(this.#server, {
@@ -93,16 +98,14 @@ export class GrpcHost {
    * Counts a call and rewrites grpc-js's status messages to the ones that etcd clients expect. The call's methods are
    * patched because grpc-js sends some statuses itself (deadline exceeded, message too large), bypassing interceptors.
    */
-  #instrumentCall({ path, responseStream }: CalledMethod, call: ServerInterceptingCallInterface): void {
-    const { observer, timers, warnUnaryMs = Number.POSITIVE_INFINITY } = this.#options
+  #instrumentCall(path: string, call: ServerInterceptingCallInterface): void {
+    const { observer, timers } = this.#options
     const startMs = timers.nowMs()
     let open = true
     const close = (code: Code): void => {
       if (!open) return
       open = false
-      const tookMs = timers.nowMs() - startMs
-      observer.onHandled(path, code, tookMs / 1000)
-      if (tookMs > warnUnaryMs && !responseStream) this.#logSlow(path, call, tookMs)
+      observer.onHandled(path, code, (timers.nowMs() - startMs) / 1000)
     }
     observer.onStarted(path)
 
@@ -122,20 +125,6 @@ export class GrpcHost {
       sendStatus({ ...sent, details: statusText(sent.code, sent.details) })
     }
   }
-
-  /** Logs a slow request in etcd's format. */
-  #logSlow(path: string, call: ServerInterceptingCallInterface, tookMs: number): void {
-    this.#options.log.warn('request stats', {
-      'time spent': `${tookMs.toFixed(3)}ms`,
-      remote: call.getPeer(),
-      'response type': path,
-    })
-  }
-}
-
-interface CalledMethod {
-  readonly path: string
-  readonly responseStream: boolean
 }
 
 function register(server: Server, method: HostedMethod, observer: Observer, ports: CallPorts): void {

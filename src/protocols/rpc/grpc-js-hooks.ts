@@ -2,7 +2,7 @@
  * Patches grpc-js to behave like grpc-go, which etcd clients expect.
  *
  * grpc-js has no public hook for unknown methods or non-gRPC requests, and does not expose its HTTP/2 server. This
- * module replaces two methods on the server instance and reads one private field. The grpc-js version is pinned. If an
+ * module replaces two methods on the server instance and reads private fields. The grpc-js version is pinned. If an
  * upgrade removes these internals, an assertion fails at startup.
  */
 import type { RequestListener } from 'node:http'
@@ -11,6 +11,7 @@ import {
   type Http2Server,
   Http2ServerRequest,
   Http2ServerResponse,
+  type Http2Session,
   type IncomingHttpHeaders,
   type ServerHttp2Stream,
 } from 'node:http2'
@@ -74,6 +75,12 @@ export function getHttp2Server(server: Server): Http2Server {
   const servers = [...(server as unknown as ServerInternals).http2Servers.keys()]
   assert(servers.length === 1, 'grpc-js keeps its HTTP/2 servers in http2Servers', servers.length)
   return defined(servers[0], 'there is exactly one server')
+}
+
+/** Returns the HTTP/2 session that carries a call, or undefined if the call's stream is already destroyed. */
+export function getHttp2Session(call: object): Http2Session | undefined {
+  const stream = (call as { readonly call?: { readonly stream?: ServerHttp2Stream } }).call?.stream
+  return defined(stream, 'grpc-js keeps the stream of a call in call.stream').session
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Options shared by all gRPC host implementations. */
 import type { Resources } from '../../resources/resources.ts'
+import type { CallRecorder } from '../api/call-record.ts'
 import type { HostedService, Log, Observer, Timers } from '../api/service.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
 
@@ -8,7 +9,7 @@ export const receiveOverheadBytes = 512 * 1024
 
 export interface GrpcHostOptions {
   readonly services: readonly HostedService[]
-  /** The member's. A host without a member creates its own. Only the native host uses them. */
+  /** The member's. A host without a member creates its own. */
   readonly resources?: Resources | undefined
   readonly timers: Timers
   readonly observer: Observer
@@ -24,8 +25,8 @@ export interface GrpcHostOptions {
   readonly keepaliveTimeoutMs: number
   /** Clients that ping more often than this are disconnected. */
   readonly keepaliveMinTimeMs?: number
-  /** Unary calls that take longer are logged. Undefined disables this. */
-  readonly warnUnaryMs?: number
+  /** Receives the record of each call. A proxy has none. */
+  readonly recorder?: CallRecorder | undefined
   /** Receives all header fields that clients send. Only the native host supports it. */
   readonly onHeaderFields?: FieldsListener | undefined
 }

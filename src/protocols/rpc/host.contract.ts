@@ -13,6 +13,7 @@ import { KvService, PutRequest, type PutResponseInit, RangeResponse } from '../.
 import type { WatchRequest, WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
+import type { CallRecorder } from '../api/call-record.ts'
 import { kvHandlers } from '../api/kv.ts'
 import {
   type BidiStream,
@@ -20,7 +21,6 @@ import {
   type CallInterceptor,
   type HostedService,
   hostService,
-  type Log,
   type Observer,
   type Timers,
   type UnaryCall,
@@ -52,7 +52,7 @@ interface Parts {
   observer?: Partial<Observer>
   maxRequestBytes?: number
   timers?: FakeTimers
-  warn?: Log['warn']
+  recorder?: CallRecorder
 }
 
 /** Starts a host on a loopback socket, and a client for it. Both are closed when the test ends. */
@@ -70,8 +70,8 @@ async function hostedBy(
     services,
     timers: parts.timers ?? realTimers,
     observer: { ...noopObserver, ...parts.observer },
-    log: { ...silentLog, warn: parts.warn ?? silentLog.warn },
-    warnUnaryMs: 300,
+    log: silentLog,
+    recorder: parts.recorder,
     maxRequestBytes: parts.maxRequestBytes ?? 1_572_864,
     maxConcurrentStreams: 2 ** 32 - 1,
     keepaliveTimeMs: 7_200_000,
@@ -151,24 +151,30 @@ export function hostContract(name: string, Host: HostClass): void {
     ])
   })
 
-  test(`${name}: a slow unary call is logged, and one at the threshold is not`, async (t) => {
+  test(`${name}: a unary call is recorded with its client, request, sizes, result and duration`, async (t) => {
     const timers = new FakeTimers()
-    const logged: unknown[] = []
-    let tookMs = 300
+    const recorded: unknown[] = []
     const { client } = await hosted(t, {
       timers,
-      warn: (message, fields) =>
-        logged.push({ message, spent: fields?.['time spent'], type: fields?.['response type'] }),
+      recorder: {
+        admit: ({ request }) =>
+          (request as { key: string }).key === key ? undefined : new RequestError('ClientBlocked'),
+        onFinished: ({ client: { id }, path, requestBytes, socket }, { code, responseBytes, tookMs }) =>
+          recorded.push([id, path, socket?.destroyed, requestBytes, code, responseBytes, tookMs]),
+        openStream: () => assert.fail('there is no stream'),
+      },
       put: (_request, call) => {
-        timers.pass(tookMs)
-        call.reply({})
+        timers.pass(300.5)
+        call.reply({ header: { revision: 7 } })
       },
     })
     await unary(client, KvService.methods.put, { key })
-    assert.deepEqual(logged, [])
-    tookMs = 300.5
-    await unary(client, KvService.methods.put, { key })
-    assert.deepEqual(logged, [{ message: 'request stats', spent: '300.500ms', type: '/etcdserverpb.KV/Put' }])
+    await assert.rejects(unary(client, KvService.methods.put, { key: 'other' }), { code: status.PERMISSION_DENIED })
+    const call = ['address:127.0.0.1', '/etcdserverpb.KV/Put', false]
+    assert.deepEqual(recorded, [
+      [...call, 2 + key.length, status.OK, 4, 300.5],
+      [...call, 7, status.PERMISSION_DENIED, 0, 0],
+    ])
   })
 
   test(`${name}: a failure carries the code and message from the error table`, async (t) => {

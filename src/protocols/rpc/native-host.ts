@@ -76,7 +76,7 @@ export class NativeHost {
       log: options.log,
       deadlines: this.#deadlines,
       maxMessageBytes: options.maxRequestBytes + receiveOverheadBytes,
-      warnUnaryMs: options.warnUnaryMs ?? Number.POSITIVE_INFINITY,
+      recorder: options.recorder,
       nowMs: () => this.#cachedNowMs(),
       resources: options.resources ?? new Resources(setImmediate),
     }
@@ -98,6 +98,7 @@ export class NativeHost {
       this.#ports,
       formatRemoteAddress(socket) ?? 'unknown',
       getVerifiedCommonName(socket),
+      socket,
     )
     const transport = new SocketTransport(socket, this.#ports.timers, this.#ports.log)
     const { resources, log } = this.#ports

@@ -1,9 +1,11 @@
 /** Builds the client request handlers: the services, with gRPC and HTTP on top. `Listeners` binds them to ports. */
 
 import type { RequestListener } from 'node:http'
+import { ClientsService } from '../../generated/keelson/clients.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
+import { clientsHandlers } from '../../protocols/activity/clients-service.ts'
 import { authorizeCurrentAdmin } from '../../protocols/api/authorization.ts'
 import { RevisionTimes } from '../../protocols/api/explorer/revision-times.ts'
 import { createProbe } from '../../protocols/api/probe.ts'
@@ -18,17 +20,18 @@ import {
   type PlainApi,
 } from '../../protocols/http/handler.ts'
 import { ProfileHandler } from '../../protocols/http/profiles.ts'
-import { receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'
+import { type GrpcHostOptions, receiveOverheadBytes } from '../../protocols/rpc/host-options.ts'
 import { NativeHost } from '../../protocols/rpc/native-host.ts'
 import type { ServicePorts } from '../../protocols/stores/http/request-context.ts'
-import type { Resources } from '../../resources/resources.ts'
 import { createHeaderPrinter } from '../../tools/command-line/http2-debug.ts'
 import type { Config } from '../config/config.ts'
 import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
 import { replicaHandlers } from '../replica/service.ts'
+import type { Activity } from './activity.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
+import { refreshActivityMetrics } from './metrics/activity-metrics.ts'
 import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.ts'
 import { withProbeMetrics } from './metrics/member-metrics.ts'
 import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
@@ -54,7 +57,7 @@ export interface Handlers {
 /** The services, timers and observer that every transport shares. */
 type TransportPorts = Omit<ServicePorts, 'log' | 'member'>
 
-export async function openHandlers(context: ProcessContext, host: Host): Promise<Handlers> {
+export async function openHandlers(context: ProcessContext, host: Host, activity: Activity): Promise<Handlers> {
   const { config, logger, metrics, tracer, regions } = context
   const observer = grpcObserver(metrics)
   const times = new RevisionTimes(realClock.wallMs)
@@ -63,24 +66,27 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
     timers,
     observer,
     extraServices: (interceptor) => [
+      hostService(ClientsService, clientsHandlers(host, activity.memberClients), interceptor),
       hostService(ReplicaService, replicaHandlers(host, regions !== undefined), interceptor),
       ...(regions === undefined ? [] : [regions.service(host, interceptor)]),
     ],
     startSpan: tracer && ((name, about) => tracer.start(name, { kind: 'server', ...about })),
   })
   const hosted = { services: services.hosted, timers, observer }
-  const grpc = await openGrpc(context, hosted, host.resources)
-  const monitoring = monitoringRoutes(context, host, services)
+  const grpc = await openGrpc(context, { ...hosted, resources: host.resources, recorder: activity.recorder })
+  const monitoring = monitoringRoutes(context, host, services, activity)
   const maxMessageBytes = config.maxRequestBytes + receiveOverheadBytes
-  const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes }
-  const webConsole = new ConsoleMount({ config, metrics, host, gateway, times, regions })
+  const recording = activity.recording('http')
+  const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes, recording }
+  const consoleGateway = { ...gateway, recording: activity.recording('console') }
+  const webConsole = new ConsoleMount({ config, metrics, host, gateway: consoleGateway, times, regions })
   const routes: HttpHandlerOptions = {
     ...monitoring,
     ...clientRoutes(context, host, gateway),
     console: webConsole.route('client'),
     mount: 'client',
   }
-  const plain = await openPlainApi(config, { ...hosted, member: host, log: logger.child('http/plain') })
+  const plain = await openPlainApi(config, { ...hosted, recording, member: host, log: logger.child('http/plain') })
   const withPlain = plain === undefined ? routes : { ...routes, plain }
   const plainAlone = config.listenHttpUrls.length > 0
   return {
@@ -93,20 +99,21 @@ export async function openHandlers(context: ProcessContext, host: Host): Promise
   }
 }
 
-async function openGrpc({ config, logger }: ProcessContext, hosted: TransportPorts, resources: Resources) {
+async function openGrpc(
+  { config, logger }: ProcessContext,
+  hosted: TransportPorts & Pick<GrpcHostOptions, 'resources' | 'recorder'>,
+) {
   // Imported lazily, because it accounts for a fifth of the total module load time.
   const GrpcTransport =
     config.grpcHost === 'native' ? NativeHost : (await import('../../protocols/rpc/grpc-host.ts')).GrpcHost
   return new GrpcTransport({
     ...hosted,
-    resources,
     log: logger.child('protocols/rpc/grpc-host.ts'),
     maxRequestBytes: config.maxRequestBytes,
     maxConcurrentStreams: config.maxConcurrentStreams,
     keepaliveTimeMs: config.grpcKeepalive.intervalMs,
     keepaliveTimeoutMs: config.grpcKeepalive.timeoutMs,
     keepaliveMinTimeMs: config.grpcKeepalive.minTimeMs,
-    warnUnaryMs: config.warningUnaryRequestMs,
     onHeaderFields: createHeaderPrinter(process.env['GODEBUG']),
   })
 }
@@ -116,6 +123,7 @@ function monitoringRoutes(
   { config, logger, metrics, access, regions }: ProcessContext,
   host: Host,
   services: Services,
+  activity: Activity,
 ): Omit<HttpHandlerOptions, 'mount'> {
   return {
     health: withProbeMetrics(createProbe(host, timers), metrics),
@@ -123,6 +131,7 @@ function monitoringRoutes(
       refreshLabeledMetrics(metrics, host)
       refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })
       refreshMemoryMetrics(metrics, host, config)
+      refreshActivityMetrics(metrics, activity)
       regions?.refreshMetrics()
       return metrics.render(format)
     },

@@ -2,10 +2,12 @@ import { hexId } from '../../base/bytes.ts'
 import { ManagedPod, type Quarantine } from '../../kubernetes/managed/managed-pod.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { clientsPeerCalls } from '../../protocols/activity/clients-service.ts'
 import type { Config } from '../config/config.ts'
 import { urlStrings } from '../config/urls.ts'
 import { serverVersion } from '../config/version.ts'
 import { Host, type HostOptions } from '../member/host.ts'
+import { Activity, openAuditOutput } from './activity.ts'
 import { consoleCalls } from './console-mount.ts'
 import { type Handlers, openHandlers } from './handlers.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
@@ -45,11 +47,18 @@ export interface Embedding {
 export async function start(startOptions: StartOptions): Promise<void> {
   const { config, logger, started, shutdown, embedding } = startOptions
   const context = await openProcessContext(config, logger, started, { processMetrics: embedding === undefined })
+  const auditOutput = openAuditOutput(config)
+  let activity: Activity | undefined
+  // The audit log closes after the member, which completes the last calls and lease expiries.
+  started.push({
+    name: 'the audit log',
+    stop: async () => (activity === undefined ? auditOutput?.close() : activity.stop()),
+  })
   let handlers: Handlers | undefined
   const options = {
     ...hostOptions(context, shutdown, () => handlers?.services),
     ...embedding?.overrides,
-    consoleCalls: consoleCalls(() => handlers?.console),
+    consoleCalls: { ...consoleCalls(() => handlers?.console), ...clientsPeerCalls(() => activity?.memberClients) },
   }
   const host = config.managed ? await awaitAdmission(startOptions, context, options) : await Host.open(options)
   started.push({ name: 'the member', stop: () => host.stop() })
@@ -64,7 +73,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
   })
   connectMetrics(context.metrics, host, config)
 
-  handlers = await openHandlers(context, host)
+  activity = new Activity(context, host, auditOutput)
+  handlers = await openHandlers(context, host, activity)
   const listeners = new Listeners(context, handlers, host.memberId)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })

@@ -2,6 +2,7 @@
 import { completeUrl, localhost } from '../../base/address.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
+import { type AuditConfig, buildAuditConfig } from './audit.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
 import { type AutoCompaction, parseAutoCompaction } from './auto-compaction.ts'
 import { type CRaftConfig, cRaftConfig, usesFastPath } from './c-raft.ts'
@@ -70,6 +71,8 @@ export interface Config {
     readonly format: 'json' | 'console' | 'text'
     readonly outputs: readonly string[]
   }
+  /** Undefined without `--audit-log`. */
+  readonly audit: AuditConfig | undefined
   readonly autoCompaction: AutoCompaction
   readonly compactionBatchLimit: number
   readonly compactionSleepMs: number
@@ -202,6 +205,7 @@ function memberSettings(values: Values) {
     cors: values.cors,
     hostWhitelist: values['host-whitelist'],
     // `checkValues` has validated the format.
+    audit: buildAuditConfig(values),
     log: { level: values['log-level'], format: values['log-format'] as Config['log']['format'], outputs },
     enableGrpcGateway: values['enable-grpc-gateway'],
     enablePprof: values['enable-pprof'],

@@ -190,6 +190,11 @@ export const flags = {
   'log-level': logging(choice(['debug', 'info', 'warn', 'error', 'panic', 'fatal'], (given) => `unrecognized level: ${JSON.stringify(given)}`, { warning: 'warn', dpanic: 'panic' }), 'info', 'Minimum log level.'),
   'log-format': logging(text, 'json', 'Log format: json or console as in etcd, or text for human-readable output.'),
   'log-outputs': logging(list, ['default'], 'Log destinations: default (stderr), stderr, stdout, or file paths.'),
+  'audit-log': logging(text, '', 'Write an audit log of JSON lines to this file, or to stdout. Off by default.'),
+  'audit-log-level': logging(choice(['admin', 'writes', 'all']), 'writes', 'What the audit log records: logins and administration, also writes, or also reads. Every level records denied requests.'),
+  'audit-log-max-bytes': logging(withMax(bytes, 2 ** 40), 100 * 2 ** 20, 'Rotate the audit log file at this size.'),
+  'audit-log-max-files': logging(withMax(int, 1000), 5, 'Number of rotated audit log files to keep, from 1 to 1000.'),
+  'audit-log-on-failure': logging(choice(['drop', 'reject']), 'drop', 'If the audit log is too slow or cannot be written: drop and count lines, or reject the requests that it must record.'),
   'enable-log-rotation': logging(bool, false, "Rotate the log file. With Keelson, use the system's log rotation instead.", noEffect),
   'log-rotation-config-json': logging(text, '{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}', 'Log rotation settings.', noEffect),
 

@@ -50,7 +50,7 @@ export interface HostOptions
   readonly observePeers: PeerObserver
   /** The controller's RPCs, which are served on the peer port. */
   readonly lifecycle?: PeersOptions['extraCalls']
-  /** Peer RPCs made by other members' consoles. */
+  /** Peer RPCs made by other members' consoles and Clients services. */
   readonly consoleCalls?: PeersOptions['extraCalls']
   /** A snapshot is about to replace the member. Watch streams carry over; other streams have to be closed. */
   readonly onReplaced: () => void

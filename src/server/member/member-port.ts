@@ -122,7 +122,8 @@ export interface CommandResults extends Record<UserChange['case'], { readonly re
   /** `finished` resolves once the rows are deleted from this member's store. A `physical` compaction waits for it. */
   compaction: { readonly revision: number; readonly finished: Promise<void> }
   leaseGrant: { readonly id: bigint; readonly ttlSeconds: number; readonly revision: number }
-  leaseRevoke: { readonly revision: number }
+  /** `deleted` counts the lease's keys. It is unknown if a replica's source applied the command. */
+  leaseRevoke: { readonly revision: number; readonly deleted?: number }
   alarm: { readonly alarms: readonly Alarm[]; readonly revision: number }
 }
 

@@ -1,7 +1,10 @@
 /** `history`: lists the revisions of one key. */
+
+import type { Author } from '../../generated/keelson/clients.ts'
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
 import { integer } from '../command-line/flags.ts'
 import { checkFlagRange, singleArgument } from './shared/arguments.ts'
+import { AuthorLookup, authorJson, formatAuthor } from './shared/clients.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
 import { omitZeroValues } from './shared/json.ts'
@@ -14,16 +17,20 @@ export const history = command({
   usage: 'history [options] <key>',
   summary: 'Shows the revisions of a key, even if it has been deleted',
   description: `Prints one line per uncompacted revision, newest first: revision, time, PUT or DELETE, value. The time is
-approximate, and is "-" for revisions written before the member started.`,
+approximate, and is "-" for revisions written before the member started. Administrators also see each revision's author
+in a last column, for as long as the members remember it.`,
   flags: { limit: integer('maximum number of revisions, newest first; 0 for all') },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     const key = singleArgument(args, 'history needs one argument, the key')
     let left = checkFlagRange('limit', flags.limit, 0, Number.MAX_SAFE_INTEGER) || Number.POSITIVE_INFINITY
+    const lookup = new AuthorLookup(session)
     for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
       const request = { key: parseKeyArgument(key), before, limit: Math.min(left, pageRevisions) }
       const page: HistoryResponse = await callExplorer(session, ExplorerService.methods.history, request)
-      for (const revision of page.revisions) await session.print(revisionReport(session, revision))
+      const authors = await lookup.find(page.revisions.map(({ modRevision }) => modRevision))
+      for (const [i, revision] of page.revisions.entries())
+        await session.print(revisionReport(session, revision, authors[i]))
       if (!page.more && page.compactRevision > 0)
         session.printStderr(`History before revision ${page.compactRevision} is compacted.`)
       left -= page.revisions.length
@@ -32,11 +39,14 @@ approximate, and is "-" for revisions written before the member started.`,
   },
 })
 
-function revisionReport(session: Session, revision: KeyRevision): Report {
+function revisionReport(session: Session, revision: KeyRevision, author: Author | undefined): Report {
   const { modRevision, createRevision, version, value, lease, deleted, timeMs } = revision
   const time = timeMs === 0 ? '-' : new Date(timeMs).toISOString().replace(/\.\d+/, '')
+  const change = deleted ? ['DELETE'] : ['PUT', formatKeyOrValue(session, value)]
+  // A deletion gets an empty value, so that the author is always the fifth column.
+  const cells = author === undefined ? change : [change[0], change[1] ?? '', formatAuthor(author)]
   return {
-    simple: () => [`${modRevision}\t${time}\t${deleted ? 'DELETE' : `PUT\t${formatKeyOrValue(session, value)}`}\n`],
+    simple: () => [`${[modRevision, time, ...cells].join('\t')}\n`],
     json: () =>
       omitZeroValues({
         mod_revision: modRevision,
@@ -46,6 +56,7 @@ function revisionReport(session: Session, revision: KeyRevision): Report {
         lease,
         deleted,
         time_ms: timeMs,
+        author: author && authorJson(author),
       }),
   }
 }

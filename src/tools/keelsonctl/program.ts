@@ -8,6 +8,7 @@ import { archiveRevert } from './archive/revert.ts'
 import { archiveRun } from './archive/run.ts'
 import { auth } from './auth.ts'
 import { check } from './check.ts'
+import { clients } from './clients.ts'
 import { compaction } from './compaction.ts'
 import { completion } from './completion.ts'
 import { defrag } from './defrag.ts'
@@ -63,6 +64,7 @@ export const program: Program = {
           summary: 'Archives every revision, and recovers to any point in time',
           commands: [archiveDiff, archiveList, archiveRestore, archiveRevert, archiveRun, archiveVerify],
         },
+        clients,
         defrag,
         doctor,
         downgrade,

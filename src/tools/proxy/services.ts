@@ -9,6 +9,7 @@ import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../../generated/grpc/reflection/v1/reflection.ts'
+import { ClientsService } from '../../generated/keelson/clients.ts'
 import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
@@ -66,6 +67,8 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     hostService(LeaseService, leaseHandlers(transport, rewrites), interceptor),
     hostService(ClusterService, clusterHandlers(transport, proxies), interceptor),
     ...[MaintenanceService, AuthService, LockService, ElectionService, ExplorerService, HealthService].map(forward),
+    // The list of clients would show prefixes outside the namespace.
+    ...(options.namespace === '' ? [forward(ClientsService)] : []),
     hostService(ServerReflectionService, reflection, interceptor),
     hostService(legacyReflectionService, reflection, interceptor),
   ]

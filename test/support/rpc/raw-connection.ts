@@ -83,7 +83,6 @@ export class RawConnection {
         log: silentLog,
         deadlines: new Deadlines(this.timers),
         maxMessageBytes: 2 * 1024 * 1024,
-        warnUnaryMs: Number.POSITIVE_INFINITY,
         nowMs: () => this.timers.nowMs(),
         resources: this.resources,
       },

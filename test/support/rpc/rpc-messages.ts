@@ -13,6 +13,7 @@ import { LeaseService } from '../../../src/generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../../src/generated/grpc/health/v1/health.ts'
+import { ClientsService } from '../../../src/generated/keelson/clients.ts'
 import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
 import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
@@ -216,6 +217,13 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
   { method: ExplorerService.methods.locks, message: fc.record({ prefix: key }) },
   { method: ExplorerService.methods.preview, message: editRequest },
   { method: ExplorerService.methods.apply, message: editRequest },
+  { method: ClientsService.methods.clientList, message: fc.record({ limit: count }) },
+  // These ids match no connection, so the fuzzer does not disconnect itself.
+  {
+    method: ClientsService.methods.clientDisconnect,
+    message: fc.record({ client: fc.constantFrom('', 'x', 'cert:x'), blockSeconds: count }),
+  },
+  { method: ClientsService.methods.authors, message: fc.record({ revisions: fc.array(int64) }) },
   { method: MaintenanceService.methods.status, message: nothing },
   { method: MaintenanceService.methods.defragment, message: nothing },
   { method: MaintenanceService.methods.hash, message: nothing },

@@ -1,6 +1,7 @@
 /** Implements the services' call interfaces for the three kinds of RPC. */
 
 import { Code } from '../../../base/errors.ts'
+import type { CallRecord } from '../../api/call-record.ts'
 import { type BidiStream, type RequestListener, type ResponseStream, toFailure } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { ErrorCode } from '../http2/frames.ts'
@@ -31,7 +32,10 @@ export function openCall(
 /** `write` returns false once this many bytes are queued on the stream. */
 const highWaterMarkBytes = 64 * 1024
 
-abstract class SendingStream extends GrpcStream implements ResponseStream<unknown> {
+abstract class SendingStream extends GrpcStream implements ResponseStream<unknown>, CallRecord {
+  readonly request = undefined
+  readonly requestBytes = 0
+  readonly #recorder = this.session.ports.recorder?.openStream(this)
   /**
    * Excluded from the connection's backlog, because a client may leave a stream unread for a long time and still expect
    * responses to other calls.
@@ -61,7 +65,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
       this.end(error)
       return true
     }
-    return this.#onWritten(bytes)
+    return this.#onWritten(response, bytes)
   }
 
   writeEncoded(parts: readonly Buffer[]): boolean {
@@ -76,11 +80,12 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     const { sender } = this.connection
     sender.body(this, encodeMessagePrefix(bytes))
     for (const part of parts) sender.body(this, part)
-    return this.#onWritten(bytes)
+    return this.#onWritten(undefined, bytes)
   }
 
   /** Records a sent message. Returns true if more can be written. */
-  #onWritten(bytes: number): boolean {
+  #onWritten(response: unknown, bytes: number): boolean {
+    this.#recorder?.onResponse(response, bytes)
     this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
     this.connection.flushIfLarge()
     if (this.waitingBytes < highWaterMarkBytes) return true
@@ -117,6 +122,17 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     for (const listener of this.#endListeners.splice(0)) listener()
   }
 
+  protected override record(code: Code, statusText: string): void {
+    this.#recorder?.onFinished(code, statusText)
+  }
+
+  /** Records a request. Closes the stream and returns false if the request is rejected. */
+  protected admit(message: unknown, bytes: number): boolean {
+    const rejection = this.#recorder?.admit(message, bytes)
+    if (rejection !== undefined) this.end(rejection)
+    return rejection === undefined
+  }
+
   /** Runs handler code. An exception closes the stream. */
   protected run(handler: () => void): void {
     try {
@@ -130,8 +146,8 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
 class ServerStream extends SendingStream {
   #request: unknown = undefined
 
-  protected override onMessage(message: unknown): void {
-    this.#request ??= message
+  protected override onMessage(message: unknown, bytes: number): void {
+    if (this.#request === undefined && this.admit(message, bytes)) this.#request = message
   }
 
   protected override onHalfClose(): void {
@@ -188,9 +204,9 @@ class BidirectionalStream extends SendingStream implements BidiStream<unknown, u
     this.#readBuffered()
   }
 
-  protected override onMessage(message: unknown): void {
+  protected override onMessage(message: unknown, bytes: number): void {
     const listener = this.#listener
-    if (listener !== undefined) this.run(() => listener.onMessage(message))
+    if (listener !== undefined && this.admit(message, bytes)) this.run(() => listener.onMessage(message))
   }
 
   protected override onHalfClose(): void {

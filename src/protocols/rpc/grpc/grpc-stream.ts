@@ -5,10 +5,10 @@
 import { gunzipSync } from 'node:zlib'
 import { errorMessage } from '../../../base/error-message.ts'
 import { Code, errorTable } from '../../../base/errors.ts'
-import { traceIds } from '../../../base/trace-ids.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { Client } from '../../../resources/clients.ts'
 import type { Reservation } from '../../../resources/memory-pool.ts'
+import type { ClientSocket, Protocol } from '../../api/call-record.ts'
 import type { Blocked, CallContext } from '../../api/service.ts'
 import type { Connection } from '../http2/connection.ts'
 import { readUint32 } from '../http2/frames.ts'
@@ -78,7 +78,10 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   /** Handles a complete message, which may reference the socket's buffer. */
-  protected abstract onMessage(message: unknown): void
+  protected abstract onMessage(message: unknown, bytes: number): void
+
+  /** Reports the finished call to the recorder. */
+  protected abstract record(code: Code, statusText: string, tookMs: number): void
 
   /** True if a message's memory stays reserved until the call finishes, instead of until the message is delivered. */
   protected get keepsMessage(): boolean {
@@ -194,7 +197,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   /** Sends the status, which ends the response. */
   protected finish(code: Code, text: string): void {
     if (this.isFinished) return
-    this.close(code)
+    this.close(code, text)
     const { sender } = this.connection
     if (this.responseMetadata !== undefined && this.responseMetadata.initial.length > 0) this.sendHead()
     if (this.headSent) sender.end(this, this.withTrailingMetadata(statusTrailers(code, text)))
@@ -208,8 +211,8 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   /** Marks the call as finished and records its metrics. */
-  protected close(code: Code): void {
-    const { deadlines, observer, timers, warnUnaryMs } = this.session.ports
+  protected close(code: Code, statusText = ''): void {
+    const { deadlines, observer, timers } = this.session.ports
     this.isFinished = true
     if (this.wheelSlot >= 0) deadlines.remove(this)
     this.#partial = undefined
@@ -217,21 +220,23 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
     // Read the clock instead of the time cached by `ports.nowMs`, because the handler itself may have been slow.
     const tookMs = timers.nowMs() - this.#startMs
     observer.onHandled(this.route.path, code, tookMs / 1000, this.span)
-    if (tookMs > warnUnaryMs && this.route.method.kind === 'unary') this.#logSlow(tookMs)
+    this.record(code, statusText, tookMs)
   }
 
   get peer(): string {
     return this.session.peer
   }
 
-  /** Logs a slow request in etcd's format. */
-  #logSlow(tookMs: number): void {
-    this.session.ports.log.warn('request stats', {
-      'time spent': `${tookMs.toFixed(3)}ms`,
-      remote: this.peer,
-      'response type': this.route.path,
-      ...traceIds(this.span),
-    })
+  get socket(): ClientSocket | undefined {
+    return this.session.socket
+  }
+
+  get protocol(): Protocol {
+    return 'grpc'
+  }
+
+  get path(): string {
+    return this.route.path
   }
 
   /** Accumulates a message that spans several frames. Returns the offset reached. */
@@ -336,7 +341,7 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
       this.finish(Code.Internal, 'grpc: error unmarshalling request')
       return
     }
-    this.onMessage(message)
+    this.onMessage(message, end - start)
   }
 
   /** On failure, ends the call with grpc-go's message and returns undefined. */

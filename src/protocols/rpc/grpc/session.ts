@@ -2,6 +2,7 @@
 
 import { type Client, memberItself } from '../../../resources/clients.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import type { CallRecorder, ClientSocket } from '../../api/call-record.ts'
 import type { Log, Observer, Timers } from '../../api/service.ts'
 import type { HpackEncoder } from '../http2/hpack-encoder.ts'
 import { ChunkSlots } from './chunk-slots.ts'
@@ -15,8 +16,7 @@ export interface CallPorts {
   readonly log: Log
   readonly deadlines: Deadlines
   readonly maxMessageBytes: number
-  /** Unary calls that take longer are logged. */
-  readonly warnUnaryMs: number
+  readonly recorder?: CallRecorder | undefined
   /** The current time. The value is cached until the next `process.nextTick`. */
   nowMs(): number
   readonly resources: Resources
@@ -49,6 +49,7 @@ export class GrpcSession {
   readonly peer: string
   /** The common name in the client certificate. */
   readonly commonName: string | undefined
+  readonly socket: ClientSocket | undefined
   readonly replyBlocks = new ReplyBlocks()
   readonly chunkSlots = new ChunkSlots()
   readonly requestMemory: RequestMemory
@@ -56,10 +57,11 @@ export class GrpcSession {
   client: Client = memberItself
 
   /** @param peer the client's address, for log lines */
-  constructor(ports: CallPorts, peer: string, commonName: string | undefined) {
+  constructor(ports: CallPorts, peer: string, commonName: string | undefined, socket?: ClientSocket) {
     this.ports = ports
     this.peer = peer
     this.commonName = commonName
+    this.socket = socket
     this.requestMemory = new RequestMemory(ports.resources.memory, ports.maxMessageBytes)
   }
 }

@@ -3,6 +3,7 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code } from '../../../base/errors.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
+import type { CallOutcome, CallRecord } from '../../api/call-record.ts'
 import type { Blocked } from '../../api/service.ts'
 import { type ChunkedResponse, toFailure, type UnaryCall } from '../../api/service.ts'
 import { ErrorCode } from '../http2/frames.ts'
@@ -31,8 +32,15 @@ interface PendingChunks {
   begun: boolean
 }
 
-export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
-  #request: unknown = undefined
+export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallRecord, CallOutcome {
+  // The call is its own record and outcome, so recording it allocates nothing.
+  request: unknown = undefined
+  requestBytes = 0
+  response: unknown = undefined
+  responseBytes = 0
+  code: Code = Code.OK
+  statusText = ''
+  tookMs = 0
   #cancelListeners: (() => void)[] | undefined = undefined
   #pendingChunks: PendingChunks | undefined = undefined
   #hasHandlerRun = false
@@ -77,12 +85,23 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     return this.#pendingChunks?.chunks.blocks ?? super.blocks
   }
 
-  protected override onMessage(message: unknown): void {
-    this.#request ??= message
+  protected override onMessage(message: unknown, bytes: number): void {
+    this.request ??= message
+    this.requestBytes += bytes
+  }
+
+  protected override record(code: Code, statusText: string, tookMs: number): void {
+    this.code = code
+    this.statusText = statusText
+    this.tookMs = tookMs
+    this.session.ports.recorder?.onFinished(this, this)
+    // The request references the socket's whole buffer, and the stream may stay open long after it has responded.
+    this.request = undefined
+    this.response = undefined
   }
 
   protected override onHalfClose(): void {
-    const request = this.#request
+    const { request } = this
     if (request === undefined) {
       this.finish(Code.Unknown, missingRequestText)
       return
@@ -91,8 +110,6 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
       this.onDeadline()
       return
     }
-    // Drop the request, because it references the socket's whole buffer. The Raft log keeps its own copy.
-    this.#request = undefined
     const { method } = this.route
     if (method.kind !== 'unary') return
     if (blockingPaths.has(this.route.path)) {
@@ -104,7 +121,9 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
     }
     this.#hasHandlerRun = true
     try {
-      method.handle(request, this)
+      const rejection = this.session.ports.recorder?.admit(this)
+      if (rejection === undefined) method.handle(request, this)
+      else this.fail(rejection)
     } catch (error) {
       this.fail(error)
     }
@@ -137,18 +156,22 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
   }
 
   #send(response: unknown): void {
-    const { path } = this.route
     if (this.responseMetadata !== undefined) {
       const body = encodeBody(this.route, response)
       this.sendHead()
       this.connection.sender.body(this, body)
-      this.session.ports.observer.onMessage(path, 'sent', body.length - prefixBytes)
+      this.#onResponse(response, body.length - prefixBytes)
       this.finish(Code.OK, '')
       return
     }
-    const bytes = sendReply(this.session, this, this.route, response)
-    this.session.ports.observer.onMessage(path, 'sent', bytes)
+    this.#onResponse(response, sendReply(this.session, this, this.route, response))
     this.close(Code.OK)
+  }
+
+  #onResponse(response: unknown, bytes: number): void {
+    this.response = response
+    this.responseBytes = bytes
+    this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
   }
 
   replyInChunks(chunks: ChunkedResponse<unknown>): void {
@@ -159,7 +182,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown> {
       this.fail(sizeError)
       return
     }
-    this.session.ports.observer.onMessage(this.route.path, 'sent', bytes)
+    this.#onResponse(chunks.summary, bytes)
     this.sendHead()
     this.boundsOwnQueue = true
     this.#pendingChunks = { chunks, remainingBytes: bytes, begun: false }

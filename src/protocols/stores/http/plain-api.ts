@@ -4,6 +4,7 @@
  */
 import { BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { recordedServices } from '../../api/recorded.ts'
 import type { PlainApi } from '../../http/handler.ts'
 import type { Dialect, DialectOptions, Route } from './dialect.ts'
 import { HttpError, quoteValue, sendHttpError } from './http-error.ts'
@@ -26,7 +27,7 @@ export function createPlainApi(options: PlainApiOptions): PlainApi {
   const enabled = Object.entries(dialects).flatMap(([name, dialect]): Dialect[] =>
     options.dialects.some((wanted) => wanted === name) ? [dialect] : [],
   )
-  const methods = options.services.flatMap((service) => service.methods)
+  const methods = recordedServices(options.services, options.recording).flatMap((service) => service.methods)
   const contextOptions: RequestContextOptions = {
     ...options,
     methods: new Map(methods.map((method) => [method.definition.path, method])),

@@ -8,6 +8,7 @@ import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../g
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
 import type { MemberPort } from '../../../server/member/member-port.ts'
 import { authorizeCurrentAdmin } from '../../api/authorization.ts'
+import { type Recording, recordDenial } from '../../api/recorded.ts'
 import {
   type Failure,
   type HostedMethod,
@@ -30,6 +31,7 @@ export interface ServicePorts {
   readonly timers: Timers
   readonly observer: Observer
   readonly log: Log
+  readonly recording?: Recording | undefined
 }
 
 class PlainCall extends HttpCallContext implements UnaryCall<unknown> {
@@ -100,11 +102,9 @@ export class RequestContext {
   /** @throws HttpError unless the request has the current credentials of a user with the root role */
   requireAdmin(): Promise<void> {
     return this.withToken(async (token) => {
-      const denial = await authorizeCurrentAdmin(
-        this.options.member,
-        new HttpCallContext(this.request, this.response, token),
-      )
-      if (denial !== undefined) throw denial
+      const call = new HttpCallContext(this.request, this.response, token)
+      const denial = await authorizeCurrentAdmin(this.options.member, call)
+      if (denial !== undefined) this.#deny('/join', call, denial)
     })
   }
 
@@ -117,16 +117,26 @@ export class RequestContext {
     const credentials = parseBasicAuth(this.request.headers.authorization)
     if (!hasQuorum && credentials !== undefined && member.auth.enabled) {
       const call = new HttpCallContext(this.request, this.response, undefined)
-      return member.auth.verifyPassword(credentials.user, credentials.password, call).catch(throwAsRpcError)
+      return member.auth
+        .verifyPassword(credentials.user, credentials.password, call)
+        .catch((error: unknown) => {
+          if (!(error instanceof RequestError)) throw error
+          this.#deny('/status', call, error)
+        })
+        .catch(throwAsRpcError)
     }
     if (!member.auth.enabled) return
     await this.withToken(async (token) => {
-      const denial = await member.auth.authorize(
-        new HttpCallContext(this.request, this.response, token),
-        'authenticated',
-      )
-      if (denial !== undefined) throw denial
+      const call = new HttpCallContext(this.request, this.response, token)
+      const denial = await member.auth.authorize(call, 'authenticated')
+      if (denial !== undefined) this.#deny('/status', call, denial)
     })
+  }
+
+  /** @param path stands for the route in the audit log */
+  #deny(path: string, call: HttpCallContext, denial: RequestError): never {
+    recordDenial(this.options.recording, { path, call }, denial)
+    throw denial
   }
 
   async #logIn(): Promise<string | undefined> {

@@ -1,4 +1,6 @@
 import type { Access } from '../access/access.ts'
+import type { Finish } from '../loop/proposals.ts'
+import { writtenRevision } from '../loop/written-revision.ts'
 import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import type { Call, LeasesPort, LeaseTimeToLive } from '../member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
@@ -52,7 +54,16 @@ export class MemberLeases implements LeasesPort {
       leases: machine.leases,
       electionTimeoutMs: (parts.regions ?? config).electionTimeoutMs,
       checkpoints: config.leaseCheckpoints,
-      propose: (request, finish) => consensus.proposer.proposeInTerm(request, finish, auth.internalCaller),
+      propose: (request, finish) => {
+        const onFinished: Finish = (error, result) => {
+          // The lessor revokes a lease only when it has expired.
+          const revision = writtenRevision(request.case, result)
+          if (request.case === 'leaseRevoke' && revision !== undefined)
+            parts.resources.authors.recordLeaseExpiry(revision, request.value.id)
+          finish(error)
+        }
+        consensus.proposer.proposeInTerm(request, onFinished, auth.internalCaller)
+      },
       confirmLeader,
       // The entries that regions commit early are not in this member's log yet.
       mayBeRevoked: (id) => parts.regions?.mayHaveUnappliedWrites() === true || revokes.has(id, consensus.term),

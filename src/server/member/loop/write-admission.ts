@@ -17,6 +17,7 @@ import { limits } from '../limits.ts'
 import type { Call, CommandRequest } from '../member-port.ts'
 import type { Finish } from './proposals.ts'
 import { WriteWindow } from './write-window.ts'
+import { writtenRevision } from './written-revision.ts'
 
 const KiB = 1024
 /** Added to the size of each write, because small writes cost more per byte. */
@@ -133,11 +134,14 @@ export class WriteAdmission {
     this.#admittedBytes += bytes
     const sampledSinceMs = this.#isSampling ? undefined : nowMs()
     this.#isSampling = true
+    const kind = request.case
     const onFinished: Finish = (error, result) => {
       own.bytes -= bytes
       this.#admittedBytes -= bytes
       resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
       if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
+      const revision = writtenRevision(kind, result)
+      if (revision !== undefined) resources.authors.recordWrite(revision, client, call)
       finish(error, result)
       this.#startWaiting()
     }

@@ -558,12 +558,12 @@ export class StateMachine {
 
   #applyRevoke(id: bigint): Outcome<unknown> {
     if (!this.leases.exists(id)) return { failed: 'LeaseNotFound' }
-    return mapOutcome(this.store.applyRevoke(this.leases.keysOf(id)), ({ revision }) => {
+    return mapOutcome(this.store.applyRevoke(this.leases.keysOf(id)), ({ revision, deleted }) => {
       const revoked = this.leases.revoke(id)
       assert('ok' in revoked, 'a lease that exists can be revoked', id)
       this.totals.leasesRevoked++
       this.#hooks.onLeaseRevoked(id)
-      return { revision }
+      return { revision, deleted }
     })
   }
 

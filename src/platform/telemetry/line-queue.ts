@@ -1,0 +1,110 @@
+/** Collects lines and writes them to an output in batches, one write at a time. A failed write is retried. */
+import { type Clock, sleep, type Timer } from '../io/clock.ts'
+import type { LineOutput } from './line-output.ts'
+
+export const flushDelayMs = 50
+export const retryDelayMs = 1000
+const closeTimeoutMs = 2000
+/** Text is encoded in pieces of this length, so that its strings die young. */
+const pieceLength = 32 * 1024
+
+export interface LineQueueListener {
+  /** Called for the first of consecutive failures. */
+  onFailed(error: unknown): void
+  onRecovered(): void
+  /** Called after a write that left nothing in the queue. */
+  onEmpty(): void
+}
+
+export class LineQueue {
+  /** True from a failed write until the next successful one. */
+  isFailing = false
+  writtenLines = 0
+  readonly #output: LineOutput
+  readonly #clock: Clock
+  readonly #listener: LineQueueListener
+  #text = ''
+  #pieces: Buffer[] = []
+  /** The batch that is being written, or that waits for a retry. */
+  #batch: { readonly bytes: Buffer; readonly lines: number } | undefined
+  #encodedBytes = 0
+  #pushedLines = 0
+  #timer: Timer | undefined
+  #flushing: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(output: LineOutput, clock: Clock, listener: LineQueueListener) {
+    this.#output = output
+    this.#clock = clock
+    this.#listener = listener
+  }
+
+  /** The approximate size of the unwritten lines. The owner must bound it. */
+  get bytes(): number {
+    return this.#encodedBytes + this.#text.length
+  }
+
+  /** @param line includes its newline */
+  push(line: string): void {
+    this.#text += line
+    this.#pushedLines++
+    if (this.#text.length >= pieceLength) this.#encode()
+    if (this.#timer === undefined) this.#schedule()
+  }
+
+  /** Writes what it can within a time limit. Returns the number of lines that are lost. */
+  async close(): Promise<number> {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    const written = new AbortController()
+    const writeAll = async (): Promise<void> => {
+      await this.#flushing
+      do await this.#flush()
+      while (this.bytes > 0 && !this.isFailing)
+      written.abort()
+    }
+    await Promise.race([writeAll(), sleep(this.#clock, closeTimeoutMs, written.signal)])
+    this.#output.close()
+    return this.#pushedLines - this.writtenLines
+  }
+
+  #schedule(): void {
+    if (this.#isClosed) return
+    this.#timer = this.#clock.setTimer(this.isFailing ? retryDelayMs : flushDelayMs, () => {
+      this.#flushing = this.#flush().then(() => {
+        this.#timer = undefined
+        if (this.bytes > 0) this.#schedule()
+      })
+    })
+  }
+
+  #encode(): void {
+    const piece = Buffer.from(this.#text)
+    this.#pieces.push(piece)
+    this.#encodedBytes += piece.length
+    this.#text = ''
+  }
+
+  async #flush(): Promise<void> {
+    if (this.bytes === 0) return
+    if (this.#batch === undefined) {
+      this.#encode()
+      this.#batch = { bytes: Buffer.concat(this.#pieces), lines: this.#pushedLines - this.writtenLines }
+      this.#pieces = []
+    }
+    const { bytes, lines } = this.#batch
+    try {
+      await this.#output.write(bytes)
+    } catch (error) {
+      if (!this.isFailing) this.#listener.onFailed(error)
+      this.isFailing = true
+      return
+    }
+    this.#batch = undefined
+    this.#encodedBytes -= bytes.length
+    this.writtenLines += lines
+    if (this.isFailing) this.#listener.onRecovered()
+    this.isFailing = false
+    if (this.bytes === 0) this.#listener.onEmpty()
+  }
+}

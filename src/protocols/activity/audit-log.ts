@@ -1,0 +1,146 @@
+/**
+ * The audit log: one JSON line for each call that its level covers, and for each denied call.
+ *
+ * A line is formatted when its call finishes, and written in the background with other lines, so a request never waits
+ * for the log's disk. The `reject` policy therefore cannot undo a call whose line fails to be written. It keeps that line
+ * in memory and rejects further calls until the output works again.
+ */
+import { hexId } from '../../base/bytes.ts'
+import { errorTable } from '../../base/errors.ts'
+import type { Clock } from '../../platform/io/clock.ts'
+import type { LineOutput } from '../../platform/telemetry/line-output.ts'
+import { LineQueue } from '../../platform/telemetry/line-queue.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import type { Client } from '../../resources/clients.ts'
+import type { CallRecord } from '../api/call-record.ts'
+import {
+  type AuditedOutcome,
+  formatCaller,
+  formatId,
+  formatKeys,
+  formatResult,
+  formatTarget,
+  formatTrace,
+  members,
+} from './audit-line.ts'
+import { type CallKind, isDenial } from './call-kinds.ts'
+
+export type AuditLevel = 'admin' | 'writes' | 'all'
+
+export interface AuditLogOptions {
+  readonly level: AuditLevel
+  readonly onFailure: 'drop' | 'reject'
+  readonly output: LineOutput
+  readonly memberName: string
+  readonly memberId: bigint
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** With the `reject` policy, the second half is for the lines of calls that were already admitted. */
+export const auditQueueBytesMax = 16 * 1024 * 1024
+
+export class AuditLog {
+  /** Metrics. */
+  readonly totals = { dropped: 0, rejected: 0 }
+  readonly queue: LineQueue
+  readonly #options: AuditLogOptions
+  readonly #member: string
+  readonly #callers = new WeakMap<Client, string>()
+  #unreportedDrops = 0
+  /** The start of a line, which is the same for a whole millisecond. */
+  #start = ''
+  #startMs = -1
+
+  constructor(options: AuditLogOptions) {
+    const { output, clock, log, memberName, memberId } = options
+    this.#options = options
+    this.#member = members({ member: memberName, member_id: hexId(memberId) })
+    this.queue = new LineQueue(output, clock, {
+      onFailed: (error) => log.error('cannot write the audit log', { error, policy: options.onFailure }),
+      onRecovered: () => log.info('writing the audit log again'),
+      onEmpty: () => this.#reportDrops(),
+    })
+  }
+
+  /** True while calls that need a line must be rejected. */
+  get isRejecting(): boolean {
+    const { queue } = this
+    return this.#options.onFailure === 'reject' && (queue.isFailing || queue.bytes > auditQueueBytesMax / 2)
+  }
+
+  /** Returns true, and counts the rejection, if a call of this kind must be rejected now. */
+  rejects(kind: CallKind): boolean {
+    if (!this.isRejecting || !this.#covers(kind)) return false
+    this.totals.rejected++
+    return true
+  }
+
+  record(record: CallRecord, kind: CallKind, request: unknown, outcome: AuditedOutcome): void {
+    if (!this.#covers(kind) && !isDenial(outcome.code, outcome.statusText)) return
+    // These lines would fill the queue that the rejection protects.
+    if (outcome.statusText === errorTable.AuditUnavailable.text || !this.#admitLine()) return
+    const { path } = record
+    const call = `${this.#caller(record)},"protocol":"${record.protocol}","method":"${path}"`
+    const subject = formatKeys(request, outcome) + formatTarget(path, request, outcome.response)
+    this.queue.push(`${this.#lineStart()}${call}${subject}${formatResult(outcome)}${formatTrace(record)}}\n`)
+  }
+
+  recordLeaseExpiry(revision: number, lease: bigint): void {
+    if (!this.#covers('write') || !this.#admitLine()) return
+    const event = `"event":"lease_expired","target":{"lease":"${formatId(lease)}"},"revision":${revision}`
+    this.queue.push(`${this.#lineStart()},${event}}\n`)
+  }
+
+  /** Writes the remaining lines, unless the output is failing or slow. */
+  async close(): Promise<void> {
+    const lines = await this.queue.close()
+    if (lines > 0)
+      this.#options.log.error('stopped before the audit log was written completely', { 'lost-lines': lines })
+  }
+
+  #covers(kind: CallKind): boolean {
+    const { level } = this.#options
+    return kind === 'admin' || (kind === 'write' && level !== 'admin') || (kind === 'read' && level === 'all')
+  }
+
+  /** Returns false, and counts the line as dropped, if the queue cannot take it. */
+  #admitLine(): boolean {
+    const { queue } = this
+    if (queue.bytes < auditQueueBytesMax && !(queue.isFailing && this.#options.onFailure === 'drop')) return true
+    this.totals.dropped++
+    this.#unreportedDrops++
+    return false
+  }
+
+  /** Marks the gap in the log itself, because its reader may not see the metrics. */
+  #reportDrops(): void {
+    if (this.#unreportedDrops === 0) return
+    this.#options.log.warn('dropped audit log lines', { lines: this.#unreportedDrops })
+    this.queue.push(`${this.#lineStart()},"event":"lines_dropped","lines":${this.#unreportedDrops}}\n`)
+    this.#unreportedDrops = 0
+  }
+
+  #caller(record: CallRecord): string {
+    let caller = this.#callers.get(record.client)
+    if (caller === undefined) {
+      caller = flatten(formatCaller(record))
+      this.#callers.set(record.client, caller)
+    }
+    return caller
+  }
+
+  #lineStart(): string {
+    const nowMs = this.#options.clock.wallMs()
+    if (nowMs !== this.#startMs) {
+      this.#startMs = nowMs
+      this.#start = `{"time":"${new Date(nowMs).toISOString()}"${this.#member}`
+    }
+    return this.#start
+  }
+}
+
+/** V8 keeps a concatenated string as a tree, and would walk that tree again for each line that contains it. */
+function flatten(text: string): string {
+  return Buffer.from(text).toString()
+}

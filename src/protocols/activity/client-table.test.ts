@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { test } from 'node:test'
+import type { CallRecord } from '../api/call-record.ts'
+import { ClientTable, trackedClientsMax } from './client-table.ts'
+import { KeySample } from './key-sample.ts'
+
+function recordOf(id: string, socket?: PassThrough): CallRecord {
+  const origin = { commonName: undefined, peer: '10.0.0.7:5000', metadata: () => undefined }
+  return {
+    ...origin,
+    client: { id, connection: {} },
+    socket,
+    protocol: 'grpc',
+    path: '',
+    request: undefined,
+    requestBytes: 0,
+  }
+}
+
+function createTable() {
+  const clock = { nowMs: 0 }
+  const table = new ClientTable(() => clock.nowMs)
+  const write = (id: string): void => table.addRequest(recordOf(id), true, { key: '/a/k' }, 100, 2)
+  return { clock, table, write }
+}
+
+test('traffic counts for ten seconds, and then fades out within one', () => {
+  const { clock, table, write } = createTable()
+  for (let i = 0; i < 10; i++) write('user:ann')
+  const writesAt = (nowMs: number) => {
+    clock.nowMs = nowMs
+    return table.list(1).clients[0]?.writes
+  }
+  assert.deepEqual(writesAt(10_000), {
+    requests: 10,
+    bytes: 1000,
+    waitMs: 20,
+    prefixes: [{ prefix: '/a/', requests: 10 }],
+  })
+  assert.equal(writesAt(10_500)?.requests, 5)
+  assert.equal(writesAt(11_000), undefined)
+})
+
+test('a flood of new clients keeps the table bounded, and does not push out a heavy client', () => {
+  const { table, write } = createTable()
+  for (let i = 0; i < 5; i++) write('user:heavy')
+  for (let i = 0; i < 10 * trackedClientsMax; i++) write(`address:${i}`)
+  const { clients } = table.list(Number.POSITIVE_INFINITY)
+  assert.ok(clients.length <= trackedClientsMax)
+  assert.deepEqual([clients[0]?.id, clients[0]?.writes?.requests], ['user:heavy', 5])
+})
+
+test('a connection belongs to the users who use it, and not to the address that they logged in from', async () => {
+  const { table } = createTable()
+  const [shared, anonymous] = [new PassThrough(), new PassThrough()]
+  for (const id of ['address:a', 'user:ann', 'address:a', 'user:bob']) table.addConnection(recordOf(id, shared))
+  table.addConnection(recordOf('address:a', anonymous))
+  const connections = () => table.list(9).clients.map(({ id, connections }) => `${id}=${connections}`)
+  assert.deepEqual(connections(), ['address:a=1', 'user:ann=1', 'user:bob=1'])
+  assert.equal(table.disconnect('user:ann', shared), 0)
+  assert.equal(table.disconnect('user:ann', undefined), 1)
+  assert.deepEqual([shared.destroyed, anonymous.destroyed], [true, false])
+  await once(anonymous.destroy(), 'close')
+  assert.deepEqual(connections(), [])
+})
+
+test('a block expires', () => {
+  const { clock, table } = createTable()
+  table.block('user:ann', 5)
+  clock.nowMs = 4_999
+  table.tick()
+  assert.deepEqual([table.isBlocked('user:ann'), table.isBlocked('user:bob')], [true, false])
+  clock.nowMs = 5_000
+  table.tick()
+  assert.equal(table.isBlocked('user:ann'), false)
+})
+
+test('keys are grouped under their longest common prefix', () => {
+  const sample = new KeySample()
+  for (let i = 0; i < 32; i++) sample.add(`/registry/pods/default/pod-${i}`)
+  for (let i = 0; i < 16; i++) sample.add(`/jobs/${i}/state`)
+  for (let i = 0; i < 8; i++) sample.add(`flat-${i}`)
+  for (let i = 0; i < 8; i++) sample.add(undefined)
+  assert.deepEqual(sample.prefixes(), [
+    { prefix: '/registry/pods/default/', share: 0.5 },
+    { prefix: '/jobs/', share: 0.25 },
+    { prefix: '', share: 0.125 },
+  ])
+})

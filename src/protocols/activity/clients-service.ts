@@ -1,0 +1,146 @@
+/** The Clients service. Each method asks all members for their part over the peer port, and merges the responses. */
+import { BrokenInvariant } from '../../base/assert.ts'
+import { hexId } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { Code, RequestError } from '../../base/errors.ts'
+import type { PeerRpc } from '../../consensus/peer/handlers.ts'
+import { PeerCallError } from '../../consensus/peer/peer-client.ts'
+import { ClientsService, type MissingMember } from '../../generated/keelson/clients.ts'
+import type { MethodDefinition, RequestOf, ResponseOf } from '../../generated/runtime/service.ts'
+import { isClientId } from '../../resources/clients.ts'
+import type { Host } from '../../server/member/host.ts'
+import type { MemberPort } from '../../server/member/member-port.ts'
+import { authorizeCurrentAdmin } from '../api/authorization.ts'
+import { header } from '../api/header.ts'
+import { type CallContext, failure, type Handlers, replyWhenResolved, type UnaryHandler } from '../api/service.ts'
+import { quoteText } from './json-text.ts'
+import type { MemberClients } from './member-clients.ts'
+import { mergeClients } from './merge-clients.ts'
+import { windowSeconds } from './traffic-window.ts'
+
+type Methods = typeof ClientsService.methods
+type MethodName = keyof Methods
+type ClientsHost = MemberPort & Pick<Host, 'peers'>
+
+const peerTimeoutMs = 2_000
+const defaultLimit = 100
+const limitMax = 1000
+const revisionsMax = 1000
+const blockSecondsMax = 86_400
+
+export function clientsHandlers(host: ClientsHost, own: MemberClients): Handlers<typeof ClientsService> {
+  const forAdmins =
+    <Request, Response>(
+      run: (request: Request, call: CallContext) => Promise<Response>,
+    ): UnaryHandler<Request, Response> =>
+    (request, call) => {
+      const responding = authorizeCurrentAdmin(host, call).then((denial) => {
+        if (denial !== undefined) throw denial
+        return run(request, call)
+      })
+      replyWhenResolved(call, responding, (response) => ({ ...response, header: header(host) }))
+    }
+  return {
+    clientList: forAdmins(async (request) => {
+      const limit = checkAtMost('limit', request.limit, limitMax) || defaultLimit
+      // A client that spreads its load may be among the heaviest of the cluster, but not of any one member.
+      const asked = { limit: Math.min(limitMax, Math.max(2 * limit, defaultLimit)) }
+      const { parts, missingMembers } = await askMembers(host, 'clientList', asked, own.clientList(asked))
+      const clients = mergeClients(
+        parts.flatMap(({ member, response }) =>
+          response.clients.map((client) => ({
+            ...client,
+            members: client.load + client.connections > 0 ? [member] : [],
+          })),
+        ),
+      )
+      const more = clients.length > limit || parts.some(({ response }) => response.more)
+      return { clients: clients.slice(0, limit), more, missingMembers, windowSeconds }
+    }),
+
+    clientDisconnect: forAdmins(async (request, call) => {
+      if (!isClientId(request.client)) {
+        const remedy = "use an ID from 'keelsonctl clients': user:NAME, cert:NAME, address:IP or local"
+        throw failure(Code.InvalidArgument, `keelson: ${quoteText(request.client)} is not a client ID: ${remedy}`)
+      }
+      checkAtMost('the block, in seconds,', request.blockSeconds, blockSecondsMax)
+      const ownPart = own.clientDisconnect(request, call.socket)
+      const { parts, missingMembers } = await askMembers(host, 'clientDisconnect', request, ownPart)
+      return { connections: parts.reduce((sum, { response }) => sum + response.connections, 0), missingMembers }
+    }),
+
+    authors: forAdmins(async (request) => {
+      checkAtMost('the number of revisions', request.revisions.length, revisionsMax)
+      const { parts, missingMembers } = await askMembers(host, 'authors', request, own.authors(request))
+      const known = new Map(
+        parts.flatMap(({ member, response }) =>
+          response.authors.map((author) => [author.revision, { ...author, member }]),
+        ),
+      )
+      return { authors: request.revisions.map((revision) => known.get(revision) ?? { revision }), missingMembers }
+    }),
+  }
+}
+
+/** The peer RPCs that serve this member's parts. `own` returns undefined until the member's services exist. */
+export function clientsPeerCalls(own: () => MemberClients | undefined): Readonly<Record<MethodName, PeerRpc>> {
+  const serve = <M extends MethodDefinition>(
+    { request, response }: M,
+    run: (member: MemberClients, request: RequestOf<M>) => ResponseOf<M>,
+  ): PeerRpc => ({
+    from: 'members',
+    handle: async (_from, body) => {
+      const member = own()
+      if (member === undefined) throw new RequestError('Stopped')
+      return response.encode(run(member, request.decode(body) as RequestOf<M>))
+    },
+  })
+  const { methods } = ClientsService
+  return {
+    clientList: serve(methods.clientList, (member, request) => member.clientList(request)),
+    clientDisconnect: serve(methods.clientDisconnect, (member, request) => member.clientDisconnect(request)),
+    authors: serve(methods.authors, (member, request) => member.authors(request)),
+  }
+}
+
+interface MemberParts<Response> {
+  readonly parts: { readonly member: string; readonly response: Response }[]
+  readonly missingMembers: MissingMember[]
+}
+
+async function askMembers<Name extends MethodName>(
+  host: ClientsHost,
+  name: Name,
+  request: RequestOf<Methods[Name]>,
+  ownPart: ResponseOf<Methods[Name]>,
+): Promise<MemberParts<ResponseOf<Methods[Name]>>> {
+  const method: MethodDefinition = ClientsService.methods[name]
+  const body = method.request.encode(request)
+  const ask = async (id: bigint): Promise<typeof ownPart> => {
+    if (id === host.memberId) return ownPart
+    if (host.peers === undefined) throw new RequestError('Stopped')
+    const options = { timeoutMs: peerTimeoutMs, idempotent: name !== 'clientDisconnect' }
+    return method.response.decode(await host.peers.transport.call(id, name, body, options)) as typeof ownPart
+  }
+  const result: MemberParts<typeof ownPart> = { parts: [], missingMembers: [] }
+  const members = host.cluster.members()
+  const settled = await Promise.allSettled(members.map(({ id }) => ask(id)))
+  for (const [i, { id, name: published }] of members.entries()) {
+    const part = settled[i] as (typeof settled)[number]
+    const member = published || hexId(id)
+    if (part.status === 'fulfilled') result.parts.push({ member, response: part.value })
+    else result.missingMembers.push({ id, name: member, error: describeFailure(part.reason) })
+  }
+  return result
+}
+
+function describeFailure(error: unknown): string {
+  if (error instanceof BrokenInvariant) throw error
+  const isOlder = error instanceof PeerCallError && error.status === 404
+  return isOlder ? 'the member runs an earlier release, which does not track clients' : errorMessage(error)
+}
+
+function checkAtMost(name: string, value: number, max: number): number {
+  if (value > max) throw failure(Code.InvalidArgument, `keelson: ${name} is ${value}: use at most ${max}`)
+  return value
+}

@@ -1,0 +1,50 @@
+/** One member's part of each method of the Clients service. The member that received the call merges the parts. */
+import { RequestError } from '../../base/errors.ts'
+import {
+  Author,
+  AuthorKind,
+  type AuthorsRequest,
+  AuthorsResponse,
+  type ClientDisconnectRequest,
+  ClientDisconnectResponse,
+  type ClientListRequest,
+  ClientListResponse,
+} from '../../generated/keelson/clients.ts'
+import type { RecentAuthors } from '../../resources/recent-authors.ts'
+import type { ClientSocket } from '../api/call-record.ts'
+import type { ClientTable } from './client-table.ts'
+
+export class MemberClients {
+  readonly #table: ClientTable
+  readonly #authors: RecentAuthors
+
+  constructor(table: ClientTable, authors: RecentAuthors) {
+    this.#table = table
+    this.#authors = authors
+  }
+
+  clientList({ limit }: ClientListRequest): ClientListResponse {
+    return ClientListResponse.create(this.#table.list(limit))
+  }
+
+  /** @param ownSocket the connection that must stay open for the response */
+  clientDisconnect(
+    { client, blockSeconds }: ClientDisconnectRequest,
+    ownSocket?: ClientSocket,
+  ): ClientDisconnectResponse {
+    if (!this.#table.block(client, blockSeconds)) throw new RequestError('TooManyBlockedClients')
+    return ClientDisconnectResponse.create({ connections: this.#table.disconnect(client, ownSocket) })
+  }
+
+  /** Returns only the authors that this member knows. */
+  authors({ revisions }: AuthorsRequest): AuthorsResponse {
+    const authors = revisions.flatMap((revision) => {
+      const author = this.#authors.find(revision)
+      if (author === undefined) return []
+      if (author === 'leaseExpiry') return [Author.create({ revision, kind: AuthorKind.LEASE_EXPIRY })]
+      const { id: client, certificateName, address, userAgent } = author
+      return [Author.create({ revision, kind: AuthorKind.CLIENT, client, certificateName, address, userAgent })]
+    })
+    return AuthorsResponse.create({ authors })
+  }
+}
