@@ -69,16 +69,28 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'protocols/console': [api, http, member, peer, 'tools/doctor', 'tools/key-files', io, telemetry],
   [commandLine]: [config, rpc, telemetry],
   'tools/backup': [commandLine, io],
+  // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
+  'tools/proxy': [api, http, 'client', io, tls],
+  // The follower downloads snapshots in the member's format, and reads metrics as the proxy does.
+  'tools/follower': ['client', 'tools/backup', 'tools/proxy', member, 'state/mvcc', io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
-  'tools/archive': ['client', commandLine, 'tools/backup', member, 'state/mvcc', engine, io, telemetry],
+  'tools/archive': [
+    'client',
+    commandLine,
+    'tools/backup',
+    'tools/follower',
+    member,
+    'state/mvcc',
+    engine,
+    io,
+    telemetry,
+  ],
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
     ...['client', commandLine, 'tools/backup', 'tools/doctor', 'tools/key-files', 'kubernetes/controller'],
     ...['tools/archive', api, config, member, 'state/mvcc', io, tls, telemetry],
   ],
-  // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
-  'tools/proxy': [api, http, 'client', io, tls],
   'tools/proxy-programs': [
     ...['tools/proxy', commandLine, 'tools/keelsonctl', 'client', api, rpc, http],
     ...[config, 'server/tls-policy', io, tls, telemetry, processSetup],
@@ -86,7 +98,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
   'server/replica': [
     ...[member, config, 'state/mvcc', 'state/auth', 'state/cluster', engine, api, io, telemetry],
-    ...['client', 'tools/backup', 'tools/proxy'],
+    ...['client', 'tools/follower'],
   ],
   // The server's composition root.
   'server/app': [
@@ -102,7 +114,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       'state/cluster',
     ],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
-    ...['client', commandLine, 'tools/archive', 'tools/backup', io, telemetry, processSetup],
+    ...['client', commandLine, 'tools/archive', 'tools/backup', 'tools/follower', io, telemetry, processSetup],
   ],
   // Runs the composition root inside a test, and controls its members and their connections.
   testing: ['server/app', config, member, peer, 'client', io, telemetry],

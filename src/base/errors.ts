@@ -197,6 +197,10 @@ export const errorTable = {
     code: Code.Unavailable,
     text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status' and this member's log",
   },
+  SourceUsersChanged: {
+    code: Code.FailedPrecondition,
+    text: "keelson: this replica has diverged, and its source's users have changed since: use the source, and rebuild this replica",
+  },
   AuthChangeOnReplica: {
     code: Code.FailedPrecondition,
     text: 'keelson: this cluster is a replica: change users and roles at its source, from which they are copied',

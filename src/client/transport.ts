@@ -47,12 +47,17 @@ export class Transport {
     this.#options = options
     this.#timeoutMs = options.requestTimeoutMs ?? defaultTimeoutMs
     this.#login = options.credentials === undefined || options.token !== undefined ? undefined : new Login()
-    this.#balancer = new Balancer(options, this.closed, () => options.token ?? this.#login?.token)
+    this.#balancer = new Balancer(options, this.closed, () => this.token)
   }
 
   /** Aborts when the transport is closed. The reason is the error that later calls fail with. */
   get closed(): AbortSignal {
     return this.#closed.signal
+  }
+
+  /** The token that calls currently carry. Reading it never logs in. */
+  get token(): string | undefined {
+    return this.#options.token ?? this.#login?.token
   }
 
   get endpoints(): readonly string[] {

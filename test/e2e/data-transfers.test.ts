@@ -26,9 +26,13 @@ async function issueCertificates(directory: string): Promise<TlsFiles> {
   return { ...pair, ca: await replaceFile(join(directory, 'ca.pem'), ca.cert) }
 }
 
-async function connect({ clientUrl }: ClusterMember, tls: TlsFiles | undefined): Promise<Client> {
+async function connect(member: ClusterMember, tls: TlsFiles | undefined): Promise<Client> {
+  return new Client(await optionsFor(member, tls))
+}
+
+async function optionsFor({ clientUrl }: ClusterMember, tls: TlsFiles | undefined) {
   const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
-  return new Client({ endpoints: [clientUrl], ...timeouts, tls: tls && { ca: await readFile(tls.ca) } })
+  return { endpoints: [clientUrl], ...timeouts, tls: tls && { ca: await readFile(tls.ca) } }
 }
 
 /** Writes 25 MB that cannot be compressed. */
@@ -92,7 +96,7 @@ for (const transport of ['plain HTTP', 'TLS']) {
 
     await t.test('to an archive, and from the archive to a snapshot', async () => {
       const archive = await openArchive(`file:${join(directory, 'archive')}`)
-      await using running = startArchiver(archive, [], { client: await connect(first, tls) })
+      await using running = startArchiver(archive, [], { connection: await optionsFor(first, tls) })
       await running.until('the base snapshot is archived', () => running.archiver.revision > 0)
       const { revision } = (await client.kv.put('archived', randomBytes(valueBytes))).header
       await running.until('the put is archived', () => running.archiver.revision >= revision)

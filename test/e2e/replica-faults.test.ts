@@ -56,7 +56,8 @@ test('a diverged replica rejects anonymous writes once the source has enabled au
   await diverge(replica, source)
   await enableAuth(source)
   await using anonymous = connect(replica.endpoints)
-  const isRejected = () => assert.rejects(anonymous.put('secret', 'v'), { reason: 'UserEmpty' }).then(() => true)
+  const isRejected = () =>
+    assert.rejects(anonymous.put('secret', 'v'), { reason: 'SourceUsersChanged' }).then(() => true)
   await eventually('the anonymous write is rejected', isRejected, copyLimitMs)
 })
 

@@ -18,10 +18,11 @@ import { temporaryDirectory } from './temporary-directory.ts'
 export const openArchive = (location: string): Promise<Archive> => Archive.open(location, defaultStoreFlags, {})
 
 export function startArchiver(archive: Archive, endpoints: readonly string[], options: Partial<ArchiverOptions> = {}) {
-  const client = options.client ?? new Client({ endpoints })
+  const connection = options.connection ?? { endpoints }
+  const client = new Client(connection)
   const controller = new AbortController()
   const defaults = { segmentIntervalMs: 20, baseIntervalMs: 86_400_000, retention: {}, logger: silentLogger }
-  const archiver = new Archiver({ archive, client, ...defaults, signal: controller.signal, ...options })
+  const archiver = new Archiver({ archive, client, connection, ...defaults, signal: controller.signal, ...options })
   const finished = archiver.run().finally(() => client.close())
   const until = (what: string, check: () => boolean) =>
     Promise.race([finished, eventually(what, () => check() || undefined, 120_000)])

@@ -7,11 +7,11 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
+import type { Network } from '../../tools/follower/connection.ts'
 import type { Config } from '../config/config.ts'
 import { checkSingleInitialMember } from '../config/follow.ts'
 import type { Host, HostOptions } from '../member/host.ts'
 import { openSourceSnapshot } from '../replica/follow/source-snapshot.ts'
-import type { Network } from '../replica/remote/connection.ts'
 import { Replica, type ReplicaOptions } from '../replica/replica.ts'
 
 export function replicaOptions(
@@ -73,11 +73,13 @@ function downloadDirectory({ dataDir }: Config): string {
 /** Loads the gRPC client on first use, because most clusters never connect to another cluster. */
 function lazyNetwork(config: Config): Network {
   const load = async (): Promise<Network> => {
-    const { GrpcNetwork } = await import('../replica/remote/grpc-network.ts')
-    return new GrpcNetwork(config.remoteAccess, downloadDirectory(config))
+    const { GrpcNetwork } = await import('../../tools/follower/grpc-network.ts')
+    const { readClientOptions } = await import('../replica/remote-access.ts')
+    const readOptions = () => readClientOptions(config.remoteAccess)
+    return new GrpcNetwork({ readOptions, temporaryDirectory: downloadDirectory(config) })
   }
   return {
-    connect: async (endpoint) => (await load()).connect(endpoint),
+    connect: async (endpoint, responseBytesMax) => (await load()).connect(endpoint, responseBytesMax),
     readMetrics: async (endpoint) => (await load()).readMetrics(endpoint),
   }
 }

@@ -1,11 +1,13 @@
-/** Checks that two clusters have the same history: cheaply for each new connection, and by hash on request. */
-import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
+/** Checks that two clusters have the same history: by their last change, and by hash. */
+
 import type { HashComparison } from '../../generated/keelson/replica.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import { HistoryMismatch, hasReason, ReplicaError } from './errors.ts'
+import { HistoryMismatch, hasReason } from '../../tools/follower/errors.ts'
+import { checkHash } from '../../tools/follower/hash-check.ts'
+import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../tools/follower/remote-member.ts'
+import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
-import type { RemoteCluster } from './remote/remote-cluster.ts'
-import type { RemoteMember } from './remote/remote-member.ts'
 
 /**
  * Compares the last key that `revision` changed, as of that revision and the one before. The cluster ID and the revision
@@ -37,7 +39,23 @@ function isSameKeyValue(a: KeyValue | undefined, b: KeyValue | undefined): boole
   return hasSameRevisions && a.version === b.version && a.lease === b.lease && a.value.equals(b.value)
 }
 
-const hashTimeoutMs = 20 * 60_000
+/**
+ * Compares HashKV at this cluster's revision, without changing either cluster.
+ * @throws HistoryMismatch
+ */
+export async function checkSameHash(local: LocalCluster, source: RemoteMember, signal: AbortSignal): Promise<void> {
+  const { revision, compactRevision } = local
+  // The read is linearizable, so the member has then applied everything that this cluster has copied.
+  await source.readRevision()
+  if (compactRevision > 1 && (await source.readCompactRevision(compactRevision - 1)) < compactRevision) {
+    throw new HistoryMismatch(
+      `${source.endpoint} has lost its compaction to revision ${compactRevision}, as after a restore from a backup`,
+    )
+  }
+  const expect = (sourceCompactRevision: number) => local.hashAsCompacted(revision, sourceCompactRevision)
+  await checkHash(source, { revision, expect, clock: local.clock, signal })
+}
+
 const hashAttempts = 5
 /** The delay between attempts, in which the copy can catch up with the primary's compaction. */
 const hashRetryMs = 300
@@ -57,10 +75,9 @@ export async function compareHashes(
   using member = await remote.connect(follower?.endpoint ?? (await remote.member()).endpoint)
   let mismatches = 0
   for (let attempt = 1; attempt <= hashAttempts; attempt++) {
-    const other = await member.call(MaintenanceService.methods.hashKv, {}, hashTimeoutMs)
-    // etcd 3.5 reports the revision only in the header.
-    const revision = other.hashRevision || (other.header?.revision ?? 0)
-    const compactRevision = Math.max(0, other.compactRevision)
+    const other = await member.readHash(0)
+    if (other === undefined) throw new ReplicaError(`${member.endpoint} does not support HashKV`)
+    const { revision, compactRevision } = other
     await align(revision, compactRevision)
     const hash = await readOwnHash(local, revision, compactRevision)
     // A mismatch stops copying permanently, so it is reported only when it is seen a second time.

@@ -1,8 +1,8 @@
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import type { Progress } from './progress.ts'
-import type { RemoteCluster } from './remote/remote-cluster.ts'
 
 /** The dependencies that the leader's tasks for one remote cluster share. */
 export interface LeaderContext {

@@ -28,19 +28,19 @@ import {
   isGuardingFormerSource,
   isSendingToTarget,
 } from '../../state/cluster/replica-state.ts'
-import { HistoryMismatch, NotSent, ReplicaError } from './errors.ts'
+import { HistoryMismatch, NotSent } from '../../tools/follower/errors.ts'
+import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import { checkEndpoints } from './check-remote.ts'
+import { explainRemoteError, ReplicaError } from './errors.ts'
 import { checkNewTarget, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'
 import { runWhileDiverged } from './follow/diverged.ts'
 import { guardFence } from './follow/fence.ts'
-import { Follower } from './follow/follower.ts'
+import { Following } from './follow/following.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
 import type { LeaderContext } from './leader-context.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import { PauseRunner } from './pause.ts'
 import { Progress } from './progress.ts'
-import { checkEndpoints } from './remote/check-remote.ts'
-import type { RemoteCluster } from './remote/remote-cluster.ts'
-import { explainRemoteError } from './remote/remote-member.ts'
 import { supervise } from './supervisor.ts'
 
 export type LeaderRequest = NonNullable<ReplicaLeaderRequest['request']>
@@ -61,7 +61,7 @@ interface Task {
   readonly kind: TaskKind
   readonly context: LeaderContext
   readonly scope: AbortScope
-  readonly follower: Follower
+  readonly following: Following
   readonly feeder: Feeder
 }
 
@@ -103,11 +103,11 @@ export class ReplicaLeader implements Disposable {
   /** The part of the status that only the leader knows. */
   status(): ReplicaStatusInit {
     if (this.#task === undefined) return {}
-    const { kind, context, follower } = this.#task
+    const { kind, context, following } = this.#task
     const { remoteRevision, lagMs, error, remoteAlarms } = context.progress
     const contactTimeMs = Math.max(context.progress.contactTimeMs, context.local.state.contactTimeMs)
     const isCopyExpected = kind === 'follow' || (kind === 'feed' && context.local.state.remoteClusterId !== 0n)
-    const clients = follower.clients.latest
+    const clients = following.clients.latest
     return { remoteRevision, lagMs: isCopyExpected ? lagMs : 0, contactTimeMs, error, remoteAlarms, clients }
   }
 
@@ -132,7 +132,7 @@ export class ReplicaLeader implements Disposable {
     const { signal } = this.#term
     if (countClients && task?.kind === 'follow' && task.context.progress.error === '') await this.#countClients(task)
     if (!verify || task?.kind === 'proxy') return {}
-    if (task?.kind === 'follow') return { hashes: await task.follower.verify(signal) }
+    if (task?.kind === 'follow') return { hashes: await task.following.verify(signal) }
     if (task?.kind === 'feed') return { hashes: await task.feeder.verify(signal) }
     throw new ReplicaError('--verify needs a source or a target to compare with, but this cluster is primary')
   }
@@ -177,13 +177,13 @@ export class ReplicaLeader implements Disposable {
     }
   }
 
-  async #promote({ kind, context, follower }: Task, request: ReplicaPromoteRequest): Promise<ReplicaStatusInit> {
+  async #promote({ kind, context, following }: Task, request: ReplicaPromoteRequest): Promise<ReplicaStatusInit> {
     const { signal } = this.#term
     if (request.sourceLost) {
       await promoteWithoutSource(context, signal)
       return {}
     }
-    if (kind === 'follow') return follower.promote(request, this.#pauses, signal)
+    if (kind === 'follow') return following.promote(request, this.#pauses, signal)
     throw wrongPhase('promote', context.local.state, 'rebuild it from empty data directories')
   }
 
@@ -230,17 +230,17 @@ export class ReplicaLeader implements Disposable {
       progress.error = message
     }
     const context = { local, remote: remote(), progress, logger, entropy, onHealthy }
-    const task = { kind, context, scope, follower: new Follower(context), feeder: new Feeder(context) }
+    const task = { kind, context, scope, following: new Following(context), feeder: new Feeder(context) }
     supervise(local.clock, scope.signal, () => this.#runTask(task), onFailure).catch(onFatal)
     if (kind === 'follow') this.#countClientsPeriodically(task).catch(onFatal)
     return task
   }
 
-  async #runTask({ kind, context, scope: { signal }, follower, feeder }: Task): Promise<void> {
+  async #runTask({ kind, context, scope: { signal }, following, feeder }: Task): Promise<void> {
     // A new cluster agrees on its protocol level only after its first election.
     while (context.local.member.machine.membership.protocolLevel < ProtocolLevel.Replica)
       await context.local.sleep(50, signal)
-    if (kind === 'follow') await follower.run(signal)
+    if (kind === 'follow') await following.run(signal)
     else if (kind === 'feed') await feeder.run(signal)
     else if (kind === 'guard') await guardFence(context, signal)
     else await runWhileDiverged(context, signal)
@@ -255,7 +255,7 @@ export class ReplicaLeader implements Disposable {
   }
 
   /** Never throws: a failure is recorded in `clients.latest.errors`. */
-  async #countClients({ follower: { clients }, scope }: Task): Promise<void> {
+  async #countClients({ following: { clients }, scope }: Task): Promise<void> {
     try {
       await clients.count(scope.signal)
     } catch (error) {

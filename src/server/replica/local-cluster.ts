@@ -1,4 +1,5 @@
 /** Lets the replica's tasks read this cluster's state, propose changes to it, and wait for changes. */
+
 import { RequestError } from '../../base/errors.ts'
 import { AbortScope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
@@ -9,29 +10,21 @@ import type { Caller } from '../../state/auth/auth-store.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import { decodeRow } from '../../state/mvcc/row.ts'
 import { revisionRange } from '../../storage/engine/keyspace.ts'
+import { Waiters, type WaitOptions } from '../../tools/follower/waiters.ts'
 import type { Member } from '../member/member.ts'
 import { type CommandRequest, toPromise } from '../member/member-port.ts'
 import type { CopyResult } from '../member/state/replica-commands.ts'
 
-export interface WaitOptions {
-  readonly signal?: AbortSignal | undefined
-  readonly timeoutMs?: number | undefined
-}
-
-interface Waiter {
-  readonly isDone: () => boolean
-  readonly settle: (error: unknown) => void
-}
-
 export class LocalCluster {
   readonly member: Member
   readonly clock: Clock
-  readonly #waiters = new Set<Waiter>()
+  readonly #waiters: Waiters
   #stopped = false
 
   constructor(member: Member, clock: Clock) {
     this.member = member
     this.clock = clock
+    this.#waiters = new Waiters(clock)
   }
 
   get state(): ReplicaState {
@@ -49,12 +42,12 @@ export class LocalCluster {
 
   /** Reevaluates the conditions of all waiters. */
   notify(): void {
-    for (const waiter of this.#waiters) if (waiter.isDone()) waiter.settle(undefined)
+    this.#waiters.notify()
   }
 
   stop(): void {
     this.#stopped = true
-    for (const waiter of this.#waiters) waiter.settle(new RequestError('Stopped'))
+    this.#waiters.rejectAll(new RequestError('Stopped'))
   }
 
   /**
@@ -62,24 +55,10 @@ export class LocalCluster {
    * @returns false after the timeout
    * @throws the signal's reason, or RequestError `Stopped`
    */
-  async waitUntil(isDone: () => boolean, { signal, timeoutMs }: WaitOptions = {}): Promise<boolean> {
-    signal?.throwIfAborted()
+  async waitUntil(isDone: () => boolean, options: WaitOptions = {}): Promise<boolean> {
+    options.signal?.throwIfAborted()
     if (this.#stopped) throw new RequestError('Stopped')
-    if (isDone()) return true
-    return new Promise((resolve, reject) => {
-      const settle = (error: unknown, isInTime = true): void => {
-        this.#waiters.delete(waiter)
-        timer?.cancel()
-        signal?.removeEventListener('abort', onAbort)
-        if (error === undefined) resolve(isInTime)
-        else reject(error)
-      }
-      const waiter = { isDone, settle }
-      const onAbort = (): void => settle(signal?.reason)
-      const timer = timeoutMs === undefined ? undefined : this.clock.setTimer(timeoutMs, () => settle(undefined, false))
-      signal?.addEventListener('abort', onAbort)
-      this.#waiters.add(waiter)
-    })
+    return this.#waiters.until(isDone, options)
   }
 
   /** Like `waitUntil`, for a client's request. @throws RequestError `Timeout` at the deadline */
@@ -139,6 +118,14 @@ export class LocalCluster {
   /** @throws RequestError Compacted */
   async range(request: Partial<RangeRequest>): Promise<RangeResult> {
     return this.member.machine.store.range(RangeRequest.create(request))
+  }
+
+  /** Returns HashKV as it would be after a compaction to `compactRevision`, or undefined if that history is gone. */
+  async hashAsCompacted(revision: number, compactRevision: number): Promise<number | undefined> {
+    const { machine } = this.member
+    await machine.drain()
+    if (compactRevision < this.compactRevision || revision < this.compactRevision) return undefined
+    return (await machine.store.hashKv(revision, compactRevision || -1)).hash
   }
 
   /** Returns the last key that `revision` changed, or undefined if the revision has no rows. */

@@ -1,9 +1,7 @@
 import type { Clock } from '../../platform/io/clock.ts'
+import { remotePollIntervalMs } from '../../tools/follower/state-poller.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
-
-/** How often the leader samples the primary's revision, and polls the remote cluster. */
-export const remotePollIntervalMs = 1_000
 
 /** Writes wait until the copy has caught up, so a promotion or a demotion starts only below this lag. */
 export const pauseLagMs = 1_000

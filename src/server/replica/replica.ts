@@ -2,6 +2,7 @@
  * One member's part in following or feeding another cluster. It routes clients' requests, and runs the leader's tasks
  * while this member leads. On a cluster that does neither, it has no connection and no timer.
  */
+
 import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
 import { getPhaseName } from '../../base/replica-status.ts'
@@ -25,19 +26,20 @@ import {
   isGuardingFormerSource,
   standaloneState,
 } from '../../state/cluster/replica-state.ts'
+import type { Network } from '../../tools/follower/connection.ts'
+import { hasReason } from '../../tools/follower/errors.ts'
+import { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
 import type { Member } from '../member/member.ts'
 import type { KeysPort } from '../member/member-port.ts'
 import type { ReplicaPort } from '../member/replica-port.ts'
 import type { DataWrite } from '../member/state/command-table.ts'
-import { hasReason, ReplicaError } from './errors.ts'
+import { explainRemoteError, ReplicaError } from './errors.ts'
 import { ProxiedKeys } from './follow/proxied-keys.ts'
 import { SourceLeases } from './follow/source-leases.ts'
 import { SourceReads } from './follow/source-reads.ts'
+import { SourceUsers } from './follow/source-users.ts'
 import { type LeaderRequest, ReplicaLeader } from './leader.ts'
 import { LocalCluster } from './local-cluster.ts'
-import type { Network } from './remote/connection.ts'
-import { RemoteCluster } from './remote/remote-cluster.ts'
-import { explainRemoteError } from './remote/remote-member.ts'
 import { WriteRouter } from './write-router.ts'
 
 export interface ReplicaOptions {
@@ -69,12 +71,13 @@ export class Replica implements ReplicaPort {
   constructor(member: Member, options: ReplicaOptions) {
     const local = new LocalCluster(member, options.clock)
     const remote = (): RemoteCluster => this.#getRemote()
+    const users = new SourceUsers(local, remote)
     this.#options = options
     this.#local = local
-    this.#writes = new WriteRouter(local, remote)
+    this.#writes = new WriteRouter(local, remote, users)
     this.#reads = new SourceReads(local, remote)
     this.#leases = new SourceLeases(local, remote)
-    this.#proxiedKeys = new ProxiedKeys(local, remote, (error) => {
+    this.#proxiedKeys = new ProxiedKeys(local, remote, users, (error) => {
       options.logger.warn('a proxied watch failed; closing the streams of all clients', { error })
       options.interruptStreams()
     })
@@ -230,7 +233,7 @@ export class Replica implements ReplicaPort {
     const onOutage = ({ message }: Error): void =>
       logger.warn('this member cannot connect to the remote cluster', { error: message })
     const known = { clusterId: () => state().remoteClusterId, memberUrls: () => state().memberUrls }
-    return new RemoteCluster({ endpoints, ...known, onOutage, network, clock })
+    return new RemoteCluster({ endpoints, ...known, onOutage, explain: explainRemoteError, network, clock })
   }
 
   #closeRemote(): void {

@@ -8,6 +8,7 @@
  *     missed the promotion therefore cannot write to a source whose fence is missing.
  *  3. A forwarded write is acknowledged only once its revision has been copied.
  */
+
 import { RequestError } from '../../base/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
@@ -20,16 +21,17 @@ import {
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
+import { hasReason, NotSent } from '../../tools/follower/errors.ts'
+import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../tools/follower/remote-member.ts'
 import { limits } from '../member/limits.ts'
 import type { CommandResults } from '../member/member-port.ts'
 import { checkCommandPermission, type DataWrite } from '../member/state/command-table.ts'
-import { hasReason, NotSent } from './errors.ts'
 import { describeOtherAlarms, isSameReplica } from './follow/fence.ts'
 import { revisionOf, toDeleteRangeResult, toPutResult, toTxnResult } from './follow/results.ts'
 import { readFromSource, resendMs, toClientError } from './follow/source-calls.ts'
+import type { SourceUsers } from './follow/source-users.ts'
 import type { LocalCluster } from './local-cluster.ts'
-import type { RemoteCluster } from './remote/remote-cluster.ts'
-import type { RemoteMember } from './remote/remote-member.ts'
 
 interface ForwardedWrite {
   readonly result: CommandResults[DataWrite['case']]
@@ -40,11 +42,13 @@ interface ForwardedWrite {
 export class WriteRouter {
   readonly #local: LocalCluster
   readonly #remote: () => RemoteCluster
+  readonly #users: SourceUsers
   #inFlight = 0
 
-  constructor(local: LocalCluster, remote: () => RemoteCluster) {
+  constructor(local: LocalCluster, remote: () => RemoteCluster, users: SourceUsers) {
     this.#local = local
     this.#remote = remote
+    this.#users = users
   }
 
   /** @throws RequestError */
@@ -81,6 +85,7 @@ export class WriteRouter {
     const { state } = local
     if (!hasSource(state) || isPaused(state)) return undefined
     this.#checkAllowed(request, caller)
+    if (state.phase === ReplicaPhase.DIVERGED) await this.#users.requireUnchanged()
     if (request.case === 'leaseRevoke') await this.#checkRevoke(request.value.id, caller)
     const forwarded = await this.#forward(request, state, deadlineMs)
     if (forwarded === undefined) return undefined

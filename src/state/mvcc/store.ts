@@ -341,15 +341,16 @@ export class Store {
   /**
    * Implements etcd's HashKV: hashes all revisions up to `revision`. 0 means the current revision, and a negative value
    * hashes nothing, as in etcd.
+   * @param asCompactedTo hashes as if the store were compacted to this revision, which is not below its compact revision
    * @throws RequestError Compacted, FutureRevision
    */
-  async hashKv(revision: number): Promise<KvHash> {
+  async hashKv(revision: number, asCompactedTo?: number): Promise<KvHash> {
     const state = this.#state
     const known = this.#compactionHashes.find(({ hashRevision }) => hashRevision === revision)
-    if (known !== undefined) return { ...known, revision: state.revision }
+    if (known !== undefined && asCompactedTo === undefined) return { ...known, revision: state.revision }
     this.#checkReadable(revision)
     const hashRevision = revision === 0 ? state.revision : revision
-    const compactRevision = state.compactRevision
+    const compactRevision = asCompactedTo ?? state.compactRevision
     const unpin = state.pins.pin(hashRevision)
     try {
       if (state.log.flushedRevision < hashRevision) await this.#options.flush()

@@ -73,17 +73,10 @@ describe('an archive', { concurrency: true }, () => {
     assert.equal(await archiveUntilCurrent(server), 1)
     await assert.rejects(fingerprintArchive(archive, { revision: 4 }), /does not cover revision 4/)
 
-    // A cluster with the same id and more revisions, as after a restore from a backup.
+    // Another cluster with more revisions.
     await using restored = await TestServer.start()
     for (const value of ['a', 'b', 'c', 'd', 'e', 'f']) await restored.client().kv.put('key', value)
-    const { header } = await client.kv.get('key')
-    const impostor = restored.client()
-    const get = impostor.kv.get.bind(impostor.kv)
-    impostor.kv.get = async (...args) => {
-      const result = await get(...args)
-      return { ...result, header: { ...result.header, clusterId: header.clusterId } }
-    }
-    await using running = startArchiver(archive, [], { client: impostor })
+    await using running = startArchiver(archive, restored.endpoints)
     await running.until('a new base is saved', () => running.archiver.totals.baseSnapshots === 1)
     assert.deepEqual((await verifyArchive(archive)).damage, [])
   })

@@ -6,20 +6,18 @@
  */
 import { backOffMs } from '../../base/back-off.ts'
 import { AbortScope } from '../../client/background.ts'
-import type { Client } from '../../client/index.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { saveBase } from './base.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
-import { ChangeFollower, HistoryBroken } from './follower.ts'
+import { ChangeFollower, HistoryBroken, type SourceAccess } from './follower.ts'
 import { applyRetention, type Retention } from './retention.ts'
 import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'
 import { readStatus } from './source.ts'
 
-export interface ArchiverOptions {
+export interface ArchiverOptions extends SourceAccess {
   readonly archive: Archive
-  readonly client: Client
   readonly segmentIntervalMs: number
   /** A new base is saved when the current base is this old. */
   readonly baseIntervalMs: number
@@ -139,9 +137,9 @@ export class Archiver {
 
   /** Writes a generation until it has to be sealed. Returns the next base, or undefined after `HistoryBroken`. */
   async #follow(generation: OpenGeneration): Promise<SegmentHeader | undefined> {
-    const { client, logger, signal } = this.#options
+    const { logger, signal } = this.#options
     const { writer } = generation
-    const follower = new ChangeFollower(client, writer.position, writer)
+    const follower = new ChangeFollower(this.#options, writer.position, writer)
     const stop = new AbortScope(signal)
     const tasks = [
       this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),

@@ -120,8 +120,8 @@ export class ChainWriter implements ChangeSink {
 
 /** Copies only the fields of `Position`, because the argument may be a whole segment header. */
 function pickPosition(position: Position): Position {
-  const { clusterId, revision, lastRowDigest, compactRevision, authVersion, timeMs } = position
-  return { clusterId, revision, lastRowDigest, compactRevision, authVersion, timeMs }
+  const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, timeMs } = position
+  return { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, timeMs }
 }
 
 /**

@@ -1,62 +1,89 @@
 /**
- * Follows a cluster through its public API, and reports every change after a position.
- *
- * One watch over all keys delivers the revisions. Leases, compactions and users create no events, so a periodic poll
- * (the survey) reads them once a second.
+ * Turns what a `Follower` reads from the cluster into archive records.
  *
  * Invariants:
- *  1. Revisions are reported in order, complete and without gaps.
- *  2. Each connection resumes at the last recorded revision, and compares it with the source's copy. A cluster restored
- *     from a backup can have the same id and revision numbers, but another history.
- *  3. A lease is reported before the first event that names it. Its expiry or revocation is reported only after the
- *     events that deleted its keys.
- *  4. Revisions that were written while the follower was disconnected are marked with `outageUntilRevision`, because
- *     they arrive long after they were written.
+ *  1. A lease is reported before the first event that names it.
+ *  2. Revisions that were written while the follower was disconnected, or while the sink was full, are marked with
+ *     `outageUntilRevision`, because they arrive long after they were written.
  */
-import { setTimeout as delay } from 'node:timers/promises'
-import { AbortScope } from '../../client/background.ts'
-import { type Client, WatchCanceled } from '../../client/index.ts'
+import { hexId } from '../../base/bytes.ts'
+import type { Client, ClientOptions } from '../../client/index.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
+import { realClock } from '../../platform/io/clock.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
-import { digestRow, encodeEventRow, findLastIfConsecutive } from './rows.ts'
+import type { Copy, FollowState, LeaseChanges } from '../follower/copy.ts'
+import { HistoryMismatch } from '../follower/errors.ts'
+import { Follower } from '../follower/follower.ts'
+import { GrpcNetwork } from '../follower/grpc-network.ts'
+import { RemoteCluster } from '../follower/remote-cluster.ts'
+import type { AuthStatus, RemoteMember } from '../follower/remote-member.ts'
+import { checkArchivedRows, checkProofHash, digestEvents, subtractDigest } from './history-check.ts'
+import { digestRow, encodeEventRow } from './rows.ts'
 import type { ArchiveRecord, Change, Position, StateChange } from './segment.ts'
-import { readAuthBuckets, readAuthVersion, readCompactRevision, readGrantedTtl, readStatus } from './source.ts'
+import { formatAuthVersion, readAuthBuckets } from './source.ts'
 
 /** The source no longer has the changes that follow the position. Only a new base can continue the archive. */
-export class HistoryBroken extends Error {
-  override readonly name = 'HistoryBroken'
-}
+export { HistoryMismatch as HistoryBroken }
 
 export interface ChangeSink {
   /** `position` is the position after the record. A call without a record confirms that nothing else has changed. */
   add(record: ArchiveRecord | undefined, position: Position): void
+  /** Called when the follower starts or stops receiving changes as they happen. See `FollowState`. */
+  onState?(state: FollowState): void
   readonly isFull: boolean
   /** Resolves when the sink can take more. */
   ready(signal: AbortSignal): Promise<void>
 }
 
-const surveyMs = 1000
-const pollMs = 10
-const ttlRequestsInFlight = 256
+export interface SourceAccess {
+  /** Downloads snapshots. */
+  readonly client: Client
+  /** The options of `client`. The follower opens its own connections with them. */
+  readonly connection: ClientOptions
+}
 
-export class ChangeFollower {
+export class ChangeFollower implements Copy {
   #position: Position
   readonly #client: Client
   readonly #sink: ChangeSink
-  /** The leases that this follower has reported. Until the first survey, the archive may hold further leases. */
-  readonly #leases = new Set<bigint>()
+  readonly #follower: Follower
+  /**
+   * The leases that this follower has reported, with their TTL or 0. Until the first poll, the archive may hold further
+   * leases.
+   */
+  readonly #leases = new Map<bigint, number>()
   #hasListedLeases = false
-  /** Leases that events have referred to since the current survey began. The survey's list may lack them. */
+  /** Leases that events have referred to since the current poll began. The poll's list may lack them. */
   readonly #recentLeases = new Set<bigint>()
-  /** True once the current connection has shown that the source has the same history. */
-  #isVerified = false
-  /** The source's revision at the start of the current connection. */
+  /** The source's revision at the end of the latest outage. */
   #catchUpRevision = 0
 
-  constructor(client: Client, position: Position, sink: ChangeSink) {
+  constructor({ client, connection }: SourceAccess, position: Position, sink: ChangeSink) {
     this.#client = client
     this.#position = position
     this.#sink = sink
+    const network = new GrpcNetwork({ readOptions: () => connection })
+    // `checkHistory` compares the cluster ID, because another ID needs a new base and not a retry.
+    const remote = new RemoteCluster({ endpoints: client.endpoints, clusterId: () => 0n, network, clock: realClock })
+    const observer = {
+      onState: (state: FollowState) => sink.onState?.(state),
+      onConnected: (revision: number) => this.#reportOutage(revision),
+      onComplete: (asOfMs: number) =>
+        this.#report(undefined, {}, Math.floor(Date.now() - (realClock.monotonicMs() - asOfMs))),
+    }
+    this.#follower = new Follower({ remote, copy: this, observer, clock: realClock })
+  }
+
+  get state(): FollowState {
+    return this.#follower.state
+  }
+
+  get revision(): number {
+    return this.#position.revision
+  }
+
+  get compactRevision(): number {
+    return Math.max(0, this.#position.compactRevision)
   }
 
   /**
@@ -65,143 +92,106 @@ export class ChangeFollower {
    */
   async run(signal: AbortSignal): Promise<never> {
     await this.#sink.ready(signal)
-    this.#catchUpRevision = (await this.#readSourceStatus(signal)).revision
-    if (this.#catchUpRevision > this.#position.revision) {
-      this.#report({ state: { outageUntilRevision: this.#catchUpRevision } }, {}, this.#position.timeMs)
-    }
-    this.#isVerified = this.#position.lastRowDigest === ''
-    const stop = new AbortScope(signal)
-    const tasks = [this.#watch(stop.signal), this.#surveyPeriodically(stop.signal)] as const
-    try {
-      return await Promise.race(tasks)
-    } finally {
-      stop.abort()
-      await Promise.allSettled(tasks)
-    }
+    return this.#follower.run(signal)
   }
 
-  async #readSourceStatus(signal: AbortSignal): ReturnType<typeof readStatus> {
-    const { clusterId, revision } = this.#position
-    const status = await readStatus(this.#client, signal)
-    if (status.clusterId !== clusterId)
-      throw new HistoryBroken(`the cluster id changed from ${clusterId} to ${status.clusterId}`)
-    if (status.revision < revision) throw new HistoryBroken(`the revision fell from ${revision} to ${status.revision}`)
-    return status
-  }
-
-  async #watch(signal: AbortSignal): Promise<never> {
-    const startRevision = this.#position.revision + (this.#isVerified ? 1 : 0)
-    const watch = this.#client.watch('', { prefix: true, startRevision, requireLeader: true, signal })
-    let connections = 0
-    try {
-      for await (const { created, events } of watch.wire()) {
-        // The client has reconnected by itself, without the comparison of invariant 2.
-        if (created && ++connections > 1) break
-        if (events.length > 0) await this.#onEvents(this.#isVerified ? events : this.#verify(events), signal)
-        if (this.#sink.isFull) throw new Error('the store does not keep up, so reading is paused')
-      }
-    } catch (error) {
-      if (!(error instanceof WatchCanceled && error.compactRevision > 0)) throw error
-      throw new HistoryBroken(
-        `revision ${startRevision} is needed, but the cluster is compacted to ${error.compactRevision}`,
-      )
+  async checkHistory(source: RemoteMember, isNewConnection: boolean, signal: AbortSignal): Promise<void> {
+    const position = this.#position
+    const { clusterId, revision, proof } = position
+    if (hexId(source.clusterId) !== clusterId) {
+      throw new HistoryMismatch(`the cluster id changed from ${clusterId} to ${hexId(source.clusterId)}`)
     }
-    throw new Error('the watch lost its connection')
+    const confirmed = proof && (await checkProofHash(source, proof, signal))
+    if (confirmed?.revision === revision) return
+    // On an open connection, the rows since the proof came from this same server.
+    if (isNewConnection) await checkArchivedRows(source, position)
+    const hash = await source.readHash(revision)
+    signal.throwIfAborted()
+    if (hash === undefined) return
+    // Revisions may have been appended while the source hashed.
+    const rowsDigest = subtractDigest(this.#position.proof?.rowsDigest ?? '0', proof?.rowsDigest ?? '0')
+    if (proof === undefined && this.revision > revision) return
+    this.#report(undefined, { proof: { ...hash, rowsDigest } }, this.#position.timeMs)
   }
 
-  /** Checks that the source has the same last recorded revision, and returns the events after that revision. */
-  #verify(events: readonly Event[]): readonly Event[] {
-    const { revision, lastRowDigest } = this.#position
-    const heldCount = events.findLastIndex((event) => eventKeyValue(event).modRevision === revision) + 1
-    const last = events[heldCount - 1]
-    if (last === undefined || digestRow(encodeEventRow(last)) !== lastRowDigest) {
-      throw new HistoryBroken(`revision ${revision} of the cluster differs from the archived one`)
-    }
-    this.#isVerified = true
-    return events.slice(heldCount)
-  }
-
-  async #onEvents(events: readonly Event[], signal: AbortSignal): Promise<void> {
+  async append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void> {
     const last = events.at(-1)
     if (last === undefined) return
-    const revision = findLastIfConsecutive(this.#position.revision, events)
-    if (revision === undefined) throw new HistoryBroken(`the watch skipped a revision after ${this.#position.revision}`)
+    if (this.#sink.isFull) {
+      await this.#sink.ready(signal)
+      const revision = await source.outlastBacklog(() => source.readRevision())
+      signal.throwIfAborted()
+      this.#reportOutage(revision)
+    }
     const named = new Set(events.map((event) => eventKeyValue(event).lease))
     named.delete(0n)
-    // Check again after each wait, because a survey may have reported a lease with the same id as revoked.
+    for (const id of named) this.#recentLeases.add(id)
+    // Check again after each wait, because a poll may have reported a lease with the same id as revoked.
     for (let unknown = this.#unreportedLeases(named); unknown.length > 0; unknown = this.#unreportedLeases(named)) {
-      const granted = await this.#readTtls(unknown, signal)
-      for (const id of unknown) this.#leases.add(id)
+      const granted = await source.outlastBacklog(() => source.readLeaseTtls(unknown, signal))
+      signal.throwIfAborted()
+      for (const id of unknown) this.#leases.set(id, granted.get(id) ?? 0)
       const ttlUnknown = unknown.filter((id) => !granted.has(id)).map(String)
       this.#report({ state: { granted: formatGrants(granted), ttlUnknown } })
     }
     for (const id of named) this.#recentLeases.add(id)
-    this.#report({ events }, { revision, lastRowDigest: digestRow(encodeEventRow(last)) })
+    const { proof } = this.#position
+    this.#report(
+      { events },
+      {
+        revision: eventKeyValue(last).modRevision,
+        lastRowDigest: digestRow(encodeEventRow(last)),
+        proof: proof && { ...proof, rowsDigest: digestEvents(proof.rowsDigest, events) },
+      },
+    )
   }
 
-  async #surveyPeriodically(signal: AbortSignal): Promise<never> {
-    for (;;) {
-      await this.#survey(signal)
-      await delay(surveyMs, undefined, { signal })
-    }
-  }
-
-  async #survey(signal: AbortSignal): Promise<void> {
-    const client = this.#client
-    const known = this.#position
-    const startMs = Date.now()
+  listLeases(): readonly bigint[] {
     this.#recentLeases.clear()
-    // A member lists the leases that it has applied, so the list is current only after a linearizable read on that
-    // member.
-    const { memberId } = await this.#readSourceStatus(signal)
-    const { header, ids } = await client.leases.list({ signal })
-    if (header.memberId !== memberId) return
-    const granted = await this.#readTtls(this.#unreportedLeases(ids), signal)
-    const compactRevision = await readCompactRevision(client, known.compactRevision, signal)
-    const authVersion = await readAuthVersion(client, signal)
-    const auth = authVersion === known.authVersion ? undefined : await readAuthBuckets(client, signal)
-    const { revision } = await this.#readSourceStatus(signal)
-    while (!this.#isVerified || this.#position.revision < revision) await delay(pollMs, undefined, { signal })
-
-    const state: StateChange = {
-      ...this.#updateLeases(ids, granted),
-      ...(compactRevision === known.compactRevision ? {} : { compactRevision }),
-      ...(auth === undefined ? {} : { auth }),
-    }
-    if (Object.keys(state).length > 0) this.#report({ state }, { compactRevision, authVersion })
-    else this.#report(undefined, {}, startMs)
+    return [...this.#leases.keys()]
   }
 
-  #updateLeases(listed: readonly bigint[], granted: ReadonlyMap<bigint, number>): StateChange {
-    const existing = new Set([...listed, ...this.#recentLeases])
-    const revoked = [...this.#leases].filter((id) => !existing.has(id))
+  getLeaseTtl(id: bigint): number | undefined {
+    return this.#leases.get(id)
+  }
+
+  async updateLeases({ granted, revoked: missing, listed }: LeaseChanges): Promise<void> {
+    const revoked = missing.filter((id) => !this.#recentLeases.has(id))
     for (const id of revoked) this.#leases.delete(id)
-    for (const id of granted.keys()) this.#leases.add(id)
-    const isFirstList = !this.#hasListedLeases
-    this.#hasListedLeases = true
-    return {
+    for (const [id, ttlSeconds] of granted) this.#leases.set(id, ttlSeconds)
+    const state: StateChange = {
       ...(granted.size === 0 ? {} : { granted: formatGrants(granted) }),
       ...(revoked.length === 0 ? {} : { revoked: revoked.map(String) }),
-      ...(isFirstList ? { leases: [...existing].map(String) } : {}),
+      ...(this.#hasListedLeases ? {} : { leases: [...new Set([...listed, ...this.#recentLeases])].map(String) }),
     }
+    this.#hasListedLeases = true
+    if (Object.keys(state).length > 0) this.#report({ state })
+  }
+
+  async compact(compactRevision: number): Promise<void> {
+    this.#report({ state: { compactRevision } }, { compactRevision })
+  }
+
+  hasAuth(status: AuthStatus): boolean {
+    return formatAuthVersion(status) === this.#position.authVersion
+  }
+
+  async copyAuth(status: AuthStatus, source: RemoteMember, signal: AbortSignal): Promise<void> {
+    const auth = await readAuthBuckets(this.#client, signal)
+    // The client has its own connection. The snapshot is the checked cluster's only if that cluster is still running.
+    await source.outlastBacklog(() => source.readRevision())
+    signal.throwIfAborted()
+    this.#report({ state: { auth } }, { authVersion: formatAuthVersion(status) })
+  }
+
+  #reportOutage(sourceRevision: number): void {
+    this.#catchUpRevision = sourceRevision
+    if (sourceRevision <= this.revision) return
+    this.#report({ state: { outageUntilRevision: sourceRevision } }, {}, this.#position.timeMs)
   }
 
   #unreportedLeases(leases: Iterable<bigint>): bigint[] {
     return [...leases].filter((id) => !this.#leases.has(id))
-  }
-
-  /** Omits the leases that no longer exist. */
-  async #readTtls(ids: readonly bigint[], signal: AbortSignal): Promise<Map<bigint, number>> {
-    const ttls = new Map<bigint, number>()
-    for (let start = 0; start < ids.length; start += ttlRequestsInFlight) {
-      signal.throwIfAborted()
-      const read = async (id: bigint): Promise<void> => {
-        const ttl = await readGrantedTtl(this.#client, id)
-        if (ttl !== undefined) ttls.set(id, ttl)
-      }
-      await Promise.all(ids.slice(start, start + ttlRequestsInFlight).map(read))
-    }
-    return ttls
   }
 
   /** The position's time never decreases, even if the system clock is set back. */

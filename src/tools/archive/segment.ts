@@ -19,11 +19,22 @@ export interface Position {
   readonly revision: number
   /** The SHA-256 of the last row of `revision`, or empty if it has no row. Used to detect a diverged history. */
   readonly lastRowDigest: string
+  /** Missing in a base, and in archives of earlier releases. */
+  readonly proof?: HistoryProof | undefined
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */
   readonly authVersion: string
   /** Every change up to this time is included. Does not advance while the archiver catches up after an outage. */
   readonly timeMs: number
+}
+
+/** The source's HashKV at an archived revision, and a digest of the rows since. See `history-check.ts`. */
+export interface HistoryProof {
+  readonly revision: number
+  readonly compactRevision: number
+  readonly hash: number
+  /** In hex. */
+  readonly rowsDigest: string
 }
 
 export interface SegmentHeader extends Position {

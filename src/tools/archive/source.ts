@@ -1,10 +1,12 @@
 /** The requests that the archiver sends to the source cluster. None of them changes its data. */
+
 import { hexId } from '../../base/bytes.ts'
-import { type Client, RequestError, WatchCanceled } from '../../client/index.ts'
+import type { Client } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { readBucket } from '../../server/member/etcd-files/database.ts'
 import { SnapshotFile } from '../../server/member/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
+import type { AuthStatus } from '../follower/remote-member.ts'
 import type { StateChange } from './segment.ts'
 
 const authBuckets = ['auth', 'authUsers', 'authRoles']
@@ -25,39 +27,17 @@ export async function readStatus(client: Client, signal: AbortSignal): Promise<S
 
 export async function readAuthVersion(client: Client, signal: AbortSignal): Promise<string> {
   const { enabled, authRevision } = await client.auth.status({ signal })
-  return `${enabled ? 'enabled' : 'disabled'} ${authRevision}`
+  return formatAuthVersion({ enabled, revision: authRevision })
+}
+
+export function formatAuthVersion({ enabled, revision }: AuthStatus): string {
+  return `${enabled ? 'enabled' : 'disabled'} ${revision}`
 }
 
 /** Returns undefined if the lease no longer exists. */
 export async function readGrantedTtl(client: Client, id: bigint): Promise<number | undefined> {
   const { grantedTtl } = await client.call(LeaseService.methods.leaseTimeToLive, { id })
   return grantedTtl > 0 ? grantedTtl : undefined
-}
-
-/**
- * No request returns the compact revision directly. The server reports it when it cancels a watch that starts at a
- * compacted revision.
- */
-export async function readCompactRevision(client: Client, known: number, signal: AbortSignal): Promise<number> {
-  const revision = Math.max(1, known)
-  try {
-    await client.kv.get(probeKey, { revision, countOnly: true, signal })
-    return known
-  } catch (error) {
-    if (!(error instanceof RequestError && error.reason === 'Compacted')) throw error
-  }
-  await using watch = client.watch(probeKey, { startRevision: revision, requireLeader: true, signal })
-  // If the watch reaches a member that has not compacted yet, it stays open and the next survey tries again.
-  const timer = setTimeout(() => watch.close(), 1000)
-  try {
-    for await (const _ of watch) break
-    return known
-  } catch (error) {
-    if (error instanceof WatchCanceled && error.compactRevision > 0) return error.compactRevision
-    throw error
-  } finally {
-    clearTimeout(timer)
-  }
 }
 
 /** Downloads a whole snapshot into a temporary file, because no other request returns the password hashes. */

@@ -3,8 +3,8 @@ import { Code, RequestError } from '../../../src/base/errors.ts'
 import { callError, RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../src/generated/runtime/service.ts'
 import type { BackupState } from '../../../src/server/member/start/import-backup.ts'
-import { NotSent } from '../../../src/server/replica/errors.ts'
-import type { Connection, Stream } from '../../../src/server/replica/remote/connection.ts'
+import type { CallOptions, Connection, Stream } from '../../../src/tools/follower/connection.ts'
+import { NotSent } from '../../../src/tools/follower/errors.ts'
 import { SimulatedCall } from '../cluster/clients/simulated-call.ts'
 import type { MemberProcess } from '../cluster/member-process.ts'
 import { Inbox, type Process } from '../cluster/platform/scheduler.ts'
@@ -31,6 +31,7 @@ const keepAliveMs = 16_000
 
 export class SimulatedConnection implements Connection {
   isReady = true
+  bytesReceived = 0
   readonly readSnapshot: () => Promise<BackupState>
   readonly #options: ConnectionOptions
   readonly #serverInbox: Inbox
@@ -50,7 +51,7 @@ export class SimulatedConnection implements Connection {
   async call<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
-    timeoutMs: number,
+    { timeoutMs }: CallOptions,
   ): Promise<ResponseOf<M>> {
     const { world, owner, server, onRequest } = this.#options
     this.#requireReady()
@@ -124,6 +125,8 @@ export class SimulatedConnection implements Connection {
       [Symbol.dispose]: () => fail(new RequestError('Canceled')),
     }
   }
+
+  monitor(): void {}
 
   close(): void {
     this.isReady = false

@@ -18,7 +18,11 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   // A watch resumes only after the last revision has been compared with the source's.
   'resume-without-comparing': {
     patches: [
-      patch('server/replica/follow/copier.ts', 'await checkSameHistory(', 'if (!BROKEN) await checkSameHistory('),
+      patch(
+        'tools/follower/follower.ts',
+        'await copy.checkHistory(source, true',
+        'if (!BROKEN) await copy.checkHistory(source, true',
+      ),
     ],
     scenario: 'restore',
     violates: /a replica holds one history/,
@@ -60,7 +64,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   // Any other CORRUPT alarm aborts an attempt.
   'other-fence-ignored': {
     patches: [
-      patch('server/replica/follow/follower.ts', 'if (others.length > 0) {', 'if (!BROKEN && others.length > 0) {'),
+      patch('server/replica/follow/following.ts', 'if (others.length > 0) {', 'if (!BROKEN && others.length > 0) {'),
     ],
     scenario: 'rival',
     violates: twoWriters,

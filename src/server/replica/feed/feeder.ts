@@ -7,15 +7,16 @@ import {
   type ReplicaState,
 } from '../../../generated/keelson/replica.ts'
 import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
-import { HistoryMismatch, ReplicaError } from '../errors.ts'
+import { HistoryMismatch } from '../../../tools/follower/errors.ts'
+import { isSameAuth, type RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { checkEndpoints, requirePrimary } from '../check-remote.ts'
+import { ReplicaError } from '../errors.ts'
 import { describeAlarm, newFenceId } from '../follow/fence.ts'
 import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import type { PauseRunner } from '../pause.ts'
 import { pauseLagMs, waitForCopy } from '../progress.ts'
-import { checkEndpoints, requirePrimary } from '../remote/check-remote.ts'
-import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Sender } from './sender.ts'
 
 /** The state change that makes this cluster stop feeding its target, or stop fencing its former source. */

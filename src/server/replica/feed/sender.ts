@@ -4,6 +4,7 @@
  * Only one transaction is in flight, because etcd may reorder concurrent ones. The feed therefore sustains at most one
  * revision per commit of the target.
  */
+
 import { openEnd } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
@@ -12,11 +13,12 @@ import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import { splitRevisions } from '../../../state/mvcc/copy-events.ts'
 import { type Event, keyValueBytes } from '../../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../../state/mvcc/watch-stream.ts'
-import { HistoryMismatch, hasReason, ReplicaError } from '../errors.ts'
+import { HistoryMismatch, hasReason } from '../../../tools/follower/errors.ts'
+import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
+import { runUntilFailure } from '../../../tools/follower/tasks.ts'
+import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { remotePollIntervalMs } from '../progress.ts'
-import type { RemoteMember } from '../remote/remote-member.ts'
-import { runUntilFailure } from '../tasks.ts'
 import { areAscendingDeletes, buildRevisionTxn } from './revision-txn.ts'
 import { TargetLeases } from './target-leases.ts'
 

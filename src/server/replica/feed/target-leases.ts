@@ -6,10 +6,11 @@
 import { hexId } from '../../../base/bytes.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
-import { hasReason, ReplicaError } from '../errors.ts'
+import { hasReason } from '../../../tools/follower/errors.ts'
+import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { forEachLimited } from '../../../tools/follower/tasks.ts'
+import { ReplicaError } from '../errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import type { RemoteMember } from '../remote/remote-member.ts'
-import { forEachLimited } from '../tasks.ts'
 
 interface TargetLease {
   ttlSeconds: number

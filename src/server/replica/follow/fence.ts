@@ -10,14 +10,15 @@
  *
  * The cluster ID cannot replace the random part, because replicas that were created with the same flags share it.
  */
+
 import { hexId } from '../../../base/bytes.ts'
 import { type AlarmMember, AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, type ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { isCopying, isGuardingFormerSource } from '../../../state/cluster/replica-state.ts'
+import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { remotePollIntervalMs } from '../progress.ts'
-import type { RemoteMember } from '../remote/remote-member.ts'
 
 const attemptBits = 24n
 

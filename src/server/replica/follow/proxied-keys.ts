@@ -11,22 +11,30 @@ import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader
 import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/requests.ts'
 import type { WatchMessage, WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
 import type { WatchRequest } from '../../../state/mvcc/watcher.ts'
+import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
+import type { RemoteMember, WatchStream as SourceWatch } from '../../../tools/follower/remote-member.ts'
 import type { Call, KeysPort } from '../../member/member-port.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import type { RemoteCluster } from '../remote/remote-cluster.ts'
-import type { RemoteMember, WatchStream as SourceWatch } from '../remote/remote-member.ts'
 import { revisionOf, toRangeResult, toTxnResult } from './results.ts'
 import { readFromSource } from './source-calls.ts'
+import type { SourceUsers } from './source-users.ts'
 
 export class ProxiedKeys implements KeysPort {
   readonly #local: LocalCluster
   readonly #remote: () => RemoteCluster
+  readonly #users: SourceUsers
   readonly #onWatchFailed: (error: unknown) => void
 
   /** @param onWatchFailed must close the clients' streams, so that they reconnect */
-  constructor(local: LocalCluster, remote: () => RemoteCluster, onWatchFailed: (error: unknown) => void) {
+  constructor(
+    local: LocalCluster,
+    remote: () => RemoteCluster,
+    users: SourceUsers,
+    onWatchFailed: (error: unknown) => void,
+  ) {
     this.#local = local
     this.#remote = remote
+    this.#users = users
     this.#onWatchFailed = onWatchFailed
   }
 
@@ -53,11 +61,19 @@ export class ProxiedKeys implements KeysPort {
   }
 
   openWatch(sink: WatchSink): WatchStream {
-    const opening = this.#read((member) => member.watch())
+    const opening = this.#read((member) => member.watch()).then((watch) => ({
+      ...watch,
+      read: async () => {
+        const response = await watch.read()
+        await this.#users.requireUnchanged()
+        return response
+      },
+    }))
     return new ProxiedWatch(opening, sink, this.#onWatchFailed)
   }
 
-  #read<T>(read: (member: RemoteMember) => Promise<T>): Promise<T> {
+  async #read<T>(read: (member: RemoteMember) => Promise<T>): Promise<T> {
+    await this.#users.requireUnchanged()
     return readFromSource(this.#local, this.#remote, read)
   }
 }

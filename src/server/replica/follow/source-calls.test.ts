@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { realClock } from '../../../platform/io/clock.ts'
+import { NotSent } from '../../../tools/follower/errors.ts'
+import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
 import type { Member } from '../../member/member.ts'
-import { NotSent } from '../errors.ts'
 import { LocalCluster } from '../local-cluster.ts'
-import type { RemoteCluster } from '../remote/remote-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 
 test('a read continues on the new connection after a leader change has closed the old one', async () => {

@@ -2,10 +2,10 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code, RequestError } from '../../../base/errors.ts'
 import { codeOf, isTransient } from '../../../client/errors.ts'
-import { NotSent } from '../errors.ts'
+import { isAccessDenied, NotSent } from '../../../tools/follower/errors.ts'
+import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import type { RemoteCluster } from '../remote/remote-cluster.ts'
-import { isAccessDenied, type RemoteMember } from '../remote/remote-member.ts'
 
 /** The delay before a request that did not take effect is sent again. */
 export const resendMs = 20

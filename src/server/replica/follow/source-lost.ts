@@ -1,9 +1,9 @@
 import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
 import { hasSource } from '../../../state/cluster/replica-state.ts'
+import { isAccessDenied, NotSent } from '../../../tools/follower/errors.ts'
 import { defaultRevisionBump } from '../../member/start/import-backup.ts'
-import { NotSent, ReplicaError } from '../errors.ts'
+import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
-import { isAccessDenied } from '../remote/remote-member.ts'
 import { nextFenceId } from './fence.ts'
 
 /**

@@ -4,8 +4,8 @@
  * wait and share the next request.
  */
 import { isCopying } from '../../../state/cluster/replica-state.ts'
+import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
 import type { LocalCluster } from '../local-cluster.ts'
-import type { RemoteCluster } from '../remote/remote-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 
 export class SourceReads {

@@ -11,11 +11,11 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
+import type { Network } from '../../../tools/follower/connection.ts'
+import { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
 import type { BackupState } from '../../member/start/import-backup.ts'
-import { checkEndpoints } from '../remote/check-remote.ts'
-import type { Network } from '../remote/connection.ts'
-import { RemoteCluster } from '../remote/remote-cluster.ts'
-import { explainRemoteError } from '../remote/remote-member.ts'
+import { checkEndpoints } from '../check-remote.ts'
+import { explainRemoteError } from '../errors.ts'
 import { newFenceId } from './fence.ts'
 
 export interface SourceSnapshotOptions {
@@ -45,7 +45,7 @@ export async function openSourceSnapshot(options: SourceSnapshotOptions): Promis
 
 async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
   const { endpoints, ownClusterId, network, clock, entropy, logger } = options
-  using remote = new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock })
+  using remote = new RemoteCluster({ endpoints, clusterId: () => 0n, explain: explainRemoteError, network, clock })
   const errors = await checkEndpoints(remote, ownClusterId, logger)
   if (errors.length === endpoints.length) throw new Error(errors.join('; '))
   for (const error of errors) logger.warn('an endpoint of the source is unavailable', { error })

@@ -43,7 +43,8 @@ ${archiveHelp}`,
       logger.info('storing the last changes; a second signal exits immediately'),
     )
     const timing = { segmentIntervalMs: flags.every, baseIntervalMs: flags['base-every'] }
-    const archiver = new Archiver({ archive, client, ...timing, retention, logger, signal: interrupt.signal })
+    const source = { client, connection: await session.clientOptions() }
+    const archiver = new Archiver({ archive, ...source, ...timing, retention, logger, signal: interrupt.signal })
     using _metrics =
       metricsAddress &&
       (await (await import('../../archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))

@@ -90,11 +90,16 @@ export class Session implements AsyncDisposable {
 
   /** Creates a client with its own connections. The caller must close it. */
   async connect(): Promise<Client> {
+    return new Client(await this.clientOptions())
+  }
+
+  /** The options of a client for the given endpoints. */
+  async clientOptions(): Promise<ClientOptions> {
     const { globals } = this
     const token = globals['auth-jwt-token']
     const options = { ...this.connection, endpoints: await this.endpoints(), tls: readGlobalTls(globals) }
-    if (token !== '') return new Client({ ...options, token })
-    return new Client({ ...options, credentials: await this.credentials(globals.user, globals.password) })
+    if (token !== '') return { ...options, token }
+    return { ...options, credentials: await this.credentials(globals.user, globals.password) }
   }
 
   /** The timeouts and size limits from the global flags, without endpoints, TLS settings or credentials. */

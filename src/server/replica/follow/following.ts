@@ -1,4 +1,5 @@
 /** The leader's work while the cluster follows its source: copying, comparing, and the promotion. */
+
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
@@ -11,13 +12,17 @@ import {
   type ReplicaState,
 } from '../../../generated/keelson/replica.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
-import { HistoryMismatch, ReplicaError } from '../errors.ts'
+import type { FollowObserver } from '../../../tools/follower/copy.ts'
+import { HistoryMismatch } from '../../../tools/follower/errors.ts'
+import { Follower, type FollowSession } from '../../../tools/follower/follower.ts'
+import { isSameAuth, type RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
+import { requirePrimary } from '../check-remote.ts'
+import { ReplicaError } from '../errors.ts'
 import { compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import type { PauseRunner } from '../pause.ts'
 import { catchUpMs, pauseLagMs, waitForCopy } from '../progress.ts'
-import { requirePrimary } from '../remote/check-remote.ts'
-import { isSameAuth, type RemoteMember } from '../remote/remote-member.ts'
 import { Copier } from './copier.ts'
 import { describeAlarm, describeOtherAlarms, liftAbortedFences, nextFenceId } from './fence.ts'
 import { hasClients, SourceClientCounter } from './source-clients.ts'
@@ -25,41 +30,57 @@ import { hasClients, SourceClientCounter } from './source-clients.ts'
 /** How long a command waits for a connection to the source. */
 const connectMs = 5_000
 const fenceRetryMs = 20
+/** How often the time of the last contact is stored, for a later leader to report. */
+const contactIntervalMs = 10_000
 
-export class Follower {
+export class Following {
   readonly clients: SourceClientCounter
   readonly #context: LeaderContext
-  /** Set while a connection whose history has been checked is copying. */
-  #copier: Copier | undefined
+  readonly #follower: Follower
 
   constructor(context: LeaderContext) {
+    const { local, remote, progress } = context
     this.#context = context
     this.clients = new SourceClientCounter(context)
+    const observer: FollowObserver = {
+      onState: () => local.notify(),
+      onContact: (revision) => progress.onContact(revision),
+      onReached: (sampleMs) => progress.onReached(sampleMs),
+    }
+    const tasks = [(source: RemoteMember, signal: AbortSignal) => this.#pollAlarms(source, signal)]
+    this.#follower = new Follower({ remote, copy: new Copier(context), observer, clock: local.clock, tasks })
   }
 
   /** Copies over one connection, until it fails. */
   async run(signal: AbortSignal): Promise<void> {
-    const { local, remote } = this.#context
-    await local.linearize()
-    const copier = new Copier(this.#context, await remote.member())
+    await this.#context.local.linearize()
     try {
-      await copier.run(signal, () => {
-        this.#copier = copier
-        local.notify()
-      })
+      await this.#follower.run(signal)
     } catch (error) {
       signal.throwIfAborted()
       if (!(error instanceof HistoryMismatch)) throw error
       await this.#diverge(error.message)
-    } finally {
-      this.#copier = undefined
+    }
+  }
+
+  /** Lifts stale fences, and stores the time of the last contact. */
+  async #pollAlarms(source: RemoteMember, signal: AbortSignal): Promise<never> {
+    const { local, onHealthy } = this.#context
+    for (;;) {
+      await source.outlastBacklog(() => liftAbortedFences(this.#context, source))
+      const contactTimeMs = local.clock.wallMs()
+      if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) {
+        await local.commitChanges({ contactTimeMs })
+      }
+      onHealthy()
+      await local.sleep(remotePollIntervalMs, signal)
     }
   }
 
   /** If the hashes differ, the cluster becomes diverged. */
   async verify(signal: AbortSignal): Promise<HashComparison> {
     const { local, remote } = this.#context
-    const { poller } = await this.#getCopier(signal)
+    const { poller } = await this.#getSession(signal)
     const align = async (revision: number, compactRevision: number): Promise<void> => {
       await waitForCopy(local, () => local.revision >= revision, { signal, timeoutMs: catchUpMs })
       await poller.compactTo(compactRevision, signal)
@@ -71,7 +92,7 @@ export class Follower {
 
   async promote({ timeoutMs, ignoreClients }: ReplicaPromoteRequest, pauses: PauseRunner, signal: AbortSignal) {
     const { local, remote, logger } = this.#context
-    const { source, poller, stopped } = await this.#getCopier(signal)
+    const { source, poller, stopped } = await this.#getSession(signal)
     await requirePrimary(source)
     await this.#checkSource(source)
     this.#checkOwnCluster()
@@ -101,9 +122,9 @@ export class Follower {
   async #fenceUntilDrained(paused: ReplicaState, signal: AbortSignal): Promise<Partial<ReplicaState>> {
     const { local, logger } = this.#context
     for (;;) {
-      const copier = await this.#getCopier(signal)
+      const session = await this.#getSession(signal)
       try {
-        return { phase: ReplicaPhase.PRIMARY, promotedRevision: await this.#fenceAndDrain(copier, paused, signal) }
+        return { phase: ReplicaPhase.PRIMARY, promotedRevision: await this.#fenceAndDrain(session, paused, signal) }
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof SourceNotReady || error instanceof BrokenInvariant) throw error
@@ -115,7 +136,7 @@ export class Follower {
 
   /** Returns the source's last revision. */
   async #fenceAndDrain(
-    { source, poller, stopped }: Copier,
+    { source, poller, stopped }: FollowSession,
     { fenceId }: ReplicaState,
     signal: AbortSignal,
   ): Promise<number> {
@@ -180,11 +201,11 @@ export class Follower {
     throw new ReplicaError(`${errors.join('; ')}. Make sure that no client uses the source, and pass --ignore-clients`)
   }
 
-  async #getCopier(signal: AbortSignal): Promise<Copier> {
+  async #getSession(signal: AbortSignal): Promise<FollowSession> {
     const { local, progress } = this.#context
-    const isUsable = (): boolean => this.#copier?.source.connection.isReady === true
+    const isUsable = (): boolean => this.#follower.session?.source.connection.isReady === true
     await local.waitUntil(isUsable, { signal, timeoutMs: connectMs })
-    if (this.#copier !== undefined) return this.#copier
+    if (this.#follower.session !== undefined) return this.#follower.session
     const remedy = "wait for it, or run 'keelsonctl replica promote --source-lost' if it will not return"
     throw new ReplicaError(`the source is unavailable (${progress.error || 'still connecting'}): ${remedy}`)
   }

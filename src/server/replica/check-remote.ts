@@ -1,14 +1,14 @@
 /** Checks that a cluster can be a source or a target. */
-import { hexId } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
-import { codeOf } from '../../../client/errors.ts'
-import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
-import { ReplicaService } from '../../../generated/keelson/replica.ts'
-import type { Logger } from '../../../platform/telemetry/log.ts'
-import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
-import { ReplicaError } from '../errors.ts'
-import type { RemoteCluster } from './remote-cluster.ts'
-import { explainRemoteError, type RemoteMember } from './remote-member.ts'
+import { hexId } from '../../base/bytes.ts'
+import { Code } from '../../base/errors.ts'
+import { codeOf } from '../../client/errors.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
+import { ReplicaService } from '../../generated/keelson/replica.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { acceptsWrites } from '../../state/cluster/replica-state.ts'
+import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../tools/follower/remote-member.ts'
+import { explainRemoteError, ReplicaError } from './errors.ts'
 
 /** The first release of etcd 3.5 whose watches lose no events around a compaction. */
 const firstReliablePatch = 18

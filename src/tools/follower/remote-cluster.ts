@@ -1,11 +1,13 @@
 /** Chooses the member of the remote cluster that requests go to, and finds the addresses of all its members. */
-import { hexId } from '../../../base/bytes.ts'
-import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
-import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
-import type { Clock } from '../../../platform/io/clock.ts'
-import { NotSent } from '../errors.ts'
+import { hexId } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { AbortScope } from '../../client/background.ts'
+import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
+import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
+import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Network } from './connection.ts'
-import { explainRemoteError, isAccessDenied, type OwnStreamCounts, RemoteMember } from './remote-member.ts'
+import { isAccessDenied, NotSent } from './errors.ts'
+import { type OwnStreamCounts, RemoteMember } from './remote-member.ts'
 
 export interface RemoteClusterOptions {
   readonly endpoints: readonly string[]
@@ -15,6 +17,8 @@ export interface RemoteClusterOptions {
   readonly memberUrls?: () => readonly string[]
   /** Called once per outage, when no URL works. */
   readonly onOutage?: (error: NotSent) => void
+  /** Returns an error's message, with the remedy if there is one. */
+  readonly explain?: (error: unknown) => string
   readonly network: Network
   readonly clock: Clock
 }
@@ -28,6 +32,8 @@ export interface MemberAddress {
   readonly isLearner: boolean
 }
 
+/** How long the endpoints may take to respond before the fallback URLs are tried too. */
+const headStartMs = 500
 /** After all endpoints have failed, requests fail for this long without another attempt. */
 const failureCacheMs = 100
 /** Replaces `failureCacheMs` after a failed login, because each login costs the remote member a password hash. */
@@ -61,24 +67,28 @@ export class RemoteCluster implements Disposable {
 
   /**
    * Returns the member that all requests share. It belongs to the expected cluster and had a quorum when it was chosen.
+   * If it stalls while another member has a quorum, its connection is closed.
    * @throws NotSent with the failure of each endpoint
    */
   async member(): Promise<RemoteMember> {
     if (this.#current?.connection.isReady) return this.#current
-    const failure = this.#failure
-    if (failure !== undefined && this.#options.clock.monotonicMs() < failure.untilMs) throw failure.error
-    this.#choosing ??= this.#choose().finally(() => {
+    this.#choosing ??= this.#replaceShared().finally(() => {
       this.#choosing = undefined
     })
     return this.#choosing
+  }
+
+  /** Like `member`, on a connection that the caller owns and disposes of. */
+  openDedicated(responseBytesMax: number): Promise<RemoteMember> {
+    return this.#choose(responseBytesMax)
   }
 
   /**
    * Opens a separate connection to one endpoint, and checks it with a linearizable read. The caller disposes of it.
    * @throws NotSent
    */
-  async connect(endpoint: string): Promise<RemoteMember> {
-    const member = await this.#open(endpoint)
+  async connect(endpoint: string, responseBytesMax?: number): Promise<RemoteMember> {
+    const member = await this.#open(endpoint, responseBytesMax)
     try {
       await member.readRevision()
       const expected = this.#options.clusterId()
@@ -89,7 +99,7 @@ export class RemoteCluster implements Disposable {
       return member
     } catch (cause) {
       member[Symbol.dispose]()
-      throw new NotSent(`${endpoint}: ${explainRemoteError(cause)}`, { cause })
+      throw new NotSent(`${endpoint}: ${this.#explain(cause)}`, { cause })
     }
   }
 
@@ -117,8 +127,13 @@ export class RemoteCluster implements Disposable {
       })
   }
 
-  async #open(endpoint: string): Promise<RemoteMember> {
-    return new RemoteMember(endpoint, await this.network.connect(endpoint), this.ownStreamCounts, this.#options.clock)
+  #explain(error: unknown): string {
+    return (this.#options.explain ?? errorMessage)(error)
+  }
+
+  async #open(endpoint: string, responseBytesMax?: number): Promise<RemoteMember> {
+    const connection = await this.network.connect(endpoint, responseBytesMax)
+    return new RemoteMember(endpoint, connection, this.ownStreamCounts, this.#options.clock)
   }
 
   async #identify(endpoint: string) {
@@ -126,21 +141,38 @@ export class RemoteCluster implements Disposable {
     return { endpoint, ...(await member.call(MaintenanceService.methods.status, {})) }
   }
 
-  async #choose(): Promise<RemoteMember> {
+  async #replaceShared(): Promise<RemoteMember> {
     this.#current?.[Symbol.dispose]()
+    this.#current = await this.#choose()
+    if (this.#closed) this.#current[Symbol.dispose]()
+    return this.#current
+  }
+
+  async #choose(responseBytesMax?: number): Promise<RemoteMember> {
+    const failure = this.#failure
+    if (failure !== undefined && this.#options.clock.monotonicMs() < failure.untilMs) throw failure.error
     const errors: unknown[] = []
     const isDenied = (): boolean => errors.some((error) => error instanceof NotSent && isAccessDenied(error.cause))
-    for (const urls of [this.endpoints, this.fallbackUrls]) {
-      try {
-        this.#current = await this.#connectToAny(isDenied() ? [] : urls)
-        this.#failure = undefined
-        if (this.#closed) this.#current[Symbol.dispose]()
-        return this.#current
-      } catch (cause) {
-        errors.push(...(cause instanceof AggregateError ? cause.errors : [cause]))
-      }
+    using scope = new AbortScope()
+    const preferred = this.#connectToAny(this.endpoints, responseBytesMax, scope)
+    // The fallback URLs start after the endpoints have failed, or have had a head start, because a member may hang.
+    const fallback = async (): Promise<RemoteMember> => {
+      await Promise.race([Promise.allSettled([preferred]), sleep(this.#options.clock, headStartMs, scope.signal)])
+      return this.#connectToAny(scope.signal.aborted || isDenied() ? [] : this.fallbackUrls, responseBytesMax, scope)
     }
-    const error = new NotSent(errors.map(explainRemoteError).join('; '), { cause: errors[0] })
+    const record = (cause: unknown): never => {
+      errors.push(...(cause instanceof AggregateError ? cause.errors : [cause]))
+      throw cause
+    }
+    const member = await Promise.any([preferred.catch(record), fallback().catch(record)]).catch(() => undefined) // `errors` has the causes
+    if (member !== undefined) {
+      this.#failure = undefined
+      member.connection.monitor(() =>
+        [...this.endpoints, ...this.fallbackUrls].filter((url) => url !== member.endpoint),
+      )
+      return member
+    }
+    const error = new NotSent(errors.map(errorMessage).join('; '), { cause: errors[0] })
     if (this.#failure === undefined && !this.#closed) this.#options.onOutage?.(error)
     this.#failure = {
       error,
@@ -149,15 +181,21 @@ export class RemoteCluster implements Disposable {
     throw error
   }
 
-  /** Tries all URLs at once, and keeps the first that works. */
-  #connectToAny(urls: readonly string[]): Promise<RemoteMember> {
-    let chosen: RemoteMember | undefined
+  /** Tries all URLs at once. The first that works aborts `race`, and later ones are closed. */
+  #connectToAny(
+    urls: readonly string[],
+    responseBytesMax: number | undefined,
+    race: AbortScope,
+  ): Promise<RemoteMember> {
     return Promise.any(
       urls.map(async (url) => {
-        const member = await this.connect(url)
-        chosen ??= member
-        if (member !== chosen) member[Symbol.dispose]()
-        return chosen
+        const member = await this.connect(url, responseBytesMax)
+        if (race.signal.aborted) {
+          member[Symbol.dispose]()
+          throw new NotSent(`${url} responded after another member`)
+        }
+        race.abort()
+        return member
       }),
     )
   }

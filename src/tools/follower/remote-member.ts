@@ -1,27 +1,28 @@
 /**
- * The requests that a replica sends to one member of the remote cluster.
+ * The requests that a follower or a feed sends to one member of the remote cluster.
  *
  * Reads are sent as transactions and never as `Range`, so that the source's count of `Range` calls shows only its other
  * clients.
  */
-import { hexId } from '../../../base/bytes.ts'
-import { errorMessage } from '../../../base/error-message.ts'
-import { isTransient } from '../../../client/errors.ts'
-import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
-import { KvService, type RangeRequestInit, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
-import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
+import { hexId } from '../../base/bytes.ts'
+import { Code } from '../../base/errors.ts'
+import { codeOf, isTransient } from '../../client/errors.ts'
+import { AuthService } from '../../generated/etcdserverpb/auth.ts'
+import { KvService, type RangeRequestInit, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {
   AlarmAction,
   type AlarmMember,
   AlarmType,
   MaintenanceService,
-} from '../../../generated/etcdserverpb/maintenance.ts'
-import { type WatchCreateRequestInit, WatchService } from '../../../generated/etcdserverpb/watch.ts'
-import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
-import type { Clock } from '../../../platform/io/clock.ts'
-import { hasReason, NotSent, ReplicaError } from '../errors.ts'
-import type { Connection, Stream } from './connection.ts'
+} from '../../generated/etcdserverpb/maintenance.ts'
+import { type WatchCreateRequestInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
+import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
+import type { Clock } from '../../platform/io/clock.ts'
+import type { CallOptions, Connection, Stream } from './connection.ts'
+import { hasReason, NotSent, RemoteError } from './errors.ts'
 import { KeepAlives } from './keep-alive-stream.ts'
+import { forEachLimited } from './tasks.ts'
 
 export type WatchStream = Stream<typeof WatchService.methods.watch>
 
@@ -34,8 +35,22 @@ export interface OwnStreamCounts {
 
 /** As long as etcd's own request timeout with its default settings. */
 const callTimeoutMs = 7_000
+/** A hash reads the whole database. */
+const hashTimeoutMs = 20 * 60_000
 /** An arbitrary key, for reads of which only the revision matters. */
 const probeKey = '\0'
+
+/** Fewer bytes in this time may be only the responses to probes and polls. It is a rate of 4 KB/s. */
+export function progressBytesMin(ms: number): number {
+  return 4 * ms
+}
+
+export interface RevisionHash {
+  readonly revision: number
+  /** 0 if the store was never compacted. */
+  readonly compactRevision: number
+  readonly hash: number
+}
 
 export class RemoteMember implements Disposable {
   readonly endpoint: string
@@ -59,29 +74,47 @@ export class RemoteMember implements Disposable {
     this.connection.close()
   }
 
-  /** An outage closes the connection, so that the next request chooses a member again. */
+  /**
+   * An outage closes the connection, so that the next request chooses a member again. A timeout is no outage while the
+   * connection receives data, because the response may be queued behind that data.
+   */
   async call<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,
-    timeoutMs = callTimeoutMs,
+    { timeoutMs = callTimeoutMs, idempotent }: Partial<CallOptions> = {},
   ): Promise<ResponseOf<M>> {
+    const { connection } = this
+    const { bytesReceived } = connection
     try {
-      return await this.connection.call(method, request, timeoutMs)
+      return await connection.call(method, request, { timeoutMs, idempotent })
     } catch (error) {
-      if (isTransient(error) || error instanceof NotSent) this.connection.close()
+      const isReceiving = connection.bytesReceived - bytesReceived >= progressBytesMin(timeoutMs)
+      const isQueued = isReceiving && hasReason(error, 'DeadlineExceeded')
+      if (!isQueued && (isTransient(error) || error instanceof NotSent)) connection.close()
       throw error
+    }
+  }
+
+  /** Repeats requests that are safe to repeat, for as long as they time out behind other data on this connection. */
+  async outlastBacklog<T>(requests: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await requests()
+      } catch (error) {
+        if (!hasReason(error, 'DeadlineExceeded') || !this.connection.isReady) throw error
+      }
     }
   }
 
   async range(value: RangeRequestInit): Promise<RangeResponse> {
     const success = [{ request: { case: 'requestRange' as const, value } }]
-    const { header, responses } = await this.call(KvService.methods.txn, { success })
+    const { header, responses } = await this.call(KvService.methods.txn, { success }, { idempotent: true })
     const response = responses[0]?.response
     if (header === undefined || response?.case !== 'responseRange') {
-      throw new ReplicaError(`${this.endpoint} does not support transactions as etcd does`)
+      throw new RemoteError(`${this.endpoint} does not support transactions as etcd does`)
     }
     if (this.clusterId !== 0n && header.clusterId !== this.clusterId) {
-      throw new ReplicaError(`${this.endpoint} now belongs to cluster ${hexId(header.clusterId)}`)
+      throw new RemoteError(`${this.endpoint} now belongs to cluster ${hexId(header.clusterId)}`)
     }
     this.clusterId = header.clusterId
     return { ...response.value, header }
@@ -108,7 +141,7 @@ export class RemoteMember implements Disposable {
     for (;;) {
       const { compactRevision, canceled, cancelReason } = await watch.read()
       if (compactRevision > 0) return compactRevision
-      if (canceled) throw new ReplicaError(`${this.endpoint} canceled a watch: ${cancelReason}`)
+      if (canceled) throw new RemoteError(`${this.endpoint} canceled a watch: ${cancelReason}`)
     }
   }
 
@@ -126,6 +159,32 @@ export class RemoteMember implements Disposable {
 
   async listLeases(): Promise<bigint[]> {
     return (await this.call(LeaseService.methods.leaseLeases, {})).leases.map(({ id }) => id)
+  }
+
+  /** Returns the granted TTLs in seconds, and omits the leases that no longer exist. */
+  async readLeaseTtls(ids: readonly bigint[], signal: AbortSignal): Promise<Map<bigint, number>> {
+    const ttls = new Map<bigint, number>()
+    await forEachLimited(ids, signal, async (id) => {
+      const { grantedTtl } = await this.call(LeaseService.methods.leaseTimeToLive, { id })
+      if (grantedTtl > 0) ttls.set(id, grantedTtl)
+    })
+    return ttls
+  }
+
+  /**
+   * Returns undefined if the revision is compacted, or if the server has no HashKV.
+   * @param revision 0 for the current revision
+   */
+  async readHash(revision: number): Promise<RevisionHash | undefined> {
+    try {
+      const found = await this.call(MaintenanceService.methods.hashKv, { revision }, { timeoutMs: hashTimeoutMs })
+      // etcd 3.5 reports the revision only in the header.
+      const hashRevision = revision || found.hashRevision || (found.header?.revision ?? 0)
+      return { revision: hashRevision, compactRevision: Math.max(0, found.compactRevision), hash: found.hash }
+    } catch (error) {
+      if (hasReason(error, 'Compacted') || codeOf(error) === Code.Unimplemented) return undefined
+      throw error
+    }
   }
 
   async listAlarms(): Promise<readonly AlarmMember[]> {
@@ -163,24 +222,4 @@ export interface AuthStatus {
 
 export function isSameAuth(a: AuthStatus, b: AuthStatus): boolean {
   return a.enabled === b.enabled && a.revision === b.revision
-}
-
-/** True if the remote cluster rejected the replica's own user. */
-export function isAccessDenied(error: unknown): boolean {
-  return hasReason(
-    error,
-    'UserEmpty',
-    'UserNotFound',
-    'AuthFailed',
-    'NoPasswordUser',
-    'PermissionDenied',
-    'InvalidAuthToken',
-    'AuthOldRevision',
-  )
-}
-
-/** The error's message, with the remedy if the cause is the replica's user. */
-export function explainRemoteError(error: unknown): string {
-  const remedy = ': set --follow-user and --follow-password to a user of the other cluster who has the root role'
-  return errorMessage(error) + (isAccessDenied(error) ? remedy : '')
 }

@@ -1,4 +1,4 @@
-/** Ways to combine the asynchronous work of a replica. */
+/** Ways to combine the asynchronous work of following or feeding a cluster. */
 import { AbortScope } from '../../client/background.ts'
 
 /** Runs tasks that end only by failing. The first failure aborts the others, and is thrown. */
@@ -10,7 +10,7 @@ export async function runUntilFailure(
   return await Promise.race(tasks.map((task) => task(scope.signal)))
 }
 
-const requestsInFlight = 64
+const requestsInFlight = 256
 
 /** Sends one request per item, a limited number at a time. */
 export async function forEachLimited<T>(

@@ -1,0 +1,60 @@
+/** The interface between a `Follower` and the copy that it keeps up to date: a replica's store, or an archive. */
+import type { Event } from '../../generated/mvccpb/kv.ts'
+import type { AuthStatus, RemoteMember } from './remote-member.ts'
+
+export interface LeaseChanges {
+  /** The TTL in seconds of each lease that is new, or whose TTL has changed. */
+  readonly granted: ReadonlyMap<bigint, number>
+  /** The leases from `listLeases` that the source no longer has. The deletion of their keys has been appended. */
+  readonly revoked: readonly bigint[]
+  /** All leases of the source. */
+  readonly listed: readonly bigint[]
+}
+
+/** No method that changes the copy is called before `checkHistory` has succeeded on the same connection. */
+export interface Copy {
+  readonly revision: number
+  /** 0 if the copy was never compacted. */
+  readonly compactRevision: number
+  /** A larger revision is a `HistoryMismatch`. Unlimited by default. */
+  readonly revisionBytesMax?: number
+  /**
+   * Called for each new connection, and then periodically while revisions are appended. The source's revision is not
+   * below the copy's. A compaction is an error only on a new connection, because an open watch outlives it.
+   * @throws HistoryMismatch
+   */
+  checkHistory(source: RemoteMember, isNewConnection: boolean, signal: AbortSignal): Promise<void>
+  /** Adds complete revisions that directly follow the copy's. The next call waits for this one. */
+  append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void>
+  /** Called before the source is asked for its leases. */
+  listLeases(): readonly bigint[]
+  /** Undefined or 0 if the lease or its TTL is unknown. */
+  getLeaseTtl(id: bigint): number | undefined
+  updateLeases(changes: LeaseChanges, signal: AbortSignal): Promise<void>
+  /** `compactRevision` is above the copy's, and not above its revision. */
+  compact(compactRevision: number): Promise<void>
+  hasAuth(status: AuthStatus): boolean
+  /** Replaces the users and roles with the source's, which are at least as new as `status`. */
+  copyAuth(status: AuthStatus, source: RemoteMember, signal: AbortSignal): Promise<void>
+}
+
+/**
+ * - `disconnected`: nothing is watched, or the connection's history is still being checked.
+ * - `behind`: the watch is open, but changes reach the copy late, so their time of arrival is not their time of writing.
+ * - `current`: changes reach the copy as they happen.
+ */
+export type FollowState = 'disconnected' | 'behind' | 'current'
+
+/** Times are on the monotonic clock. */
+export interface FollowObserver {
+  /** Called for each change of the state. It starts as `disconnected`, and returns there before `run` rejects. */
+  onState?(state: FollowState): void
+  /** Called once the history is checked, before any change. Revisions up to `sourceRevision` were written unobserved. */
+  onConnected?(sourceRevision: number): void
+  /** Called with each sample of the source's revision, about once a second. */
+  onContact?(sourceRevision: number): void
+  /** The copy has every revision that the source had at `sampleMs`. */
+  onReached?(sampleMs: number): void
+  /** The copy has every change that the source had at `asOfMs`: revisions, leases, users and compaction. */
+  onComplete?(asOfMs: number): void
+}
