@@ -76,6 +76,10 @@ test('the explorer', async (t) => {
     assert.match((await runKeelsonctl([`--endpoints=${proxy.endpoint}`, 'search', 'one'])).stdout, /^\/p\/a\b/)
     const { revisions } = await inside.call(methods.changes, { prefix: '/p/' })
     assert.deepEqual(keysOf(revisions.flatMap(({ keys }) => keys)), ['/p/b', '/p/a'])
+    assert.equal(revisions[0]?.commonPrefix, '/p/b')
+    const lastBatch = { key: '/p/', prefix: true, revision: 1, batched: true, from: '/p/b' }
+    const batch = await inside.call(methods.preview, { edit: { case: 'revert', value: lastBatch } })
+    assert.deepEqual([keysOf(batch.changes), batch.next], [['/p/b'], ''])
     const { next } = await inside.call(methods.tree, { prefix: '/p/', limit: 1 })
     assert.deepEqual(keysOf((await inside.call(methods.tree, { prefix: '/p/', from: next })).entries), ['/p/b'])
     const { weights, total } = await inside.call(methods.weigh, {})
@@ -197,6 +201,58 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('c/'), {})
     await ctl('revert', 'c/', `--to-revision=${first}`, ...dry.stdout.trim().split(' ').slice(-2))
     assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\u202e\n' })
+  })
+
+  await t.test('keelsonctl: a revert that exceeds one request runs in batches, and resumes', async () => {
+    const pods = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`pods/${i + 10}`, String(i).repeat(50_000)]))
+    for (const [key, value] of Object.entries(pods)) await client.kv.put(key, value)
+    const revision = await write({ 'pods/11-kept': 'v', 'pods/48-kept': 'v' })
+    const wanted = await read('pods/')
+    for (const key of Object.keys(pods)) await client.kv.delete(key)
+    const command = ['revert', 'pods/', `--to-revision=${revision}`]
+    const dry = await ctl(...command, '--dry-run')
+    assert.match(dry.stdout, /Dry run: 40 to change, 2 unchanged/)
+    assert.match(dry.stderr, /needs 3 transactions/)
+    // An interruption after the first batch.
+    const value = { key: 'pods/', prefix: true, revision }
+    const { changes } = await apply(client, { case: 'revert', value: { ...value, batched: true } })
+    const stale = await ctl(...command, ...dry.stdout.trim().split(' ').slice(-2))
+    assert.match(stale.stderr, /changed since the preview, and nothing was written/)
+    await assert.rejects(apply(client, { case: 'revert', value }), /too large for one/)
+    const resumed = await ctl(...command)
+    assert.match(resumed.stderr, /in 2 transactions. If this is interrupted, run the same command again/)
+    assert.match(resumed.stdout, new RegExp(`^${40 - changes.length} changed, ${2 + changes.length} unchanged`, 'm'))
+    assert.deepEqual(await read('pods/'), wanted)
+    await client.kv.delete('pods/', { prefix: true })
+  })
+
+  await t.test('a revert names a value that no transaction can hold, and changes nothing', async () => {
+    await write({ 'huge/a': 'v' })
+    const { header } = await client.kv.put('huge/b', Buffer.alloc(1.5 * 1024 * 1024 - 100))
+    await client.kv.delete('huge/', { prefix: true })
+    const { stderr } = await ctl('revert', 'huge/', `--to-revision=${header.revision}`)
+    assert.match(stderr, /"huge\/b" is too large for a transaction: put its old value back/)
+    assert.deepEqual(await read('huge/'), {})
+  })
+
+  await t.test('weigh ranks prefixes by bytes plus history', async () => {
+    await write({ 'w/still/k': 'x'.repeat(3000) })
+    for (const letter of 'abcd') await write({ 'w/busy/k': letter.repeat(1000) })
+    assert.match((await ctl('weigh', 'w/')).stdout, /KiB .* w\/busy\/\n.* w\/still\/\n/)
+    assert.match((await ctl('weigh', 'w/', '--sort-by=bytes')).stdout, /w\/still\/\n.* w\/busy\/\n/)
+  })
+
+  await t.test('a deletion is found among other changes, and undone without touching later writes', async () => {
+    await write({ 'u/shop/a1': 'v', 'u/shop/a2': 'v', 'u/shop/b': 'v', 'u/other': 'old' })
+    const { revision } = (await client.kv.delete('u/shop/', { prefix: true })).header
+    await write({ 'u/shop/later': 'v', 'u/other': 'new' })
+    const { revisions } = await client.call(methods.changes, { prefix: 'u/', deletesOnly: true })
+    assert.deepEqual(
+      revisions.map((change) => [change.revision, change.count, change.commonPrefix]),
+      [[revision, 3, 'u/shop/']],
+    )
+    await apply(client, { case: 'revert', value: { key: 'u/', prefix: true, revision: revision - 1, undo: true } })
+    assert.deepEqual(Object.values(await read('u/')), ['new', 'v', 'v', 'v', 'v'])
   })
 
   await t.test('keelsonctl: an export is imported byte for byte, and a malformed file changes nothing', async () => {

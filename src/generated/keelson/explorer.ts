@@ -74,6 +74,8 @@ export const WeighOrder = {
   KEYS: 1,
   WRITES: 2,
   HISTORY: 3,
+  /** Bytes plus history, which is the space that a prefix takes in the database. */
+  TOTAL: 4,
 } as const
 /** From the wire any int32 may arrive in its place. */
 export type WeighOrder = (typeof WeighOrder)[keyof typeof WeighOrder]
@@ -82,6 +84,7 @@ export const WeighOrderName: Readonly<Record<number, string>> = {
   1: 'KEYS',
   2: 'WRITES',
   3: 'HISTORY',
+  4: 'TOTAL',
 }
 
 export const ChangeAction = {
@@ -2283,6 +2286,10 @@ export interface ChangesRequest {
   readonly before: number
   /** The maximum number of revisions. */
   readonly limit: number
+  /** List only deletions. */
+  readonly deletesOnly: boolean
+  /** End the period at about this time, in Unix milliseconds. `seconds` counts back from it. If 0, the period ends now. */
+  readonly untilMs: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2291,6 +2298,8 @@ export interface ChangesRequestInit {
   readonly seconds?: number | undefined
   readonly before?: number | undefined
   readonly limit?: number | undefined
+  readonly deletesOnly?: boolean | undefined
+  readonly untilMs?: number | undefined
 }
 
 export const ChangesRequest: Codec<ChangesRequest, ChangesRequestInit> = {
@@ -2337,6 +2346,12 @@ export function sizeChangesRequest(m: ChangesRequestInit): number {
   if (m.limit !== undefined && m.limit !== 0) {
     bytes += 1 + sizeUint32(m.limit)
   }
+  if (m.deletesOnly !== undefined && m.deletesOnly) {
+    bytes += 1 + 1
+  }
+  if (m.untilMs !== undefined && m.untilMs !== 0) {
+    bytes += 1 + sizeNumber(m.untilMs)
+  }
   return bytes
 }
 
@@ -2358,16 +2373,33 @@ export function writeChangesRequest(m: ChangesRequestInit, buffer: Buffer, start
     buffer[at++] = 32
     at = writeUint32(buffer, at, m.limit)
   }
+  if (m.deletesOnly !== undefined && m.deletesOnly) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.deletesOnly)
+  }
+  if (m.untilMs !== undefined && m.untilMs !== 0) {
+    buffer[at++] = 48
+    at = writeNumber(buffer, at, m.untilMs)
+  }
   return at
 }
 
-const fieldsOfChangesRequest: FieldNames = { 1: 'prefix', 2: 'seconds', 3: 'before', 4: 'limit' }
+const fieldsOfChangesRequest: FieldNames = {
+  1: 'prefix',
+  2: 'seconds',
+  3: 'before',
+  4: 'limit',
+  5: 'deletes_only',
+  6: 'until_ms',
+}
 
 export function readChangesRequest(r: Reader): ChangesRequest {
   let prefix: string = ''
   let seconds: number = 0
   let before: number = 0
   let limit: number = 0
+  let deletesOnly: boolean = false
+  let untilMs: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2384,11 +2416,17 @@ export function readChangesRequest(r: Reader): ChangesRequest {
       case 32:
         limit = r.uint32()
         break
+      case 40:
+        deletesOnly = r.bool()
+        break
+      case 48:
+        untilMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.ChangesRequest', fieldsOfChangesRequest)
     }
   }
-  return { prefix, seconds, before, limit }
+  return { prefix, seconds, before, limit, deletesOnly, untilMs }
 }
 
 export function createChangesRequest(init?: ChangesRequestInit): ChangesRequest {
@@ -2397,6 +2435,8 @@ export function createChangesRequest(init?: ChangesRequestInit): ChangesRequest 
     seconds: init?.seconds ?? 0,
     before: init?.before ?? 0,
     limit: init?.limit ?? 0,
+    deletesOnly: init?.deletesOnly ?? false,
+    untilMs: init?.untilMs ?? 0,
   }
 }
 
@@ -2406,6 +2446,8 @@ export function toJsonChangesRequest(m: ChangesRequestInit, _lists?: ListsToJson
   if (m.seconds !== undefined && m.seconds !== 0) json['seconds'] = m.seconds
   if (m.before !== undefined && m.before !== 0) json['before'] = String(m.before)
   if (m.limit !== undefined && m.limit !== 0) json['limit'] = m.limit
+  if (m.deletesOnly !== undefined && m.deletesOnly) json['deletes_only'] = m.deletesOnly
+  if (m.untilMs !== undefined && m.untilMs !== 0) json['until_ms'] = String(m.untilMs)
   return json
 }
 
@@ -2417,6 +2459,8 @@ export function fromJsonChangesRequest(json: unknown, depth = 0): ChangesRequest
     seconds: fromUint32(pick(from, 'seconds', 'seconds'), 'keelson.explorer.ChangesRequest.seconds'),
     before: fromInt64Number(pick(from, 'before', 'before'), 'keelson.explorer.ChangesRequest.before'),
     limit: fromUint32(pick(from, 'limit', 'limit'), 'keelson.explorer.ChangesRequest.limit'),
+    deletesOnly: fromBool(pick(from, 'deletes_only', 'deletesOnly'), 'keelson.explorer.ChangesRequest.deletes_only'),
+    untilMs: fromInt64Number(pick(from, 'until_ms', 'untilMs'), 'keelson.explorer.ChangesRequest.until_ms'),
   }
 }
 
@@ -2538,6 +2582,8 @@ export interface ChangedRevision {
   /** The first ten changed keys, and the number of all of them. */
   readonly keys: readonly ChangedKey[]
   readonly count: number
+  /** The longest prefix that all of the changed keys share. */
+  readonly commonPrefix: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2546,6 +2592,7 @@ export interface ChangedRevisionInit {
   readonly timeMs?: number | undefined
   readonly keys?: readonly ChangedKeyInit[] | undefined
   readonly count?: number | undefined
+  readonly commonPrefix?: string | undefined
 }
 
 export const ChangedRevision: Codec<ChangedRevision, ChangedRevisionInit> = {
@@ -2594,6 +2641,9 @@ export function sizeChangedRevision(m: ChangedRevisionInit): number {
   if (m.count !== undefined && m.count !== 0) {
     bytes += 1 + sizeNumber(m.count)
   }
+  if (m.commonPrefix !== undefined && m.commonPrefix !== '') {
+    bytes += 1 + sizeLatin1(m.commonPrefix)
+  }
   return bytes
 }
 
@@ -2618,16 +2668,21 @@ export function writeChangedRevision(m: ChangedRevisionInit, buffer: Buffer, sta
     buffer[at++] = 32
     at = writeNumber(buffer, at, m.count)
   }
+  if (m.commonPrefix !== undefined && m.commonPrefix !== '') {
+    buffer[at++] = 66
+    at = writeLatin1(buffer, at, m.commonPrefix)
+  }
   return at
 }
 
-const fieldsOfChangedRevision: FieldNames = { 1: 'revision', 2: 'time_ms', 3: 'keys', 4: 'count' }
+const fieldsOfChangedRevision: FieldNames = { 1: 'revision', 2: 'time_ms', 3: 'keys', 4: 'count', 8: 'common_prefix' }
 
 export function readChangedRevision(r: Reader): ChangedRevision {
   let revision: number = 0
   let timeMs: number = 0
   const keys: ChangedKey[] = []
   let count: number = 0
+  let commonPrefix: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2647,11 +2702,14 @@ export function readChangedRevision(r: Reader): ChangedRevision {
       case 32:
         count = r.int64Number()
         break
+      case 66:
+        commonPrefix = r.latin1()
+        break
       default:
         r.skip(tag, 'keelson.explorer.ChangedRevision', fieldsOfChangedRevision)
     }
   }
-  return { revision, timeMs, keys, count }
+  return { revision, timeMs, keys, count, commonPrefix }
 }
 
 export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevision {
@@ -2660,6 +2718,7 @@ export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevisi
     timeMs: init?.timeMs ?? 0,
     keys: init?.keys?.map((item) => createChangedKey(item)) ?? [],
     count: init?.count ?? 0,
+    commonPrefix: init?.commonPrefix ?? '',
   }
 }
 
@@ -2669,6 +2728,7 @@ export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson
   if (m.timeMs !== undefined && m.timeMs !== 0) json['time_ms'] = String(m.timeMs)
   if (m.keys !== undefined && m.keys.length > 0) json['keys'] = lists(m.keys, (item) => toJsonChangedKey(item, lists))
   if (m.count !== undefined && m.count !== 0) json['count'] = String(m.count)
+  if (m.commonPrefix !== undefined && m.commonPrefix !== '') json['common_prefix'] = latin1ToBase64(m.commonPrefix)
   return json
 }
 
@@ -2682,6 +2742,10 @@ export function fromJsonChangedRevision(json: unknown, depth = 0): ChangedRevisi
       fromJsonChangedKey(item, depth + 1),
     ),
     count: fromInt64Number(pick(from, 'count', 'count'), 'keelson.explorer.ChangedRevision.count'),
+    commonPrefix: fromBase64Latin1(
+      pick(from, 'common_prefix', 'commonPrefix'),
+      'keelson.explorer.ChangedRevision.common_prefix',
+    ),
   }
 }
 
@@ -3412,6 +3476,12 @@ export interface Revert {
   readonly revision: number
   /** Restore keys whose lease has expired, without a lease. Otherwise they are skipped. */
   readonly dropEndedLeases: boolean
+  /** If the changes do not fit in one transaction, cover only the first keys and set `next` in the response. */
+  readonly batched: boolean
+  /** The `next` value of the previous batch. */
+  readonly from: string
+  /** Undo one write: cover only the keys that the revision after `revision` changed. */
+  readonly undo: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3420,6 +3490,9 @@ export interface RevertInit {
   readonly prefix?: boolean | undefined
   readonly revision?: number | undefined
   readonly dropEndedLeases?: boolean | undefined
+  readonly batched?: boolean | undefined
+  readonly from?: string | undefined
+  readonly undo?: boolean | undefined
 }
 
 export const Revert: Codec<Revert, RevertInit> = {
@@ -3466,6 +3539,15 @@ export function sizeRevert(m: RevertInit): number {
   if (m.dropEndedLeases !== undefined && m.dropEndedLeases) {
     bytes += 1 + 1
   }
+  if (m.batched !== undefined && m.batched) {
+    bytes += 1 + 1
+  }
+  if (m.from !== undefined && m.from !== '') {
+    bytes += 1 + sizeLatin1(m.from)
+  }
+  if (m.undo !== undefined && m.undo) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -3487,10 +3569,30 @@ export function writeRevert(m: RevertInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 32
     at = writeBool(buffer, at, m.dropEndedLeases)
   }
+  if (m.batched !== undefined && m.batched) {
+    buffer[at++] = 40
+    at = writeBool(buffer, at, m.batched)
+  }
+  if (m.from !== undefined && m.from !== '') {
+    buffer[at++] = 50
+    at = writeLatin1(buffer, at, m.from)
+  }
+  if (m.undo !== undefined && m.undo) {
+    buffer[at++] = 56
+    at = writeBool(buffer, at, m.undo)
+  }
   return at
 }
 
-const fieldsOfRevert: FieldNames = { 1: 'key', 2: 'prefix', 3: 'revision', 4: 'drop_ended_leases' }
+const fieldsOfRevert: FieldNames = {
+  1: 'key',
+  2: 'prefix',
+  3: 'revision',
+  4: 'drop_ended_leases',
+  5: 'batched',
+  6: 'from',
+  7: 'undo',
+}
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readRevert(r: Reader, earlier?: Revert): Revert {
@@ -3498,11 +3600,17 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
   let prefix: boolean = false
   let revision: number = 0
   let dropEndedLeases: boolean = false
+  let batched: boolean = false
+  let from: string = ''
+  let undo: boolean = false
   if (earlier !== undefined) {
     key = earlier.key
     prefix = earlier.prefix
     revision = earlier.revision
     dropEndedLeases = earlier.dropEndedLeases
+    batched = earlier.batched
+    from = earlier.from
+    undo = earlier.undo
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3519,11 +3627,20 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
       case 32:
         dropEndedLeases = r.bool()
         break
+      case 40:
+        batched = r.bool()
+        break
+      case 50:
+        from = r.latin1()
+        break
+      case 56:
+        undo = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Revert', fieldsOfRevert)
     }
   }
-  return { key, prefix, revision, dropEndedLeases }
+  return { key, prefix, revision, dropEndedLeases, batched, from, undo }
 }
 
 export function createRevert(init?: RevertInit): Revert {
@@ -3532,6 +3649,9 @@ export function createRevert(init?: RevertInit): Revert {
     prefix: init?.prefix ?? false,
     revision: init?.revision ?? 0,
     dropEndedLeases: init?.dropEndedLeases ?? false,
+    batched: init?.batched ?? false,
+    from: init?.from ?? '',
+    undo: init?.undo ?? false,
   }
 }
 
@@ -3541,6 +3661,9 @@ export function toJsonRevert(m: RevertInit, _lists?: ListsToJson): JsonObject {
   if (m.prefix !== undefined && m.prefix) json['prefix'] = m.prefix
   if (m.revision !== undefined && m.revision !== 0) json['revision'] = String(m.revision)
   if (m.dropEndedLeases !== undefined && m.dropEndedLeases) json['drop_ended_leases'] = m.dropEndedLeases
+  if (m.batched !== undefined && m.batched) json['batched'] = m.batched
+  if (m.from !== undefined && m.from !== '') json['from'] = latin1ToBase64(m.from)
+  if (m.undo !== undefined && m.undo) json['undo'] = m.undo
   return json
 }
 
@@ -3555,6 +3678,9 @@ export function fromJsonRevert(json: unknown, depth = 0): Revert {
       pick(from, 'drop_ended_leases', 'dropEndedLeases'),
       'keelson.explorer.Revert.drop_ended_leases',
     ),
+    batched: fromBool(pick(from, 'batched', 'batched'), 'keelson.explorer.Revert.batched'),
+    from: fromBase64Latin1(pick(from, 'from', 'from'), 'keelson.explorer.Revert.from'),
+    undo: fromBool(pick(from, 'undo', 'undo'), 'keelson.explorer.Revert.undo'),
   }
 }
 
@@ -4370,6 +4496,8 @@ export interface EditResponse {
   readonly changes: readonly KeyChange[]
   readonly unchanged: number
   readonly digest: string
+  /** The first key of a batched revert's next batch. Empty in the last batch. */
+  readonly next: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4378,6 +4506,7 @@ export interface EditResponseInit {
   readonly changes?: readonly KeyChangeInit[] | undefined
   readonly unchanged?: number | undefined
   readonly digest?: string | undefined
+  readonly next?: string | undefined
 }
 
 export const EditResponse: Codec<EditResponse, EditResponseInit> = {
@@ -4426,6 +4555,9 @@ export function sizeEditResponse(m: EditResponseInit): number {
   if (m.digest !== undefined && m.digest !== '') {
     bytes += 1 + sizeUtf8(m.digest)
   }
+  if (m.next !== undefined && m.next !== '') {
+    bytes += 1 + sizeLatin1(m.next)
+  }
   return bytes
 }
 
@@ -4451,16 +4583,21 @@ export function writeEditResponse(m: EditResponseInit, buffer: Buffer, start: nu
     buffer[at++] = 34
     at = writeUtf8(buffer, at, m.digest)
   }
+  if (m.next !== undefined && m.next !== '') {
+    buffer[at++] = 42
+    at = writeLatin1(buffer, at, m.next)
+  }
   return at
 }
 
-const fieldsOfEditResponse: FieldNames = { 1: 'header', 2: 'changes', 3: 'unchanged', 4: 'digest' }
+const fieldsOfEditResponse: FieldNames = { 1: 'header', 2: 'changes', 3: 'unchanged', 4: 'digest', 5: 'next' }
 
 export function readEditResponse(r: Reader): EditResponse {
   let header: ResponseHeader | undefined
   const changes: KeyChange[] = []
   let unchanged: number = 0
   let digest: string = ''
+  let next: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4483,11 +4620,14 @@ export function readEditResponse(r: Reader): EditResponse {
       case 34:
         digest = r.utf8()
         break
+      case 42:
+        next = r.latin1()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditResponse', fieldsOfEditResponse)
     }
   }
-  return { header, changes, unchanged, digest }
+  return { header, changes, unchanged, digest, next }
 }
 
 export function createEditResponse(init?: EditResponseInit): EditResponse {
@@ -4496,6 +4636,7 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
     changes: init?.changes?.map((item) => createKeyChange(item)) ?? [],
     unchanged: init?.unchanged ?? 0,
     digest: init?.digest ?? '',
+    next: init?.next ?? '',
   }
 }
 
@@ -4506,6 +4647,7 @@ export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eag
     json['changes'] = lists(m.changes, (item) => toJsonKeyChange(item, lists))
   if (m.unchanged !== undefined && m.unchanged !== 0) json['unchanged'] = String(m.unchanged)
   if (m.digest !== undefined && m.digest !== '') json['digest'] = m.digest
+  if (m.next !== undefined && m.next !== '') json['next'] = latin1ToBase64(m.next)
   return json
 }
 
@@ -4519,6 +4661,7 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
     ),
     unchanged: fromInt64Number(pick(from, 'unchanged', 'unchanged'), 'keelson.explorer.EditResponse.unchanged'),
     digest: fromText(pick(from, 'digest', 'digest'), 'keelson.explorer.EditResponse.digest'),
+    next: fromBase64Latin1(pick(from, 'next', 'next'), 'keelson.explorer.EditResponse.next'),
   }
 }
 

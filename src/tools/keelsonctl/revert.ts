@@ -1,17 +1,29 @@
 /** `revert`: restores the keys under a prefix to their state at a revision. */
-import { ExplorerService } from '../../generated/keelson/explorer.ts'
-import { badArguments } from '../command-line/failure.ts'
+import { createHash } from 'node:crypto'
+import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
+import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
 import { integer } from '../command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'
+import type { Session } from './shared/session.ts'
+
+/** One transaction of a revert. */
+interface Batch {
+  readonly edit: { readonly case: 'revert'; readonly value: RevertInit }
+  readonly preview: EditResponse
+}
+
+const resumeAdvice = 'run the same command again, without --digest, to revert the remaining keys'
 
 export const revert = command({
   name: 'revert',
   usage: 'revert [options] <prefix> --to-revision <revision>',
   summary: 'Restores the keys under a prefix to their state at a revision',
-  description: `Restores changed and deleted keys, and deletes newly created ones, in a single transaction. This creates a new revision,
-so a revert can itself be reverted. If one of these keys changes concurrently, nothing is written.`,
+  description: `Restores changed and deleted keys, and deletes newly created ones. This creates a new revision, so a revert can itself be
+reverted. Up to 10,000 keys or the member's --max-request-bytes are written in one transaction, and more in several. If a key
+changes concurrently, its transaction and the later ones are not written. After an interruption, run the command again
+before the revision is compacted: keys that are already restored stay as they are.`,
   flags: {
     'to-revision': integer('the revision to restore'),
     ...revertFlags,
@@ -27,14 +39,59 @@ so a revert can itself be reverted. If one of these keys changes concurrently, n
       revision,
       dropEndedLeases: flags['drop-ended-leases'],
     }
-    const edit = { case: 'revert', value } as const
-    const preview = await callExplorer(session, ExplorerService.methods.preview, { edit })
-    if (flags['dry-run']) return session.print(editReport(session, preview, true))
+    const batches = await previewBatches(session, value)
+    const preview = summarize(batches)
+    if (flags['dry-run']) {
+      if (batches.length > 1) session.printStderr(`This revert needs ${batches.length} transactions.`)
+      return session.print(editReport(session, preview, true))
+    }
     if (flags.digest === '') rejectAmbiguousPrefix(session, value.key, preview)
-    const applied = await callExplorer(session, ExplorerService.methods.apply, {
-      edit,
-      digest: flags.digest || preview.digest,
-    })
-    await session.print(editReport(session, applied, false))
+    else if (flags.digest !== preview.digest)
+      throw new Failure(
+        ExitCode.Error,
+        'the keys have changed since the preview, and nothing was written: preview again',
+      )
+    await session.print(editReport(session, { ...preview, header: await applyBatches(session, batches) }, false))
   },
 })
+
+async function previewBatches(session: Session, revert: RevertInit): Promise<Batch[]> {
+  const batches: Batch[] = []
+  let from = ''
+  do {
+    const edit = { case: 'revert', value: { ...revert, batched: true, from } } as const
+    const preview = await callExplorer(session, ExplorerService.methods.preview, { edit })
+    batches.push({ edit, preview })
+    from = preview.next
+  } while (from !== '')
+  return batches
+}
+
+/** A single batch keeps the member's digest, which `Apply` also accepts. */
+function summarize(batches: readonly Batch[]): EditResponse {
+  const previews = batches.map(({ preview }) => preview)
+  const digests = previews.map(({ digest }) => digest).join()
+  return EditResponse.create({
+    header: previews.at(-1)?.header,
+    changes: previews.flatMap(({ changes }) => changes),
+    unchanged: previews.reduce((sum, { unchanged }) => sum + unchanged, 0),
+    digest: previews.length === 1 ? digests : createHash('sha256').update(digests).digest('hex'),
+  })
+}
+
+/** Returns the header of the last transaction. */
+async function applyBatches(session: Session, batches: readonly Batch[]): Promise<EditResponse['header']> {
+  // The advice comes first, because a process that is killed cannot print it.
+  if (batches.length > 1)
+    session.printStderr(`Reverting in ${batches.length} transactions. If this is interrupted, ${resumeAdvice}.`)
+  let header: EditResponse['header']
+  for (const [i, { edit, preview }] of batches.entries()) {
+    try {
+      header = (await callExplorer(session, ExplorerService.methods.apply, { edit, digest: preview.digest })).header
+    } catch (error) {
+      if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied: ${resumeAdvice}.`)
+      throw error
+    }
+  }
+  return header
+}

@@ -1,6 +1,7 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
 import { keyToBytes } from '../../base/bytes.ts'
-import { formatByteSize } from '../../base/format-size.ts'
+import { errorTable } from '../../base/errors.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { duration, integer, text } from '../command-line/flags.ts'
@@ -11,6 +12,7 @@ import type { Json } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
 
 const orders = {
+  total: WeighOrder.TOTAL,
   bytes: WeighOrder.BYTES,
   keys: WeighOrder.KEYS,
   writes: WeighOrder.WRITES,
@@ -26,19 +28,25 @@ export const weigh = command({
 only since the last compaction and, with --since, only since the member started.`,
   flags: {
     depth: integer('number of levels below the prefix', 1),
-    'sort-by': text('bytes, keys, writes or history', 'bytes'),
+    'sort-by': text('total (bytes plus history), bytes, keys, writes or history', 'total'),
     since: duration('count only writes within this recent period, such as 2h', 0),
     limit: integer('number of prefixes to show, up to 1000', 20),
   },
-  async run({ session, flags, args }) {
+  async run({ session, flags, args, given }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 1) throw badArguments('weigh takes one argument at most, the prefix')
-    const response = await callExplorer(session, ExplorerService.methods.weigh, {
+    const request = {
       prefix: parseKeyArgument(args[0] ?? ''),
       depth: checkFlagRange('depth', flags.depth, 1, 100),
       order: parseFlagChoice('sort-by', flags['sort-by'], orders),
       seconds: checkFlagRange('since, in seconds,', Math.ceil(flags.since / 1000), 0, 2 ** 32 - 1),
       limit: checkFlagRange('limit', flags.limit, 1, 1000),
+    }
+    const { weigh: method } = ExplorerService.methods
+    const response = await callExplorer(session, method, request).catch((error: Error) => {
+      if (given.has('sort-by') || !error.message.includes(errorTable.InvalidSortOption.text)) throw error
+      session.printStderr('This member runs a release that cannot sort by total, so the list is sorted by bytes.')
+      return callExplorer(session, method, { ...request, order: WeighOrder.BYTES })
     })
     const { header, weights, total = Weight.create({}), more, sinceRevision } = response
     const rows = [
@@ -64,7 +72,7 @@ only since the last compaction and, with --since, only since the member started.
 })
 
 function weightCells({ keys, bytes, historyBytes, writes }: Weight): string[] {
-  return [String(keys), formatByteSize(bytes), formatByteSize(historyBytes), String(writes)]
+  return [String(keys), formatBinarySize(bytes), formatBinarySize(historyBytes), String(writes)]
 }
 
 function formatRow(cells: readonly string[]): string {

@@ -19,7 +19,11 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       // The sum must not overflow the 32-bit field.
       namespaceBytes: Math.min(namespace.length + request.namespaceBytes, 0xffff_ffff),
     }),
-    response: (response: EditResponse): EditResponse => ({ ...response, changes: response.changes.map(stripKey) }),
+    response: (response: EditResponse): EditResponse => ({
+      ...response,
+      changes: response.changes.map(stripKey),
+      next: strip(response.next),
+    }),
   }
   return [
     rewriteEntry(tree, {
@@ -43,7 +47,11 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       request: (request) => ({ ...request, prefix: namespace + request.prefix }),
       response: (response) => ({
         ...response,
-        revisions: response.revisions.map((revision) => ({ ...revision, keys: revision.keys.map(stripKey) })),
+        revisions: response.revisions.map((revision) => ({
+          ...revision,
+          keys: revision.keys.map(stripKey),
+          commonPrefix: strip(revision.commonPrefix),
+        })),
       }),
     }),
     rewriteEntry(locks, {
@@ -65,8 +73,13 @@ function addNamespace(namespace: string, key: string, isPrefix = false): string 
 
 function addNamespaceToEdit(namespace: string, { edit }: EditRequest): EditRequest['edit'] {
   switch (edit?.case) {
-    case 'revert':
-      return { ...edit, value: { ...edit.value, key: addNamespace(namespace, edit.value.key, edit.value.prefix) } }
+    case 'revert': {
+      const { key, prefix, from } = edit.value
+      return {
+        ...edit,
+        value: { ...edit.value, key: addNamespace(namespace, key, prefix), from: addNamespace(namespace, from) },
+      }
+    }
     case 'copy':
     case 'rename': {
       const { from, to, prefix } = edit.value

@@ -157,7 +157,10 @@ const editRequest = fc.record({
   digest: fc.constantFrom('', 'wrong'),
   edit: fc.oneof(
     fc.constant(undefined),
-    fc.record({ case: fc.constant('revert'), value: fc.record({ key, prefix: flag, revision: int64 }) }),
+    fc.record({
+      case: fc.constant('revert'),
+      value: fc.record({ key, prefix: flag, revision: int64, batched: flag, from: key, undo: flag }),
+    }),
     fc.record({ case: fc.constantFrom('copy', 'rename'), value: fc.record({ from: key, to: key, prefix: flag }) }),
     fc.record({
       case: fc.constant('import'),
@@ -207,12 +210,12 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
   },
   {
     method: ExplorerService.methods.weigh,
-    message: fc.record({ prefix: key, depth: count, limit: count, order: enumeration(4), seconds: count }),
+    message: fc.record({ prefix: key, depth: count, limit: count, order: enumeration(5), seconds: count }),
   },
   { method: ExplorerService.methods.history, message: fc.record({ key, before: int64, limit: count }) },
   {
     method: ExplorerService.methods.changes,
-    message: fc.record({ prefix: key, seconds: count, before: int64, limit: count }),
+    message: fc.record({ prefix: key, seconds: count, before: int64, limit: count, deletesOnly: flag, untilMs: int64 }),
   },
   { method: ExplorerService.methods.locks, message: fc.record({ prefix: key }) },
   { method: ExplorerService.methods.preview, message: editRequest },

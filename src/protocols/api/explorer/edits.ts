@@ -23,7 +23,7 @@ export async function planEdit(
     JSON.stringify(keyToBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
   switch (edit?.case) {
     case 'revert':
-      return planRevert(reader, edit.value, plan)
+      return planRevert(reader, edit.value, plan, showKey)
     case 'copy':
     case 'rename':
       return planMove(reader, { ...edit.value, kind: edit.case }, plan, showKey)
@@ -46,26 +46,39 @@ export function requireReadableSpan(reader: KeyspaceReader, key: string, isPrefi
   return span
 }
 
-async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan): Promise<void> {
+async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan, showKey: ShowKey): Promise<void> {
   const { index } = reader
   const { revision } = revert
   const span = requireReadableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
   reader.requireRevisionAvailable(revision)
+  if (revert.undo) reader.requireRevisionAvailable(revision + 1)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
-  for await (const slots of reader.slices(span)) {
+  for await (const slots of reader.slices({ ...span, from: revert.from > span.from ? revert.from : span.from })) {
     const written: string[] = []
+    const unwritten: string[] = []
     for (const slot of slots) {
-      const record = index.visibleRecordAt(slot, reader.revision)
-      if (record !== index.visibleRecordAt(slot, revision)) written.push(index.slots.keyOf(slot))
-      else if (record !== notFound) plan.unchanged++
+      const old = index.visibleRecordAt(slot, revision)
+      if (revert.undo && old === index.visibleRecordAt(slot, revision + 1)) continue
+      if (old !== index.visibleRecordAt(slot, reader.revision)) written.push(index.slots.keyOf(slot))
+      else if (old !== notFound) unwritten.push(index.slots.keyOf(slot))
     }
     for await (const [key, now, old] of readInGroups(reader, written, read)) {
       plan.restore(key, now, old, {
         leaseExists: (id) => reader.state.leases.exists(id),
         dropEndedLeases: revert.dropEndedLeases,
       })
+      if (plan.next === '') continue
+      if (plan.changes.length === 0) {
+        throw invalid(
+          `the value of ${showKey(key)} is too large for a transaction: put its old value back by hand, or raise --max-request-bytes, and revert again`,
+        )
+      }
+      // The next batch counts the keys from `key` on.
+      plan.unchanged += unwritten.filter((other) => other < key).length
+      return
     }
+    plan.unchanged += unwritten.length
   }
 }
 

@@ -7,7 +7,7 @@ import { listChanges } from '../../../state/mvcc/explore/changes.ts'
 import { readKeyHistory } from '../../../state/mvcc/explore/history.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { findLocks } from '../../../state/mvcc/explore/locks.ts'
-import { type Measure, measurePrefixUsage } from '../../../state/mvcc/explore/prefix-usage.ts'
+import { measurePrefixUsage, type UsageOrder } from '../../../state/mvcc/explore/prefix-usage.ts'
 import { listLevel } from '../../../state/mvcc/explore/tree.ts'
 import type { TxnResult } from '../../../state/mvcc/requests.ts'
 import { header } from '../header.ts'
@@ -26,7 +26,7 @@ export interface ExplorerPorts {
 }
 
 /** Indexed by `WeighOrder`. */
-const measures: readonly Measure[] = ['bytes', 'keys', 'writes', 'historyBytes']
+const orders: readonly UsageOrder[] = ['bytes', 'keys', 'writes', 'historyBytes', 'totalBytes']
 
 const stalePreviewError = failure(
   Code.Aborted,
@@ -61,7 +61,7 @@ export class Explorer {
 
   async weigh(request: Wire.WeighRequest): Promise<Wire.WeighResponseInit> {
     const reader = this.#openReader()
-    const order = measures[request.order]
+    const order = orders[request.order]
     if (order === undefined) throw new RequestError('InvalidSortOption')
     const since = this.#findWindowStart(request.seconds, Math.max(0, reader.state.compactRevision))
     const limit = clampLimit(request, { defaultLimit: 100, maxLimit: 1000 })
@@ -91,12 +91,13 @@ export class Explorer {
 
   async changes(request: Wire.ChangesRequest): Promise<Wire.ChangesResponseInit> {
     const reader = this.#openReader()
-    const start = (request.seconds > 0 ? this.#ports.times?.revisionSecondsAgo(request.seconds) : undefined) ?? 0
+    const { start = 0, end } = this.#ports.times?.findPeriod(request.seconds, request.untilMs) ?? {}
+    const before = end === undefined ? request.before : Math.min(end + 1, request.before > 0 ? request.before : end + 1)
     const after = Math.max(start, reader.state.compactRevision)
     // Fail if `after` is compacted during the scan. Otherwise the keys scanned later would silently lack revisions.
     reader.requireRevisionAvailable(after)
     const limit = clampLimit(request, { defaultLimit: 50, maxLimit: 200 })
-    const { revisions, more } = await listChanges(reader, { ...request, after, limit })
+    const { revisions, more } = await listChanges(reader, { ...request, after, before, limit })
     return {
       header: header(this.#backend, reader.revision),
       revisions: revisions.map((change) => ({ ...change, timeMs: this.#timeOf(change.revision) })),
@@ -156,13 +157,14 @@ export class Explorer {
   async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; revision: number }> {
     await this.#linearize()
     const reader = this.#openReader()
-    const plan = new EditPlan(this.#backend.limits.maxRequestBytes)
+    const batched = request.edit?.case === 'revert' && request.edit.value.batched
+    const plan = new EditPlan(this.#backend.limits.maxRequestBytes, { batched })
     await planEdit(reader, request, plan)
     return { plan, revision: reader.revision }
   }
 
-  #editResponse({ changes, unchanged, digest }: EditPlan, revision: number): Wire.EditResponseInit {
-    return { header: header(this.#backend, revision), changes, unchanged, digest }
+  #editResponse({ changes, unchanged, digest, next }: EditPlan, revision: number): Wire.EditResponseInit {
+    return { header: header(this.#backend, revision), changes, unchanged, digest, next }
   }
 
   #linearize(): Promise<void> {

@@ -28,14 +28,19 @@ const contextBytes = 24
 export class EditPlan {
   readonly changes: KeyChangeInit[] = []
   unchanged = 0
+  /** In a batched plan, the first key that did not fit. The caller must stop planning once this is not empty. */
+  next = ''
   readonly #compare: Compare[] = []
   readonly #success: RequestOp[] = []
   readonly #hash = createHash('sha256')
   readonly #bytesMax: number
+  readonly #batched: boolean
   #bytes = envelopeBytes
 
-  constructor(maxRequestBytes: number) {
+  /** A change that does not fit fails the plan, unless the plan is `batched`. */
+  constructor(maxRequestBytes: number, { batched = false } = {}) {
     this.#bytesMax = maxRequestBytes
+    this.#batched = batched
   }
 
   /**
@@ -70,10 +75,8 @@ export class EditPlan {
     })
     const encoded = TxnRequest.encode({ compare: [compare], success: [op] })
     const put = now === undefined ? ChangeAction.CREATE : ChangeAction.UPDATE
-    this.#add(
-      { key, action: wanted === undefined ? ChangeAction.DELETE : put, ...beforeAndAfter(now, wanted) },
-      encoded.length,
-    )
+    const action = wanted === undefined ? ChangeAction.DELETE : put
+    if (!this.#add({ key, action, ...beforeAndAfter(now, wanted) }, encoded.length)) return
     this.#hash.update(encoded)
     this.#compare.push(compare)
     this.#success.push(op)
@@ -98,10 +101,19 @@ export class EditPlan {
     return { compare: this.#compare, success: this.#success, failure: [] }
   }
 
-  #add(change: KeyChangeInit, bytes: number): void {
-    this.#bytes += bytes
-    if (this.changes.push(change) <= changesMax && this.#bytes <= this.#bytesMax) return
-    const limit = this.#bytes > this.#bytesMax ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${changesMax} keys`
+  /** Returns false if the change is left to the next batch. */
+  #add(change: KeyChangeInit & { readonly key: string }, bytes: number): boolean {
+    const isTooLarge = this.#bytes + bytes > this.#bytesMax
+    if (!isTooLarge && this.changes.length < changesMax) {
+      this.#bytes += bytes
+      this.changes.push(change)
+      return true
+    }
+    if (this.#batched) {
+      this.next = change.key
+      return false
+    }
+    const limit = isTooLarge ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${changesMax} keys`
     throw failure(
       Code.InvalidArgument,
       `keelson: the edit is too large for one transaction, which is limited to ${limit}: split it by using longer prefixes or fewer keys`,
@@ -124,7 +136,7 @@ function findExcerptOffset(before: Buffer, after: Buffer): number {
   return offset
 }
 
-function beforeAndAfter(now: Content | undefined, wanted: Content | undefined): KeyChangeInit {
+function beforeAndAfter(now: Content | undefined, wanted: Content | undefined): Omit<KeyChangeInit, 'key'> {
   const [before, after] = [now?.value ?? emptyValue, wanted?.value ?? emptyValue]
   const offset = before.equals(after) ? 0 : findExcerptOffset(before, after)
   return {

@@ -25,3 +25,13 @@ test('an outline has the first sample, all recent ones, and few in between', () 
   assert.deepEqual([revisions[0], revisions.at(-100), revisions.at(-1)], [1, 7901, 8000])
   assert.ok(revisions.length > 400 && revisions.length < 800, `${revisions.length} notes`)
 })
+
+test('a period includes the revisions that were observed just after its end, and those that cannot be dated', () => {
+  let nowMs = 100_000
+  const times = new RevisionTimes(() => nowMs)
+  for (let revision = 10; revision <= 100; revision += 10, nowMs += 5000) times.record(revision)
+  assert.deepEqual(times.findPeriod(10, 121_000), { start: 30, end: 60 })
+  assert.deepEqual(times.findPeriod(10, 0), { start: 90, end: undefined })
+  assert.deepEqual(times.findPeriod(0, nowMs - 1000), { start: undefined, end: undefined })
+  assert.deepEqual(times.findPeriod(10, 5000), { start: undefined, end: 10 })
+})

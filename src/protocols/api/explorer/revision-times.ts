@@ -8,6 +8,8 @@ export interface RevisionSample {
   readonly atMs: number
 }
 
+/** A revision is first observed up to this long after it was created. */
+const samplingDelayMs = 5_000
 const maxSamples = 8192
 const downsamplePrecision = 0.01
 
@@ -37,9 +39,21 @@ export class RevisionTimes {
     return this.#samples[low]?.atMs ?? this.#wallMs()
   }
 
-  /** Returns a revision that existed `seconds` ago, or undefined if sampling started later. */
-  revisionSecondsAgo(seconds: number): number | undefined {
-    const atMs = this.#wallMs() - seconds * 1000
+  /**
+   * Returns the revisions that existed at the start and the end of a period. `start` is undefined if the period has no
+   * start or sampling started later. `end` is undefined if the period includes the current revision.
+   * @param seconds the length of the period, or 0 for no start
+   * @param untilMs the end of the period, or 0 for now
+   */
+  findPeriod(seconds: number, untilMs: number): { start: number | undefined; end: number | undefined } {
+    const startMs = (untilMs > 0 ? untilMs : this.#wallMs()) - seconds * 1000
+    const start = seconds > 0 ? this.#revisionAt(startMs) : undefined
+    if (untilMs <= 0 || untilMs + samplingDelayMs >= this.#wallMs()) return { start, end: undefined }
+    // Revisions from before the first sample cannot be dated, so any of them may lie in the period.
+    return { start, end: this.#revisionAt(untilMs + samplingDelayMs) ?? this.#samples[0]?.revision }
+  }
+
+  #revisionAt(atMs: number): number | undefined {
     return this.#samples.findLast((sample) => sample.atMs <= atMs)?.revision
   }
 

@@ -9,6 +9,7 @@ export interface ChangesQuery {
   readonly before: number
   /** The maximum number of revisions. */
   readonly limit: number
+  readonly deletesOnly?: boolean
 }
 
 export interface ChangedRevision {
@@ -17,6 +18,8 @@ export interface ChangedRevision {
   readonly keys: { readonly key: string; readonly version: number }[]
   /** The number of changed keys. */
   count: number
+  /** The longest prefix that all changed keys share. */
+  commonPrefix: string
 }
 
 const maxKeysPerRevision = 10
@@ -24,7 +27,7 @@ const maxKeysPerRevision = 10
 /** Returns the revisions newest first. Memory is proportional to the limit, however long the history is. */
 export async function listChanges(
   reader: KeyspaceReader,
-  { prefix, after, before, limit }: ChangesQuery,
+  { prefix, after, before, limit, deletesOnly = false }: ChangesQuery,
 ): Promise<{ revisions: ChangedRevision[]; more: boolean }> {
   const { index } = reader
   const newest = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision
@@ -37,11 +40,8 @@ export async function listChanges(
       for (let record = reader.recordAt(slot, newest); record !== notFound; ) {
         const revision = index.mainRevisionOf(slot, record)
         if (revision <= floor) break
-        const change = found.get(revision) ?? { revision, keys: [], count: 0 }
-        found.set(revision, change)
-        if (++change.count <= maxKeysPerRevision) {
-          change.keys.push({ key: index.slots.keyOf(slot), version: index.versionOf(slot, record) })
-        }
+        const version = index.versionOf(slot, record)
+        if (version === 0 || !deletesOnly) addChange(found, revision, index.slots.keyOf(slot), version)
         for (const displaced of found.size > 2 * limit ? sortFound().slice(limit) : []) {
           found.delete(displaced.revision)
           floor = Math.max(floor, displaced.revision)
@@ -55,7 +55,17 @@ export async function listChanges(
   for (const change of sortFound()) {
     if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
     revisions.push(change)
-    bytes += change.keys.reduce((sum, { key }) => sum + key.length, 0)
+    bytes += change.keys.reduce((sum, { key }) => sum + key.length, change.commonPrefix.length)
   }
   return { revisions, more: floor > after }
+}
+
+function addChange(found: Map<number, ChangedRevision>, revision: number, key: string, version: number): void {
+  const change = found.get(revision) ?? { revision, keys: [], count: 0, commonPrefix: key }
+  found.set(revision, change)
+  if (++change.count <= maxKeysPerRevision) change.keys.push({ key, version })
+  if (key.startsWith(change.commonPrefix)) return
+  let shared = 0
+  while (key[shared] === change.commonPrefix[shared]) shared++
+  change.commonPrefix = key.slice(0, shared)
 }

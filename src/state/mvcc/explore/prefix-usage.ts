@@ -3,7 +3,9 @@ import { notFound } from '../key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan, sliceKeys } from './keyspace-reader.ts'
 
 const measures = ['bytes', 'keys', 'writes', 'historyBytes'] as const
-export type Measure = (typeof measures)[number]
+type Measure = (typeof measures)[number]
+/** `totalBytes` is the sum of `bytes` and `historyBytes`. */
+export type UsageOrder = Measure | 'totalBytes'
 export type PrefixUsage = { readonly prefix: string } & Record<Measure, number>
 
 export interface PrefixUsageQuery {
@@ -12,7 +14,7 @@ export interface PrefixUsageQuery {
   readonly namespaceBytes?: number
   readonly depth: number
   readonly limit: number
-  readonly order: Measure
+  readonly order: UsageOrder
   /** Revisions above this one count as writes. */
   readonly sinceRevision: number
 }
@@ -129,6 +131,7 @@ class PrefixGroups {
 
   #trim(): void {
     const { order, limit } = this.#query
-    this.#largest = this.#largest.sort((a, b) => b[order] - a[order] || (a.prefix < b.prefix ? -1 : 1)).slice(0, limit)
+    const weigh = (usage: PrefixUsage) => (order === 'totalBytes' ? usage.bytes + usage.historyBytes : usage[order])
+    this.#largest = this.#largest.sort((a, b) => weigh(b) - weigh(a) || (a.prefix < b.prefix ? -1 : 1)).slice(0, limit)
   }
 }
