@@ -32,6 +32,7 @@ const long = [
   'test/clients/',
   'test/console/incident',
   'test/console/replica',
+  'test/console/tasks',
   'test/consumers/',
   'test/deploy/rocksdb',
   'test/e2e/archive',

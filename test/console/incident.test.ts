@@ -11,7 +11,7 @@ import type { Locator } from 'playwright-core'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
-import { stored, write } from './steps/step.ts'
+import { runStep, stored, write } from './steps/step.ts'
 
 const maxClicks = 3
 
@@ -51,14 +51,7 @@ test('the console helps during an incident', {
     await click('link', 'Keys')
     await enter('Key or prefix', key)
   }
-  const task = (name: string, run: () => Promise<void>) =>
-    t.test(name, async () => {
-      await run().catch(async (cause: unknown) => {
-        const shown = await page.locator('body').innerText()
-        throw new Error(`${cause}\nThe page shows: ${shown.replace(/\s+/g, ' ').slice(-1500)}`, { cause })
-      })
-      assert.deepEqual(tab.faults.splice(0), [])
-    })
+  const task = (name: string, run: () => Promise<void>) => t.test(name, () => runStep(tab, run))
 
   await task(
     'a timeline shows what changed under a prefix, and restores any point with a preview of the difference',

@@ -15,6 +15,7 @@ import { clusterSteps } from './steps/cluster.ts'
 import { hostileSteps } from './steps/hostile.ts'
 import { readingSteps } from './steps/reading.ts'
 import { regionSteps } from './steps/regions.ts'
+import { runStep } from './steps/step.ts'
 import { writingSteps } from './steps/writing.ts'
 
 test("the page's files total under 200 KiB compressed", () => {
@@ -34,13 +35,6 @@ test('the console works in a browser', { skip: chromiumPath === undefined && 'no
   t.after(() => client.close())
   const steps = { ...readingSteps, ...writingSteps, ...hostileSteps, ...clusterSteps, ...accessSteps, ...regionSteps }
   for (const [name, step] of Object.entries(steps)) {
-    await t.test(name, async () => {
-      await step({ tab, client, cluster }).catch(async (cause: unknown) => {
-        const shown = await tab.page.locator('body').innerText()
-        await tab.page.reload()
-        throw new Error(`${cause}\nThe page shows: ${shown.replace(/\s+/g, ' ').slice(-1500)}`, { cause })
-      })
-      assert.deepEqual(tab.faults.splice(0), [])
-    })
+    await t.test(name, () => runStep(tab, () => step({ tab, client, cluster })))
   }
 })

@@ -105,6 +105,8 @@ test('doctor: a single member is healthy apart from notes and its disk, and -w j
   // The exit code depends on the speed of this machine's disk.
   assert.ok([0, 1, 2].includes(status ?? -1), stderr)
   assert.match(stdout, /^ok +quorum +1 of 1 voting members respond$/m)
+  assert.match(stdout, /^ok +versions +all members run Keelson \d\S+ \(etcd API 3\.\S+\)$/m)
+  assert.match(stdout, /^\w+ +cpu +.* busy in the last minute/m)
   assert.match(stdout, /^note +size .*\n +-> run three or five members/m)
   assert.match(stdout, /^ok +hash +all members have the same data at revision \d+$/m)
   const { findings } = JSON.parse(withoutTerminal('doctor', '-w', 'json').stdout)

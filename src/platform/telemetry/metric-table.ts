@@ -568,6 +568,15 @@ const keelson = {
     'keelson_event_loop_active_seconds_total',
     'Time for which the event loop was busy; the rate of this counter is the utilization.',
   ),
+  recentEventLoop: gauge(
+    'keelson_recent_event_loop_utilization_ratio',
+    'Fraction of the last minute for which the event loop was busy. For tools that scrape once, such as keelsonctl doctor.',
+  ),
+  recentFsyncs: gauge('keelson_recent_wal_fsyncs_count', 'WAL fdatasync calls in the last minute.'),
+  recentFsyncP99: gauge(
+    'keelson_recent_wal_fsync_p99_seconds',
+    'The p99 latency of the WAL fdatasync calls in the last minute; 0 if there were none.',
+  ),
   walSegments: gauge('keelson_wal_segments_count', 'Number of WAL segment files.'),
   walEntriesPerSync: histogram('keelson_wal_batch_entries', 'Entries written per fdatasync.', doublingBuckets(1, 14)),
   applyEntriesPerBatch: histogram('keelson_apply_batch_entries', 'Entries applied per batch.', doublingBuckets(1, 14)),

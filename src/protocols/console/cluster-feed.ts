@@ -18,15 +18,24 @@ import {
   type MemberView,
 } from '../../tools/doctor/cluster-view.ts'
 import type { Finding } from '../../tools/doctor/finding.ts'
+import { readRelease } from '../../tools/doctor/member-metrics.ts'
 import { MetricsText } from '../../tools/doctor/metrics-text.ts'
 import { describeClients } from '../../tools/doctor/replica.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
-import type { ClusterMember, ClusterRegion, ClusterReplica, ClusterUpdate, MemberEvent, Sample } from './messages.ts'
+import type {
+  ClusterMember,
+  ClusterRegion,
+  ClusterReplica,
+  ClusterUpdate,
+  MemberEvent,
+  MemberStatus,
+  Sample,
+} from './messages.ts'
 import { describeAlarm } from './observation.ts'
 import { addReplicationLag, samplesKept } from './sample-ring.ts'
 
 interface PolledMember extends MemberView {
-  readonly details?: Required<Report['details']>
+  readonly details?: Report['details'] & Pick<MemberStatus, 'applyBacklog' | 'peers'>
   readonly followers?: Report['followers'] | undefined
   readonly replica?: ReplicaStatus
   readonly samples: readonly Sample[]
@@ -124,6 +133,7 @@ export class ClusterFeed {
         roundTripMs,
         status: StatusResponse.decode(Buffer.from(report.status, 'base64')),
         metrics: new MetricsText(report.metrics),
+        recent: report.details.recent,
         http: { memberMs: report.nowMs - (report.nowMs % 1000), localMs: clock.wallMs(), roundTripMs },
         details: { applyBacklog: 0, peers: [], ...report.details },
         followers: report.followers,
@@ -140,10 +150,8 @@ export class ClusterFeed {
   }
 }
 
-function toClusterMember(
-  { member, status, details, trouble, samples, events }: PolledMember,
-  view: ClusterView,
-): ClusterMember {
+function toClusterMember(polled: PolledMember, view: ClusterView): ClusterMember {
+  const { member, status, details, trouble, samples, events } = polled
   const { id, peerUrls, clientUrls, isLearner } = member
   const role = isLearner ? 'learner' : id === findReportedLeader(view) ? 'leader' : 'follower'
   const shown = {
@@ -160,7 +168,20 @@ function toClusterMember(
   const { version, raftTerm: term, dbSize, dbSizeInUse, dbSizeQuota, fastPath } = status
   const committed = Math.max(...view.members.map((each) => each.status?.raftIndex ?? 0))
   const progress = { revision: status.header?.revision ?? 0, lag: Math.max(0, committed - status.raftAppliedIndex) }
-  return { ...shown, status: { version, term, dbSize, dbSizeInUse, dbSizeQuota, fastPath, ...progress, ...details } }
+  return {
+    ...shown,
+    status: {
+      version,
+      release: readRelease(polled),
+      term,
+      dbSize,
+      dbSizeInUse,
+      dbSizeQuota,
+      fastPath,
+      ...progress,
+      ...details,
+    },
+  }
 }
 
 function toClusterRegion({ name, role, speaker, commit, members }: Region): ClusterRegion {

@@ -14,7 +14,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import type { Host } from '../../server/member/host.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
-import { checkedMetrics } from '../../tools/doctor/checks.ts'
+import { checkedMetrics } from '../../tools/doctor/member-metrics.ts'
 import { statusResponse } from '../api/maintenance.ts'
 import type { EventLog } from './event-log.ts'
 import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
@@ -36,7 +36,7 @@ export interface Report {
   readonly metrics: string
   readonly nowMs: number
   readonly details: Pick<MemberStatus, 'startedMs' | 'leaderChanges' | 'diskP99Ms' | 'peerP99Ms' | 'certificates'> &
-    Partial<Pick<MemberStatus, 'applyBacklog' | 'peers'>>
+    Partial<Pick<MemberStatus, 'applyBacklog' | 'peers' | 'recent' | 'memory'>>
   readonly followers?: Readonly<Record<string, Replication>>
   readonly events?: readonly MemberEvent[]
   readonly samples: readonly Sample[]
@@ -125,6 +125,11 @@ export class MemberCalls {
         leaderChanges: host.summary().leaderChanges,
         diskP99Ms: p99Ms(sumHistograms([metrics.walFsync])),
         peerP99Ms: p99Ms(sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell))),
+        recent: ring.recent,
+        memory: {
+          residentBytes: process.memoryUsage.rss(),
+          limitBytes: member.background.memory.budget.limits.processBytes,
+        },
         applyBacklog: member.consensus.applyBacklog,
         peers: [...(peers?.transport.peers() ?? [])]
           .filter(({ known }) => known)

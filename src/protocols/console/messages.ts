@@ -92,6 +92,9 @@ export interface Sample {
   readonly p99Ms: number | null
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
+  /** CPU time of all threads, as a percentage of one core. Releases before 0.3 omit this and `residentBytes`. */
+  readonly cpuPercent?: number
+  readonly residentBytes?: number
   /**
    * Committed entries that this member has not applied. The member itself counts only the entries that it has received.
    * In a `ClusterUpdate`, the number also includes the entries that have not reached the member.
@@ -125,8 +128,26 @@ export interface MemberEvent {
   readonly peerId?: string
 }
 
+/** One member's statistics over about the last minute. A latency is null if there were no observations. */
+export interface RecentStatistics {
+  /** Latency of the KV calls that this member served. */
+  readonly p99Ms: number | null
+  readonly diskP99Ms: number | null
+  readonly diskSyncs: number
+  readonly peerP99Ms: number | null
+  /** CPU time of all threads, as a percentage of one core. */
+  readonly cpuPercent: number
+  /** The share of the time in which the main thread was busy. */
+  readonly eventLoopPercent: number
+}
+
 export interface MemberStatus {
+  /** The version of the etcd API. */
   readonly version: string
+  /** Keelson's release. Releases before 0.3 omit this, `recent` and `memory`. */
+  readonly release?: string | undefined
+  readonly recent?: RecentStatistics | undefined
+  readonly memory?: { readonly residentBytes: number; readonly limitBytes: number } | undefined
   readonly term: number
   readonly revision: number
   /** The cluster's commit index minus this member's applied index. */
@@ -327,6 +348,8 @@ export interface ChangedRevision {
   /** The first ten of the `count` changed keys. A deletion has no version. */
   readonly keys: readonly { readonly key: Base64; readonly version?: Int64 }[]
   readonly count: Int64
+  /** The longest prefix that all changed keys share. */
+  readonly common_prefix?: Base64
 }
 
 export interface ChangesResponse extends ResponseWithHeader {
@@ -370,6 +393,11 @@ export type Edit =
         readonly revision: Int64
         /** If true, a key whose lease no longer exists is restored without a lease. By default the key is skipped. */
         readonly drop_ended_leases?: boolean
+        /** If true, the edit covers as many keys as fit in one transaction, starting at `from`. */
+        readonly batched?: boolean
+        readonly from?: Base64
+        /** If true, the edit covers only the keys that the revision after `revision` changed. */
+        readonly undo?: boolean
       }
     }
   | { readonly copy: Move }
@@ -398,9 +426,11 @@ export interface KeyChange {
   readonly after_bytes?: number
 }
 
-/** An edit is one transaction. An edit that would exceed `Session.maxRequestBytes` is rejected, as is its preview. */
+/** An edit is one transaction. An edit that would exceed `Session.maxRequestBytes` is rejected, unless it is batched. */
 export interface EditResponse extends ResponseWithHeader {
   readonly changes?: readonly KeyChange[]
   readonly unchanged?: Int64
   readonly digest: string
+  /** The `from` of a batched revert's next batch. Absent in the last batch. */
+  readonly next?: Base64
 }

@@ -16,6 +16,9 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
       requests: sumHistograms([requests]),
       disk: sumHistograms([]),
       peers: sumHistograms([]),
+      cpuMs: nowMs / 2,
+      eventLoopActiveMs: 0,
+      residentBytes: 7,
       lag: 3,
       commit: 9,
       followers: {},
@@ -35,6 +38,8 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
       p99Ms: 1.99,
       diskP99Ms: null,
       peerP99Ms: null,
+      cpuPercent: 50,
+      residentBytes: 7,
       lag: 3,
       commit: 9,
     },
@@ -46,6 +51,8 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
       p99Ms: null,
       diskP99Ms: null,
       peerP99Ms: null,
+      cpuPercent: 50,
+      residentBytes: 7,
       lag: 3,
       commit: 9,
     },
@@ -53,6 +60,34 @@ test('a sample covers only its own five seconds, and an hour of samples is kept'
   for (let i = 0; i < 1000; i++) add(0)
   assert.equal(ring.after(0).length, 720)
   assert.equal(ring.after(nowMs - 5000).length, 1)
+})
+
+test('recent statistics show a slow disk at once, and forget it a minute after it has recovered', () => {
+  let nowMs = 0
+  const ring = new SampleRing({ monotonicMs: () => nowMs, wallMs: () => nowMs })
+  const disk = new Histogram([0.001, 0.256, 0.512])
+  const idle = { puts: 0, reads: 0, watchEvents: 0, requests: sumHistograms([]), peers: sumHistograms([]) }
+  const run = (samples: number, syncSeconds: number) => {
+    for (let i = 0; i < samples; i++, nowMs += 5000) {
+      for (let sync = 0; sync < 10; sync++) disk.observe(syncSeconds)
+      const load = { cpuMs: 1.5 * nowMs, eventLoopActiveMs: nowMs / 4, residentBytes: 1 }
+      ring.add({ ...idle, ...load, disk: sumHistograms([disk]), lag: 0, commit: 0, followers: {} })
+    }
+    return ring.recent
+  }
+  assert.equal(run(1, 0.0005), undefined)
+  const healthy = {
+    p99Ms: null,
+    diskP99Ms: 0.99,
+    diskSyncs: 120,
+    peerP99Ms: null,
+    cpuPercent: 150,
+    eventLoopPercent: 25,
+  }
+  assert.deepEqual(run(1000, 0.0005), healthy)
+  assert.ok(Number(run(1, 0.5)?.diskP99Ms) > 256)
+  assert.ok(Number(run(11, 0.0005)?.diskP99Ms) > 256)
+  assert.deepEqual(run(1, 0.0005), healthy)
 })
 
 test("a member's lag includes the entries that the leader recently reported as missing, or else those committed elsewhere", () => {

@@ -5,9 +5,10 @@
 import { histogramQuantile } from '../../base/quantile.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Histogram } from '../../platform/telemetry/metric-cells.ts'
-import { type Replication, type Sample, sampleMs } from './messages.ts'
+import { type RecentStatistics, type Replication, type Sample, sampleMs } from './messages.ts'
 
 export const samplesKept = 3_600_000 / sampleMs
+const recentMs = 60_000
 
 /** The bucket counts of one or more histograms at one moment. The bucket bounds are in seconds. */
 export interface HistogramCounts {
@@ -15,7 +16,7 @@ export interface HistogramCounts {
   readonly counts: readonly number[]
 }
 
-/** All fields except `lag`, `commit` and `followers` are cumulative since the member started. */
+/** All fields except `residentBytes`, `lag`, `commit` and `followers` are cumulative since the member started. */
 export interface MetricsReading {
   readonly puts: number
   readonly reads: number
@@ -23,6 +24,9 @@ export interface MetricsReading {
   readonly requests: HistogramCounts
   readonly disk: HistogramCounts
   readonly peers: HistogramCounts
+  readonly cpuMs: number
+  readonly eventLoopActiveMs: number
+  readonly residentBytes: number
   readonly lag: number
   readonly commit: number
   /** Empty unless the member is a leader. */
@@ -47,16 +51,18 @@ export function p99Ms({ bounds, counts }: HistogramCounts, since?: HistogramCoun
 export class SampleRing {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly #samples: Sample[] = []
-  #last: { readonly reading: MetricsReading; readonly ms: number } | undefined
+  /** The readings of the last minute and the one before them, oldest first. */
+  readonly #readings: { readonly reading: MetricsReading; readonly ms: number }[] = []
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
     this.#clock = clock
   }
 
   add(reading: MetricsReading): void {
-    const last = this.#last
+    const last = this.#readings.at(-1)
     const ms = this.#clock.monotonicMs()
-    this.#last = { reading, ms }
+    this.#readings.push({ reading, ms })
+    while (ms - (this.#readings[1]?.ms ?? ms) >= recentMs) this.#readings.shift()
     if (last === undefined) return
     // Counters reset when a snapshot replaces the member's state.
     const rate = (name: 'puts' | 'reads' | 'watchEvents'): number =>
@@ -72,11 +78,30 @@ export class SampleRing {
       p99Ms: p99Ms(reading.requests, last.reading.requests),
       diskP99Ms: p99Ms(reading.disk, last.reading.disk),
       peerP99Ms: p99Ms(reading.peers, last.reading.peers),
+      cpuPercent: rounded((100 * (reading.cpuMs - last.reading.cpuMs)) / (ms - last.ms)),
+      residentBytes: reading.residentBytes,
       lag: reading.lag,
       commit: reading.commit,
       ...(lags.length > 0 && { followerLag: Object.fromEntries(lags) }),
     })
     if (this.#samples.length > samplesKept) this.#samples.shift()
+  }
+
+  /** Covers the minute before the latest reading, or the time since the first. Undefined before the second reading. */
+  get recent(): RecentStatistics | undefined {
+    const [first, last] = [this.#readings[0], this.#readings.at(-1)]
+    if (first === undefined || last === undefined || first === last) return undefined
+    const [from, to] = [first.reading, last.reading]
+    const percentOf = (name: 'cpuMs' | 'eventLoopActiveMs') =>
+      rounded((100 * (to[name] - from[name])) / (last.ms - first.ms))
+    return {
+      p99Ms: p99Ms(to.requests, from.requests),
+      diskP99Ms: p99Ms(to.disk, from.disk),
+      diskSyncs: to.disk.counts.reduce((sum, count, i) => sum + count - (from.disk.counts[i] ?? 0), 0),
+      peerP99Ms: p99Ms(to.peers, from.peers),
+      cpuPercent: percentOf('cpuMs'),
+      eventLoopPercent: Math.min(100, percentOf('eventLoopActiveMs')),
+    }
   }
 
   after(atMs: number): Sample[] {

@@ -45,9 +45,15 @@ export class ConsoleMount {
     this.#options = options
   }
 
-  /** Starts sampling, even with `--console=off`, because another member's console may display the samples. */
+  /** Starts sampling, even with `--console=off`, because other members' consoles and `doctor` use the samples. */
   start(): void {
     if (this.#stopping.signal.aborted) return
+    const ring = this.#ring
+    this.#options.metrics.connect({
+      recentEventLoop: () => (ring.recent?.eventLoopPercent ?? 0) / 100,
+      recentFsyncs: () => ring.recent?.diskSyncs ?? 0,
+      recentFsyncP99: () => (ring.recent?.diskP99Ms ?? 0) / 1000,
+    })
     this.#sample()
     this.#sampling = realClock.every(sampleMs, () => this.#sample())
   }
@@ -97,6 +103,7 @@ export class ConsoleMount {
     const { machine, consensus } = host.running
     times.record(machine.store.revision)
     this.#eventLog.record(observeMember(host.running, host.peers))
+    const cpu = process.cpuUsage()
     this.#ring.add({
       puts: machine.store.stats.puts,
       reads: machine.store.stats.ranges,
@@ -104,6 +111,9 @@ export class ConsoleMount {
       requests: sumHistograms([...metrics.requestDuration.entries()].map(({ cell }) => cell)),
       disk: sumHistograms([metrics.walFsync]),
       peers: sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell)),
+      cpuMs: (cpu.user + cpu.system) / 1000,
+      eventLoopActiveMs: performance.eventLoopUtilization().active,
+      residentBytes: process.memoryUsage.rss(),
       lag: consensus.applyBacklog,
       commit: consensus.status().commit,
       followers: observeFollowers(host.running, host.peers),

@@ -18,6 +18,12 @@ etcd_disk_wal_fsync_duration_seconds_bucket{le="0.2"} 100
 etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} 100
 `
 
+const recent = (p99Seconds: number, syncs: number, utilization = 0.1) => `keelson_recent_wal_fsyncs_count ${syncs}
+keelson_recent_wal_fsync_p99_seconds ${p99Seconds}
+keelson_recent_event_loop_utilization_ratio ${utilization}
+`
+const release = (version: string) => `keelson_member_info{name="m",version="${version}"} 1\n`
+
 const peerConnections = (open: number) => `keelson_connections_open_count{kind="client"} 30
 keelson_connections_open_count{kind="peer"} ${open}
 keelson_connections_limit_count{kind="client"} 88
@@ -181,6 +187,34 @@ const rows: readonly { name: string; evidence: Evidence; says: readonly string[]
     says: ['warning disk a', 'note disk b', 'note disk c'],
   },
   {
+    name: 'a disk that was slow has recovered, or is idle',
+    evidence: evidenceOf([
+      { ...a, metrics: fsync(50) + recent(0.002, 500) },
+      { ...b, metrics: fsync(50) + recent(0, 0) },
+      c,
+    ]),
+    says: [],
+  },
+  {
+    name: 'a disk that has just become slow, even if it completes few syncs',
+    evidence: evidenceOf([
+      { ...a, metrics: fsync(100) + recent(0.506, 40) },
+      { ...b, metrics: fsync(100) + recent(0.2, 300) },
+      { ...c, metrics: fsync(100) + recent(0.03, 4) },
+    ]),
+    says: ['warning disk a', 'critical disk b', 'note disk c'],
+  },
+  {
+    name: 'a saturated main thread',
+    evidence: evidenceOf([{ ...a, metrics: recent(0, 0, 0.97) }, { ...b, metrics: recent(0, 0, 0.6) }, c]),
+    says: ['warning cpu a'],
+  },
+  {
+    name: 'two releases with the same etcd API version',
+    evidence: evidenceOf([{ ...a, metrics: release('0.2.0') }, { ...b, metrics: release('0.3.0') }, c]),
+    says: ['warning versions'],
+  },
+  {
     name: 'two versions, and a downgrade',
     evidence: evidenceOf([
       { ...a, status: { version: '3.6.5', downgradeInfo: { enabled: true, targetVersion: '3.6' } } },
@@ -256,6 +290,15 @@ for (const { name, evidence, says } of rows) {
     }
   })
 }
+
+test('doctor: findings give the release, binary sizes, and the commands that replace a member', () => {
+  const full = { ...a, metrics: release('0.3.0'), status: { dbSizeInUse: 1.9 * 2 ** 30, dbSizeQuota: 2 ** 31 } }
+  const evidence = evidenceOf([full, { ...b, metrics: release('0.3.0') }, { ...c, down: true }])
+  const text = JSON.stringify(checks.flatMap((check) => check(evidence)))
+  assert.match(text, /all members run Keelson 0\.3\.0 \(etcd API 3\.7\.1\)/)
+  assert.match(text, /uses 1\.9 GiB of its quota of 2 GiB/)
+  assert.match(text, /keelsonctl member remove 3, .* --join http:\/\/10\.0\.0\.1:2380/)
+})
 
 test('doctor: the overall severity is that of the worst finding', () => {
   assert.equal(findWorstSeverity([]), 'ok')

@@ -3,30 +3,19 @@
  * guide where it gives any.
  */
 
-import { errorTable } from '../../base/errors.ts'
-import { formatByteSize } from '../../base/format-size.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
+import { quoteShellWord } from '../../base/shell-word.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
-import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
+import { disk } from './disk.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
-import { clusterFinding, type Finding, type Severity } from './finding.ts'
+import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
+import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { regionQuorum, votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
-
-/** All metrics that the checks read. Members send only these to the console. */
-export const checkedMetrics = {
-  leaderChanges: 'etcd_server_leader_changes_seen_total',
-  startTime: 'process_start_time_seconds',
-  fsync: 'etcd_disk_wal_fsync_duration_seconds',
-  memoryHeadroom: 'keelson_memory_headroom_ratio',
-  openFiles: 'process_open_fds',
-  openFilesMax: 'process_max_fds',
-  connections: 'keelson_connections_open_count',
-  connectionsLimit: 'keelson_connections_limit_count',
-} as const
 
 const dayMs = 86_400_000
 
@@ -43,6 +32,7 @@ export const checks: readonly DoctorCheck[] = [
   memory,
   defrag,
   disk,
+  cpu,
   versions,
   fastPath,
   clocks,
@@ -52,10 +42,6 @@ export const checks: readonly DoctorCheck[] = [
   hashes,
 ]
 
-function memberFinding(check: string, severity: Severity, member: Member, finding: string, advice: string): Finding {
-  return { check, severity, member: getMemberDisplayName(member), finding, advice }
-}
-
 function reachableMembers(members: readonly MemberView[]) {
   return members.flatMap(({ member, status }) => (status === undefined ? [] : [{ member, status }]))
 }
@@ -63,7 +49,13 @@ function reachableMembers(members: readonly MemberView[]) {
 function quorum({ view: { members, regions } }: Evidence): readonly Finding[] {
   const [overall, ...regionFindings] = regions === undefined ? [memberQuorum(members)] : regionQuorum(regions, members)
   const down = members.filter(({ status }) => status === undefined)
-  return [overall, ...regionFindings, ...down.map((view) => downFinding(view, overall.severity !== 'critical'))]
+  // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
+  const peerUrl = regions === undefined ? reachableMembers(members)[0]?.member.peerUrls[0] : undefined
+  return [
+    overall,
+    ...regionFindings,
+    ...down.map((view) => downFinding(view, overall.severity !== 'critical', peerUrl)),
+  ]
 }
 
 function memberQuorum(members: readonly MemberView[]): Finding {
@@ -90,9 +82,10 @@ function memberQuorum(members: readonly MemberView[]): Finding {
   return clusterFinding(check, 'ok', finding)
 }
 
-function downFinding({ member, endpoint, trouble }: MemberView, hasQuorum: boolean): Finding {
+function downFinding({ member, endpoint, trouble }: MemberView, hasQuorum: boolean, peerUrl = 'PEER_URL'): Finding {
   const finding = `does not respond at ${endpoint === '' ? 'any address' : endpoint}: ${trouble}`
-  const advice = 'check its process and log output; if the member is permanently lost, remove it and add a new one'
+  const replace = `run keelsonctl member remove ${member.id.toString(16)}, and start a new member with an empty data directory and --join ${quoteShellWord(peerUrl)}`
+  const advice = `check its process and log output; if it is permanently lost, ${hasQuorum ? replace : 'restore the quorum before you replace it'}`
   return memberFinding('members', hasQuorum ? 'warning' : 'critical', member, finding, advice)
 }
 
@@ -158,12 +151,6 @@ function changesPerHour(view: MemberView): number | undefined {
   return changes === undefined || hours === undefined || hours < 1 ? undefined : changes / hours
 }
 
-function hoursUp({ metrics, http }: MemberView): number | undefined {
-  const start = metrics?.sum(checkedMetrics.startTime)
-  if (start === undefined || http === undefined) return undefined
-  return ((http.memberMs ?? http.localMs) / 1000 - start) / 3600
-}
-
 function learners({ view: { members, regions } }: Evidence): readonly Finding[] {
   const highest = Math.max(0, ...members.map(({ status }) => status?.raftIndex ?? 0))
   return members.flatMap(({ member, status }) => {
@@ -193,7 +180,7 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
       const finding =
         'NOSPACE: the quota or the memory budget was used up, and the cluster rejects writes that add data'
       const advice =
-        'delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
+        'find the largest prefix with keelsonctl weigh, delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
       return { ...common, finding, advice }
     }
     if (view === undefined && memberId !== 0n) {
@@ -251,9 +238,9 @@ function quota({ view: { members } }: Evidence): readonly Finding[] {
   })
   const full = shares.flatMap(({ member, share, status }): Finding[] => {
     if (share < 0.8) return []
-    const finding = `uses ${formatByteSize(status.dbSizeInUse)} of its quota of ${formatByteSize(status.dbSizeQuota)}`
+    const finding = `uses ${formatBinarySize(status.dbSizeInUse)} of its quota of ${formatBinarySize(status.dbSizeQuota)}`
     const advice =
-      'compact more often (--auto-compaction-retention), delete unused keys, or raise --quota-backend-bytes'
+      'find the largest prefix with keelsonctl weigh; then compact more often (--auto-compaction-retention), delete unused keys, or raise --quota-backend-bytes'
     return [memberFinding(check, share >= 0.95 ? 'critical' : 'warning', member, finding, advice)]
   })
   if (full.length > 0 || shares.length === 0) return full
@@ -287,7 +274,7 @@ function defrag({ view: { members } }: Evidence): readonly Finding[] {
   const wasteful = reachable.flatMap(({ member, status }): Finding[] => {
     const unused = status.dbSize - status.dbSizeInUse
     if (unused < unusedBytesMin || unused < status.dbSize / 2) return []
-    const finding = `${formatByteSize(unused)} of its ${formatByteSize(status.dbSize)} on disk is unused`
+    const finding = `${formatBinarySize(unused)} of its ${formatBinarySize(status.dbSize)} on disk is unused`
     const advice = 'Keelson members reclaim the space automatically; for etcd members, run keelsonctl defrag --rolling'
     return [memberFinding(check, 'note', member, finding, advice)]
   })
@@ -295,69 +282,23 @@ function defrag({ view: { members } }: Evidence): readonly Finding[] {
   return [clusterFinding(check, 'ok', 'no defragmentation is needed')]
 }
 
-const fsyncWarnMs = 10
-const fsyncCriticalMs = 100
-/** With fewer syncs, the 99th percentile is not meaningful. */
-const fsyncsMin = 100
+const eventLoopWarnPercent = 90
 
-/** The status errors which indicate that a member's disk is not accepting writes. */
-const diskFaults = [
-  {
-    error: errorTable.DiskFailed.text,
-    finding: 'cannot write to its disk, and rejects all writes',
-    advice: 'free space in its data and log directories, or repair the disk; its log names the write that failed',
-  },
-  {
-    error: errorTable.DiskStalled.text,
-    finding: 'its disk does not respond, so it rejects writes and linearizable reads',
-    advice: 'check the volume and the kernel log; the member resumes when the disk responds',
-  },
-]
-
-function disk({ view: { members } }: Evidence): readonly Finding[] {
-  const faults = members.flatMap(({ member, status }) =>
-    diskFaults
-      .filter(({ error }) => status?.errors.includes(error))
-      .map(({ finding, advice }) => memberFinding('disk', 'critical', member, finding, advice)),
+function cpu({ view: { members } }: Evidence): readonly Finding[] {
+  const check = 'cpu'
+  const loads = members.flatMap(({ member, recent }) =>
+    recent === undefined ? [] : [{ member, percent: Math.round(recent.eventLoopPercent) }],
   )
-  const latency = diskLatency(members)
-  return faults.length === 0 ? latency : [...faults, ...latency.filter(({ severity }) => severity !== 'ok')]
-}
-
-function diskLatency(members: readonly MemberView[]): readonly Finding[] {
-  const check = 'disk'
-  const fsync = checkedMetrics.fsync
-  const times = members.flatMap((view) => {
-    const seconds = view.metrics?.quantile(fsync, 0.99)
-    if (seconds === undefined) return []
-    const syncs = view.metrics?.sum(`${fsync}_count`) ?? fsyncsMin
-    return [{ member: view.member, ms: seconds * 1000, syncs, isNew: (hoursUp(view) ?? 1) < 1 }]
+  const saturated = loads.flatMap(({ member, percent }): Finding[] => {
+    if (percent < eventLoopWarnPercent) return []
+    const finding = `kept its main thread ${percent} % busy in the last minute, so requests wait for the CPU`
+    const advice =
+      'find the heaviest client with keelsonctl clients, spread clients over the members, or remove CPU throttling'
+    return [memberFinding(check, 'warning', member, finding, advice)]
   })
-  const withoutMetrics = members.filter(({ status, metrics }) => status !== undefined && metrics === undefined)
-  const unknown: Finding[] = withoutMetrics.map(({ member, endpoint }) =>
-    memberFinding(
-      check,
-      'note',
-      member,
-      `has no metrics page at ${endpoint}: disk latency and other metrics cannot be checked`,
-      'use an endpoint that also serves HTTP (see the server flag --listen-client-http-urls)',
-    ),
-  )
-  const slow = times.flatMap(({ member, ms, syncs, isNew }): Finding[] => {
-    if (ms <= fsyncWarnMs) return []
-    const common = { check, member: getMemberDisplayName(member) }
-    if (syncs < fsyncsMin) {
-      const finding = `has synced its WAL only ${syncs} times since startup: too few to assess the disk`
-      return [{ ...common, severity: 'note', finding, advice: 'run the check again after it has handled more writes' }]
-    }
-    const finding = `has a p99 WAL sync latency of ${ms.toFixed(0)} ms since startup`
-    const advice = 'put the WAL on a dedicated disk: every write waits for it'
-    // A machine is often busy while programs start, so latency in the first hour is never critical.
-    return [{ ...common, severity: ms > fsyncCriticalMs && !isNew ? 'critical' : 'warning', finding, advice }]
-  })
-  if (slow.length > 0 || times.length === 0) return [...slow, ...unknown]
-  const most = Math.max(...times.map(({ ms }) => ms))
-  return [clusterFinding(check, 'ok', `p99 WAL sync latency is at most ${most.toFixed(1)} ms`), ...unknown]
+  if (saturated.length > 0 || loads.length === 0) return saturated
+  const highest = Math.max(...loads.map(({ percent }) => percent))
+  return [clusterFinding(check, 'ok', `main threads were at most ${highest} % busy in the last minute`)]
 }
 
 function versions({ view: { members } }: Evidence): readonly Finding[] {
@@ -370,12 +311,21 @@ function versions({ view: { members } }: Evidence): readonly Finding[] {
     downgrading.push(clusterFinding(check, 'note', `a downgrade to ${downgrade.targetVersion} is in progress`, advice))
   }
   const found = [...new Set(reachable.map(({ status }) => status.version))].toSorted()
-  if (found.length > 1) {
-    const finding = `the members run ${found.join(' and ')}`
+  const releases = [...new Set(members.flatMap((view) => readRelease(view) ?? []))].toSorted()
+  const api = `etcd API ${found.join(' and ')}`
+  const running = releases.length === 0 ? api : `Keelson ${releases.join(' and ')} (${api})`
+  if (found.length > 1 || releases.length > 1) {
+    const finding = `the members run ${running}`
     const advice = 'finish the upgrade: the cluster uses only the features of its oldest member'
     return [clusterFinding(check, 'warning', finding, advice), ...downgrading]
   }
-  return found.length === 0 ? downgrading : [clusterFinding(check, 'ok', `all members run ${found[0]}`), ...downgrading]
+  const unknown = members.filter((view) => view.status !== undefined && readRelease(view) === undefined)
+  const except =
+    releases.length > 0 && unknown.length > 0
+      ? `; no release is known for ${unknown.map(({ member }) => getMemberDisplayName(member)).join(', ')}`
+      : ''
+  const finding = `${except === '' ? 'all' : 'the'} members run ${running}${except}`
+  return found.length === 0 ? downgrading : [clusterFinding(check, 'ok', finding), ...downgrading]
 }
 
 /**

@@ -12,6 +12,15 @@ export interface ClockReading {
   readonly roundTripMs: number
 }
 
+/** A member's own measurements of about the last minute. */
+export interface RecentLoad {
+  readonly diskSyncs: number
+  /** Null if the member has not synced its WAL. */
+  readonly diskP99Ms: number | null
+  /** The share of the time in which the main thread was busy. */
+  readonly eventLoopPercent: number
+}
+
 export interface MemberView {
   readonly member: Member
   /** The endpoint that was queried, or empty if none is known. */
@@ -23,6 +32,8 @@ export interface MemberView {
   readonly roundTripMs: number
   /** Undefined if the metrics page is unavailable. */
   readonly metrics: MetricsText | undefined
+  /** Undefined if the member does not report it. */
+  readonly recent?: RecentLoad | undefined
   /** The member's clock, as read from its HTTP response. Undefined if there was no response. */
   readonly http: ClockReading | undefined
 }

@@ -1,4 +1,6 @@
 /** The result of one `doctor` check. */
+import type { Member } from '../../generated/etcdserverpb/cluster.ts'
+import { getMemberDisplayName } from './cluster-view.ts'
 
 /** In ascending severity. A `note` is informational and not a problem. */
 const severities = ['ok', 'note', 'warning', 'critical'] as const
@@ -18,6 +20,16 @@ export interface Finding {
 
 export function clusterFinding(check: string, severity: Severity, finding: string, advice?: string): Finding {
   return { check, severity, finding, ...(advice !== undefined && { advice }) }
+}
+
+export function memberFinding(
+  check: string,
+  severity: Severity,
+  member: Member,
+  finding: string,
+  advice: string,
+): Finding {
+  return { check, severity, member: getMemberDisplayName(member), finding, advice }
 }
 
 /** Returns the highest severity, or `ok` if there are no findings. */

@@ -25,8 +25,8 @@ export const doctor = command({
   usage: 'doctor [options]',
   summary: 'Checks the cluster for problems and recommends fixes',
   description: `Queries all members and checks quorum and fault tolerance, cluster size, leader, alarms, replication lag, quota usage,
-disk latency, versions, clocks, certificate expiry, open files and the state of a replica. With --hash it also checks that
-all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
+disk latency, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash it also checks
+that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing.`,
   flags: { hash: bool('compare the data of all members (reads the whole database)') },

@@ -20,7 +20,7 @@ export const top = command({
   name: 'top',
   usage: 'top [options]',
   summary: 'Shows a live view of members, load and latencies',
-  description: `Shows the alarms and, for each member: role, term, Raft index, lag, database size, quota usage, puts and reads per second,
+  description: `Shows the alarms and, for each member: role, versions, term, Raft index, lag, database size, quota usage, puts and reads per second,
 status call latency, p99 WAL sync latency, watchers, memory and CPU. Rates and percentiles cover the time since the previous
 frame. Members are queried over gRPC and through their /metrics page, at the given endpoints or their advertised URLs. Values
 that come from /metrics are shown as '-' if the page is unavailable.

@@ -19,7 +19,7 @@ export const regionSteps: Steps = {
     await tab.sees('unreachable', south)
     await tab.sees('0 of 1', south)
     await tab.inspect('regions')
-    await tab.page.getByRole('link', { name: 'm2' }).click()
+    await tab.page.getByRole('link', { name: 'm2' }).first().click()
     await tab.sees(/keeping up with the leader|is the leader\./)
     await tab.sees('Lost the connection to m3')
   },

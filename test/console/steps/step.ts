@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { type Client, op } from '../../../src/client/index.ts'
 import type { Tab } from '../../support/browser.ts'
 import type { TestCluster } from '../../support/cluster.ts'
@@ -19,4 +20,18 @@ export async function stored(client: Client, prefix: string): Promise<Record<str
   return Object.fromEntries(
     kvs.map(({ key, value }) => [key.toString('latin1', prefix.length), value.toString('latin1')]),
   )
+}
+
+/** Fails with the page's text if the step fails, and also fails if the page had a fault. */
+export async function runStep(tab: Tab, step: () => Promise<void>): Promise<void> {
+  await step().catch(async (cause: unknown) => {
+    const shown = await tab.page.locator('body').innerText()
+    // The reload closes any dialog for the next step. It fails if the step has stopped the member.
+    const reload = await tab.page.reload().then(
+      () => '',
+      (error: Error) => `\n${error.message}`,
+    )
+    throw new Error(`${cause}\nThe page shows: ${shown.replace(/\s+/g, ' ').slice(-1500)}${reload}`, { cause })
+  })
+  assert.deepEqual(tab.faults.splice(0), [])
 }

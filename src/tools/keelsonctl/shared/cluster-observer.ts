@@ -8,6 +8,7 @@
 import { causeMessage } from '../../../base/error-message.ts'
 import type { AlarmMember, Client, Member, Members, StatusResponse, TlsOptions } from '../../../client/index.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../doctor/cluster-view.ts'
+import { readRecentLoad } from '../../doctor/member-metrics.ts'
 import { MetricsText } from '../../doctor/metrics-text.ts'
 import { httpGet, type MemberHttpResponse } from './member-http.ts'
 import { fetchRegions } from './regions.ts'
@@ -77,7 +78,7 @@ export class ClusterObserver {
     }
     const http = await this.#fetchMetrics(result.endpoint)
     const metrics = http?.status === 200 ? new MetricsText(http.body) : undefined
-    return { member, ...result, trouble: '', metrics, http }
+    return { member, ...result, trouble: '', metrics, recent: readRecentLoad(metrics), http }
   }
 
   /** Returns the status from the first endpoint that responds, or the reason why none did. */

@@ -7,6 +7,7 @@ import {
   getMemberDisplayName,
   type MemberView,
 } from '../../doctor/cluster-view.ts'
+import { readRelease } from '../../doctor/member-metrics.ts'
 import type { MetricsText } from '../../doctor/metrics-text.ts'
 
 export interface MemberStats {
@@ -17,7 +18,10 @@ export interface MemberStats {
   readonly region?: string
   readonly speaker?: boolean
   readonly trouble: string
+  /** The version of the etcd API. */
   readonly version: string
+  /** Keelson's release. Undefined for etcd, and without a metrics page. */
+  readonly release: string | undefined
   readonly term: number
   readonly index: number
   /** Entries that other members have and this member has not applied. */
@@ -30,7 +34,7 @@ export interface MemberStats {
   /** The fields from here on are undefined without a metrics page. Rates are also undefined in the first frame. */
   readonly putsPerSecond: number | undefined
   readonly readsPerSecond: number | undefined
-  /** The p99 WAL sync latency between the two observations, or since startup in the first frame. */
+  /** The p99 WAL sync latency between the two observations. If there were no syncs, that of the last minute. */
   readonly fsyncMs: number | undefined
   readonly watchers: number | undefined
   readonly residentBytes: number | undefined
@@ -100,7 +104,7 @@ function computeMemberStats(view: MemberView, before: MemberView | undefined, co
   const [regionSample] = metrics?.samples('keelson_craft_speaker_count') ?? []
   const cpu = rate('process_cpu_seconds_total')
   const fsync = 'etcd_disk_wal_fsync_duration_seconds'
-  const fsyncSeconds = metrics?.quantile(fsync, 0.99, before?.metrics) ?? metrics?.quantile(fsync, 0.99)
+  const fsyncSeconds = before?.metrics && metrics?.quantile(fsync, 0.99, before.metrics)
   return {
     name: getMemberDisplayName(member),
     endpoint: view.endpoint.replace(/^https?:\/\//, ''),
@@ -108,6 +112,7 @@ function computeMemberStats(view: MemberView, before: MemberView | undefined, co
     ...(regionSample && { region: regionSample.labels['region'] ?? '', speaker: regionSample.value === 1 }),
     trouble: view.trouble,
     version: status?.version ?? '',
+    release: readRelease(view),
     term: status?.raftTerm ?? 0,
     index: status?.raftIndex ?? 0,
     lag: status === undefined ? 0 : Math.max(0, context.highest - status.raftAppliedIndex),
@@ -117,7 +122,7 @@ function computeMemberStats(view: MemberView, before: MemberView | undefined, co
     roundTripMs: view.roundTripMs,
     putsPerSecond: rate('etcd_mvcc_put_total'),
     readsPerSecond: rate('etcd_mvcc_range_total'),
-    fsyncMs: fsyncSeconds === undefined ? undefined : fsyncSeconds * 1000,
+    fsyncMs: fsyncSeconds === undefined ? (view.recent?.diskP99Ms ?? undefined) : fsyncSeconds * 1000,
     watchers: metrics?.sum('etcd_debugging_mvcc_watcher_total'),
     residentBytes: metrics?.sum('process_resident_memory_bytes'),
     cpuPercent: cpu === undefined ? undefined : cpu * 100,

@@ -1,5 +1,5 @@
 /** Renders a frame of `top` as lines that fit the available width. */
-import { formatByteSize } from '../../../base/format-size.ts'
+import { formatBinarySize } from '../../../base/format-size.ts'
 import { escapeForTerminal } from '../../command-line/go-text.ts'
 import type { Frame, MemberStats } from './frame.ts'
 
@@ -20,15 +20,16 @@ interface Column {
 }
 
 const columns: readonly Column[] = [
-  { title: 'MEMBER', dropOrder: 0, left: true, cell: ({ name }) => name },
+  { title: 'MEMBER', dropOrder: 0, left: true, cell: ({ name }) => escapeForTerminal(name) },
   { title: 'ENDPOINT', dropOrder: 5, left: true, cell: ({ endpoint }) => endpoint },
   { title: 'ROLE', dropOrder: 0, left: true, cell: ({ role }) => role },
   { title: 'REGION', dropOrder: 1, left: true, cell: ({ region = '-', speaker }) => (speaker ? `${region}*` : region) },
-  { title: 'VERSION', dropOrder: 9, left: true, cell: ({ version }) => version },
+  { title: 'KEELSON', dropOrder: 9, left: true, cell: ({ release = '-' }) => release },
+  { title: 'ETCD API', dropOrder: 9, left: true, cell: ({ version }) => version },
   { title: 'TERM', dropOrder: 8, cell: ({ term }) => String(term) },
   { title: 'INDEX', dropOrder: 6, cell: ({ index }) => String(index) },
   { title: 'LAG', dropOrder: 0, cell: ({ lag }) => String(lag) },
-  { title: 'DB', dropOrder: 1, cell: ({ dbBytes }) => formatByteSize(dbBytes) },
+  { title: 'DB', dropOrder: 1, cell: ({ dbBytes }) => formatBinarySize(dbBytes) },
   { title: 'QUOTA', dropOrder: 4, cell: quotaText },
   { title: 'PUT/S', dropOrder: 1, cell: ({ putsPerSecond }) => rateText(putsPerSecond) },
   { title: 'READ/S', dropOrder: 2, cell: ({ readsPerSecond }) => rateText(readsPerSecond) },
@@ -38,7 +39,7 @@ const columns: readonly Column[] = [
   {
     title: 'MEM',
     dropOrder: 6,
-    cell: ({ residentBytes }) => (residentBytes === undefined ? '-' : formatByteSize(residentBytes)),
+    cell: ({ residentBytes }) => (residentBytes === undefined ? '-' : formatBinarySize(residentBytes)),
   },
   {
     title: 'CPU',

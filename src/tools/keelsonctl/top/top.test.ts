@@ -7,6 +7,7 @@ import { renderFrame } from './lines.ts'
 
 const metrics = (puts: number, reads: number) => `etcd_mvcc_put_total ${puts}
 etcd_mvcc_range_total ${reads}
+keelson_member_info{name="a",version="0.3.0"} 1
 etcd_debugging_mvcc_keys_total 12
 etcd_debugging_mvcc_watcher_total 4
 etcd_server_proposals_pending 0
@@ -42,6 +43,10 @@ test('top: there are no rates in the first frame or after a member restarts', ()
   assert.equal(buildFrame(before, now).members[0]?.putsPerSecond, undefined)
 })
 
+test('top: an idle member is not blamed for slow syncs of the past', () => {
+  assert.equal(buildFrame(now, now).members[0]?.fsyncMs, undefined)
+})
+
 test('top: a wide terminal shows all columns', () => {
   const lines = renderFrame(buildFrame(now, before), '12:00:00', { columns: 170, colour: false })
   assert.deepEqual(lines, [
@@ -49,9 +54,9 @@ test('top: a wide terminal shows all columns', () => {
     'revision 500 (0/s)  puts 200/s  reads 10.0/s  keys 12  watchers 8  pending proposals 0',
     'alarms: NOSPACE on b',
     '',
-    'MEMBER  ENDPOINT       ROLE         VERSION  TERM  INDEX  LAG      DB  QUOTA  PUT/S  READ/S    RTT  FSYNC P99  WATCHERS     MEM  CPU',
-    'a       10.0.0.1:2379  leader       3.7.1       3    900    0  1.0 kB     1%    200    10.0  1.3ms      4.0ms         4  120 MB  20%',
-    'b       10.0.0.2:2379  follower     3.7.1       3    900   10  1.0 kB     1%    200       0  2.0ms      4.0ms         4  120 MB  20%',
+    'MEMBER  ENDPOINT       ROLE         KEELSON  ETCD API  TERM  INDEX  LAG      DB  QUOTA  PUT/S  READ/S    RTT  FSYNC P99  WATCHERS      MEM  CPU',
+    'a       10.0.0.1:2379  leader       0.3.0    3.7.1        3    900    0  1000 B     1%    200    10.0  1.3ms      4.0ms         4  114 MiB  20%',
+    'b       10.0.0.2:2379  follower     0.3.0    3.7.1        3    900   10  1000 B     1%    200       0  2.0ms      4.0ms         4  114 MiB  20%',
     'c       10.0.0.3:2379  unreachable  connect ECONNREFUSED',
   ])
 })

@@ -48,9 +48,13 @@ export function Defragment(member: ClusterMember) {
   )
 }
 
+export function removeMember({ id }: ClusterMember): Promise<unknown> {
+  return etcd('cluster/member/remove', { ID: toDecimalId(id) })
+}
+
 export function Remove(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => etcd('cluster/member/remove', { ID: toDecimalId(member.id) }).then(() => `Removed ${name}.`)
+  const work = () => removeMember(member).then(() => `Removed ${name}.`)
   return (
     <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} work={work}>
       <p>The member stops. It can only rejoin as a new member with an empty data directory.</p>

@@ -1,6 +1,6 @@
 /** The last step of restore, copy, rename and import: lists the changes, then applies exactly those. */
 import { GitCompareArrows } from 'lucide-preact'
-import { useRef, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
@@ -16,12 +16,13 @@ interface Plan {
   readonly title: string
   /** The name that the user must type to confirm overwriting or deleting keys. */
   readonly name: Bytes
-  /** Each edit is one transaction. */
+  /** Each edit is one transaction, except that a batched revert takes as many as it needs. */
   readonly edits: readonly Edit[]
   /** The URL to navigate to afterwards. */
   readonly next?: string
 }
 
+const resumeAdvice = 'To resume, repeat the same action. Keys that are already written stay as they are.'
 const tones = { CREATE: 'good', UPDATE: 'warn', DELETE: 'bad', SKIP: 'plain' } as const
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
@@ -88,14 +89,13 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
   const list = (
     <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
   )
-  const applied = useRef(0)
+  // A refresh may replace the previews with those of the remaining changes, and the count then starts again.
+  const applied = useMemo(() => ({ current: 0 }), [previews])
   const explain = (cause: Error) => {
     if (applied.current === 0) throw cause
     throw new Error(
-      `${applied.current} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}`,
-      {
-        cause,
-      },
+      `${applied.current} of ${edits.length} transactions were applied before this error: ${describeError(cause.message)}\n${resumeAdvice}`,
+      { cause },
     )
   }
   const work = async () => {
@@ -127,7 +127,8 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
         </p>
       ) : (
         <Notice tone="warn">
-          This is too large for one transaction, and is applied as {edits.length}, one after another.
+          This is too large for one transaction, and is applied as {edits.length}, one after another. Closing this page
+          interrupts them. {resumeAdvice}
         </Notice>
       )}
     </FormDialog>
@@ -137,6 +138,11 @@ function Preview({ title, name, edits, next, previews }: Plan & { previews: read
 /** Requests a preview of the plan from the server and returns the dialog that shows it. */
 export async function preview(plan: Plan) {
   const previews: EditResponse[] = []
-  for (const edit of plan.edits) previews.push(await call(routes.preview, edit))
-  return <Preview {...plan} previews={previews} />
+  const edits = [...plan.edits]
+  for (const edit of edits) {
+    const response = await call<EditResponse>(routes.preview, edit)
+    previews.push(response)
+    if (response.next !== undefined && 'revert' in edit) edits.push({ revert: { ...edit.revert, from: response.next } })
+  }
+  return <Preview {...plan} edits={edits} previews={previews} />
 }

@@ -26,7 +26,13 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
   const { key, prefix } = selection
   const [chosen, setChosen] = useState(revision)
   const work = (fields: FormValues) => {
-    const revert = { key: btoa(key), prefix, revision: fields('revision'), drop_ended_leases: fields('ended') !== '' }
+    const revert = {
+      key: btoa(key),
+      prefix,
+      revision: fields('revision'),
+      drop_ended_leases: fields('ended') !== '',
+      batched: true,
+    }
     const next = buildPageUrl(prefix ? 'keys' : 'history', key)
     return preview({ title: `Restore revision ${revert.revision}`, name: key, edits: [{ revert }], next })
   }
@@ -43,10 +49,21 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
   )
 }
 
-/** Like `Restore` for a prefix, but skips the form and opens the preview, which reloads if the restore fails. */
-export function RestorePreview({ prefix, revision }: { prefix: Bytes; revision: number }) {
-  const title = `Restore revision ${revision}`
-  const revert = { key: btoa(prefix), prefix: true, revision: String(revision) }
+/**
+ * Like `Restore` for a prefix, but skips the form and opens the preview, which reloads if the restore fails. With
+ * `undo`, it restores only the keys that the next revision changed.
+ */
+export function RestorePreview({
+  prefix,
+  revision,
+  undo = false,
+}: {
+  prefix: Bytes
+  revision: number
+  undo?: boolean
+}) {
+  const title = undo ? `Undo revision ${revision + 1}` : `Restore revision ${revision}`
+  const revert = { key: btoa(prefix), prefix: true, revision: String(revision), batched: true, undo }
   const load = useLoad(() => preview({ title, name: prefix, edits: [{ revert }] }), revert)
   return (
     load.value ?? (

@@ -1,27 +1,22 @@
-/** Explains in one sentence whether a member is behind, and why. */
-import type { ClusterMember, Sample } from '../../messages.ts'
+/** Explains whether a member is behind or slow, and why. */
+import type { ClusterMember } from '../../messages.ts'
 import { formatCount, formatMs, formatSize } from './units.ts'
 
 /** Members are polled at slightly different times, so a busy follower always appears to be a few entries behind. */
 export const normalLag = 100
-const slowMs = 100
-const recentSamples = 6
+export const slowMs = 100
 
 /** The committed entries that a member has not applied, as reported by the leader if the member does not respond. */
 export function findLag({ status, replication }: ClusterMember): number | undefined {
   return status?.lag ?? replication?.lag ?? undefined
 }
 
-/** The highest latency of the last half minute, if the member responds. */
-export function findRecentPeak(
-  { samples, status }: ClusterMember,
-  field: keyof Sample & `${string}P99Ms`,
-): number | undefined {
-  const values = samples
-    .slice(-recentSamples)
-    .filter(({ atMs }) => atMs > (status?.startedMs ?? Infinity))
-    .flatMap((sample) => sample[field] ?? [])
-  return values.length === 0 ? undefined : Math.max(...values)
+/** Names the likely cause if the member was slow in the last minute. */
+function describeSlowness({ status }: ClusterMember): string {
+  const { diskP99Ms, peerP99Ms } = status?.recent ?? {}
+  if (diskP99Ms && diskP99Ms > slowMs) return ` Its disk is slow: syncing the WAL takes ${formatMs(diskP99Ms)}.`
+  if (!peerP99Ms || peerP99Ms <= slowMs) return ''
+  return ` Round trips to its peers take ${formatMs(peerP99Ms)}: check the network, and the CPU at both ends.`
 }
 
 export function diagnose(
@@ -42,17 +37,19 @@ export function diagnose(
   const lag = findLag(member) ?? 0
   if (lag <= normalLag) {
     if (status === undefined) return { tone: 'bad', text: `This member does not respond: ${member.trouble}` }
-    if (role === 'leader') return { tone: 'good', text: 'This member is the leader.' }
+    const slowness = describeSlowness(member)
+    const tone = slowness === '' ? 'good' : 'warn'
+    if (role === 'leader') return { tone, text: `This member is the leader.${slowness}` }
     if (!all.some((other) => other.role === 'leader' && other.status))
       return warn('No leader responds, so this member may be further behind than shown.')
-    return { tone: 'good', text: 'This member is keeping up with the leader.' }
+    return { tone, text: `This member is keeping up with the leader.${slowness}` }
   }
   if (status !== undefined && status.applyBacklog > lag / 2) {
     return warn(
       `This member has received ${formatCount(status.applyBacklog)} entries that it has not applied. Check its CPU and disk.`,
     )
   }
-  const diskMs = findRecentPeak(member, 'diskP99Ms') ?? 0
+  const diskMs = status?.recent?.diskP99Ms ?? 0
   if (diskMs > slowMs) return warn(`This member's disk is slow: syncing the WAL recently took ${formatMs(diskMs)}.`)
   const inflight = replication?.inflightBytes
     ? ` The leader is waiting for it to acknowledge ${formatSize(replication.inflightBytes)}.`

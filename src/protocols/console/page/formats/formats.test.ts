@@ -10,10 +10,12 @@ import { decodeCbor } from './cbor.ts'
 import { diagnose } from './diagnosis.ts'
 import { markChangedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
+import { buildJoinCommand } from './join-command.ts'
 import { compactJson, prettyJson } from './json.ts'
 import { buildPageUrl, parsePageUrl } from './page-url.ts'
 import { describeRevision, listTimeShortcuts } from './revision-times.ts'
 import { fillGaps, splitAtGaps, valueAt } from './series.ts'
+import { formatTimeInput, parseTimeInput } from './time-input.ts'
 import { formatTimestamp } from './units.ts'
 import { describeKubernetesValue, listViews, renderView } from './views.ts'
 
@@ -195,12 +197,55 @@ test('errors are shown without gRPC wrapping', () => {
 
 test('a lag is attributed to applying, the disk or the network', () => {
   const explain = (lag: number, applyBacklog: number, diskP99Ms: number) => {
-    const status = { lag, applyBacklog, startedMs: 0 }
-    const member = { role: 'follower', status, samples: [{ atMs: 1, diskP99Ms }] } as unknown as ClusterMember
+    const status = { lag, applyBacklog, recent: { diskP99Ms } }
+    const member = { role: 'follower', status } as unknown as ClusterMember
     return diagnose(member, [member]).text
   }
   assert.match(explain(900, 800, 1), /800 entries that it has not applied/)
   assert.match(explain(900, 0, 400), /disk is slow/)
   assert.match(explain(900, 0, 1), /check the network/)
   assert.match(explain(0, 0, 1), /No leader responds/)
+})
+
+test('a leader with a slow disk or slow peers is not reported as healthy', () => {
+  const toneOf = (recent: object) => {
+    const leader = { role: 'leader', status: { lag: 0, recent } } as unknown as ClusterMember
+    return diagnose(leader, [leader]).tone
+  }
+  assert.deepEqual([{ diskP99Ms: 506 }, { peerP99Ms: 300 }, { diskP99Ms: 2, peerP99Ms: null }].map(toneOf), [
+    'warn',
+    'warn',
+    'good',
+  ])
+})
+
+test('a time is entered as a local time, with a zone, or as a duration ago', () => {
+  const nowMs = new Date(2026, 5, 10, 14, 30).getTime()
+  const local = (text: string) => formatTimeInput(parseTimeInput(text, nowMs))
+  assert.equal(local('9:05'), '2026-06-10 09:05:00')
+  assert.equal(local('23:59:30'), '2026-06-09 23:59:30')
+  assert.equal(local(' 2026-06-01 08:00 '), '2026-06-01 08:00:00')
+  assert.equal(local('10 minutes ago'), '2026-06-10 14:20:00')
+  assert.equal(parseTimeInput('2026-06-01T08:00:00Z', nowMs), Date.UTC(2026, 5, 1, 8))
+  for (const text of ['25:00', '14:61', '2026-02-30 10:00', 'yesterday', '9999w ago'])
+    assert.throws(() => parseTimeInput(text, nowMs), new RegExp(`"${text}" is not a time.* 14:05`))
+})
+
+test('the join command quotes its values, and listens on all interfaces if a URL has a host name', () => {
+  const member = {
+    name: 'a;b',
+    dataDir: 'd',
+    peerUrls: 'https://db-3:2380',
+    clientUrls: 'http://[::1]:2379, http://10.0.0.3:2379',
+  }
+  assert.deepEqual(buildJoinCommand(member, ['https://db-1:2380', 'https://db-2:2380']).split(' \\\n  '), [
+    'keelson',
+    "'--name=a;b'",
+    '--data-dir=d',
+    '--listen-peer-urls=https://0.0.0.0:2380',
+    '--initial-advertise-peer-urls=https://db-3:2380',
+    "'--listen-client-urls=http://[::1]:2379,http://10.0.0.3:2379'",
+    "'--advertise-client-urls=http://[::1]:2379,http://10.0.0.3:2379'",
+    '--join=https://db-1:2380,https://db-2:2380',
+  ])
 })

@@ -1,5 +1,7 @@
 /** Formats numbers and times for display. */
 
+export { formatBinarySize as formatSize } from '../../../../base/format-size.ts'
+
 const whole = new Intl.NumberFormat('en')
 const rounded = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 })
 
@@ -16,10 +18,8 @@ export function formatQuantity(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
-export function formatSize(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
-  if (power === 0) return `${formatCount(bytes)} B`
-  return `${formatRounded(bytes / 1024 ** power)} ${'KMGT'[power - 1]}iB`
+export function formatPercent(percent: number): string {
+  return `${Math.round(percent)}%`
 }
 
 export function formatMs(ms: number): string {

@@ -36,7 +36,8 @@ function Sidebar({ current }: { current: string }) {
         </nav>
         <footer>
           <p class="muted">
-            {user ? `${escapeName(user)} on` : 'Member'} {memberName} {readOnly && <Badge tone="warn">read-only</Badge>}
+            {user ? `${escapeName(user)} on` : 'Member'} {escapeName(memberName)}{' '}
+            {readOnly && <Badge tone="warn">read-only</Badge>}
           </p>
           <Button kind="quiet" icon={SunMoon} label="Dark or light" onClick={toggleTheme} />
           <Button kind="quiet" icon={CircleHelp} label="Help" onClick={showHelp} />

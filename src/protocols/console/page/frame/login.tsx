@@ -1,5 +1,6 @@
 import { LogOut } from 'lucide-preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { escapeName } from '../../../../tools/key-files/bytes.ts'
 import { routes } from '../../messages.ts'
 import { call, session, sessionStore } from '../server/requests.ts'
 import { Field, useSubmit } from '../ui/form.tsx'
@@ -19,7 +20,7 @@ export function Login() {
         <h1 class="brand">
           <img src="icon.svg" alt="" width={32} height={32} /> Keelson
         </h1>
-        <p class="muted">Log in to {session().memberName} as a user of the cluster.</p>
+        <p class="muted">Log in to {escapeName(session().memberName)} as a user of the cluster.</p>
         <Field label="User" name="name" autocomplete="username" required />
         <Field label="Password" name="password" type="password" autocomplete="current-password" />
         <Failure error={error} />

@@ -1,16 +1,17 @@
 /** A timeline of the changes under a prefix, from any point of which the prefix can be restored. */
-import { RefreshCw, RotateCcw } from 'lucide-preact'
+import { RefreshCw, RotateCcw, Undo2 } from 'lucide-preact'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { RestorePreview } from '../dialogs/selection.tsx'
-import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
+import { buildPageUrl, type PageLocation, parseRevisionParam, type Query } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'
+import { formatTimeInput, parseTimeInput } from '../formats/time-input.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
-import { Field, NavigationForm, Select } from '../ui/form.tsx'
+import { Checkbox, Field, type FormValues, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
 import { Button, Card, Heading, KeyText, WriteBadge } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
@@ -18,11 +19,32 @@ import { Table } from '../ui/table.tsx'
 const periodNames = { hour: 'Last hour', minutes: 'Last 10 minutes', day: 'Last day', all: 'Since the last compaction' }
 const periodSeconds = new Map(Object.entries({ hour: 3600, minutes: 600, day: 86_400, all: 0 }))
 
+/** The step of the link to later changes. */
+const laterMinutes = 5
+/** With more keys, a row starts with the number of keys and their folder. */
+const keysListed = 3
+
+/** Returns the deepest folder that contains all keys of the change, but no folder above `path`. */
+function findFolder({ common_prefix }: ChangedRevision, path: Bytes): Bytes {
+  const shared = decodeBase64(common_prefix)
+  return shared.slice(0, Math.max(path.length, shared.lastIndexOf('/') + 1))
+}
+
 /** Each key links to the difference that the revision made. */
-function ChangedKeys({ revision, keys, count }: ChangedRevision) {
-  const hidden = int64ToNumber(count) - keys.length
+function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folder: Bytes; query: Query }) {
+  const { revision, keys } = change
+  const count = int64ToNumber(change.count)
+  const hidden = count - keys.length
   return (
     <ul>
+      {count > keysListed && folder !== '' && (
+        <li>
+          <b>{formatQuantity(count, 'key')}</b> under{' '}
+          <a href={buildPageUrl('changes', folder, query)}>
+            <KeyText bytes={folder} />
+          </a>
+        </li>
+      )}
       {keys.map(({ key, version }) => (
         <li key={key}>
           <WriteBadge version={int64ToNumber(version)} />{' '}
@@ -36,7 +58,7 @@ function ChangedKeys({ revision, keys, count }: ChangedRevision) {
   )
 }
 
-function Revisions({ path, period, response }: { path: Bytes; period: string; response: ChangesResponse }) {
+function Revisions({ path, query, response }: { path: Bytes; query: Query; response: ChangesResponse }) {
   const { revisions = [], more, compact_revision: compacted } = response
   const columns = {
     Time: ({ time_ms, revision }: ChangedRevision) => (
@@ -44,19 +66,31 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
         {describeTime(int64ToNumber(time_ms))} <small>revision {revision}</small>
       </>
     ),
-    Keys: (change: ChangedRevision) => <ChangedKeys {...change} />,
-    Actions: ({ revision }: ChangedRevision) => (
-      <DialogButton icon={RotateCcw} opens={<RestorePreview prefix={path} revision={int64ToNumber(revision) - 1} />}>
-        Restore to before
-      </DialogButton>
-    ),
+    Keys: (change: ChangedRevision) => <ChangedKeys change={change} folder={findFolder(change, path)} query={query} />,
+    Actions: (change: ChangedRevision) => {
+      const revision = int64ToNumber(change.revision) - 1
+      return (
+        <>
+          <DialogButton
+            icon={Undo2}
+            opens={<RestorePreview undo prefix={findFolder(change, path)} revision={revision} />}
+          >
+            Undo
+          </DialogButton>
+          <DialogButton icon={RotateCcw} opens={<RestorePreview prefix={path} revision={revision} />}>
+            Restore to before
+          </DialogButton>
+        </>
+      )
+    },
   }
+  const empty = query['deletes'] ? 'Nothing was deleted in this period.' : 'Nothing changed in this period.'
   return (
     <>
-      <Table label="Changes" rows={revisions} columns={columns} empty="Nothing changed in this period." />
+      <Table label="Changes" rows={revisions} columns={columns} empty={empty} />
       {more && (
         <div class="more">
-          <a class="button" href={buildPageUrl('changes', path, { period, before: revisions.at(-1)?.revision })}>
+          <a class="button" href={buildPageUrl('changes', path, { ...query, before: revisions.at(-1)?.revision })}>
             Older changes
           </a>
         </div>
@@ -66,27 +100,67 @@ function Revisions({ path, period, response }: { path: Bytes; period: string; re
   )
 }
 
+/** The URL holds an absolute time, so that it means the same later and in another time zone. */
+function toUrl(fields: FormValues): string {
+  const until = fields('until').trim() && new Date(parseTimeInput(fields('until'), Date.now())).toISOString()
+  return buildPageUrl('changes', parseEscaped(fields('path')), {
+    period: fields('period'),
+    until,
+    deletes: fields('deletes'),
+  })
+}
+
 export function ChangesScreen({ path, query }: PageLocation) {
   const period = query.get('period') ?? 'hour'
   const seconds = periodSeconds.get(period)
-  const request = { prefix: btoa(path), seconds, before: parseRevisionParam(query, 'before') }
-  const load = useLoad((signal) => call<ChangesResponse>(routes.changes, request, signal), request)
+  const filters = { period, until: query.get('until') ?? '', deletes: query.get('deletes') ?? '' }
+  const untilMs = filters.until === '' ? undefined : parseTimeInput(filters.until, Date.now())
+  const request = {
+    prefix: btoa(path),
+    seconds,
+    before: parseRevisionParam(query, 'before'),
+    deletes_only: filters.deletes !== '',
+  }
+  // `untilMs` is not an input, because a relative time in a typed URL differs on every render.
+  const load = useLoad(
+    (signal) => call<ChangesResponse>(routes.changes, { ...request, until_ms: untilMs }, signal),
+    [request, filters],
+  )
   if (seconds === undefined)
     throw new Error(`"period=${period}" in the address is not one of ${[...periodSeconds.keys()].join(', ')}.`)
+  const later = untilMs !== undefined && untilMs < Date.now() && (
+    <a
+      href={buildPageUrl('changes', path, {
+        ...filters,
+        until: new Date(untilMs + laterMinutes * 60_000).toISOString(),
+      })}
+    >
+      {laterMinutes} minutes later
+    </a>
+  )
   return (
     <>
       <Heading title="Changes" about="What changed under a prefix, newest first. Times are approximate.">
         <Button icon={RefreshCw} label="Refresh" onClick={refresh} />
       </Heading>
-      <NavigationForm
-        action="Show"
-        to={(fields) => buildPageUrl('changes', parseEscaped(fields('path')), { period: fields('period') })}
-      >
+      <NavigationForm action="Show" to={toUrl}>
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Select label="Period" name="period" initial={period} options={periodNames} />
+        <Field
+          label="Up to"
+          name="until"
+          initial={untilMs && formatTimeInput(untilMs)}
+          placeholder="now, or 14:05, or 10m ago"
+        />
+        <Checkbox name="deletes" initial={request.deletes_only}>
+          Only deletes
+        </Checkbox>
       </NavigationForm>
-      <Card title={<Breadcrumbs path={path} to={(prefix) => buildPageUrl('changes', prefix, { period })} />}>
-        <Loaded load={load}>{(response) => <Revisions path={path} period={period} response={response} />}</Loaded>
+      <Card
+        title={<Breadcrumbs path={path} to={(prefix) => buildPageUrl('changes', prefix, filters)} />}
+        actions={later}
+      >
+        <Loaded load={load}>{(response) => <Revisions path={path} query={filters} response={response} />}</Loaded>
       </Card>
     </>
   )

@@ -1,11 +1,14 @@
 /** Charts of the members' samples from the last hour. */
 import type { ClusterMember, ClusterUpdate, Sample } from '../../messages.ts'
 import { fillGaps } from '../formats/series.ts'
-import { formatCount, formatMs, formatRounded } from '../formats/units.ts'
+import { formatCount, formatMs, formatPercent, formatRounded, formatSize } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
 import { Chart } from '../ui/chart.tsx'
 
 type Field = Exclude<keyof Sample, 'atMs' | 'commit' | 'followerLag'>
+
+/** Memory is plotted in this unit, so that its axis has round numbers. */
+const mebibyte = 2 ** 20
 
 const charts: Readonly<Record<Field, readonly [title: string, format: (value: number) => string]>> = {
   puts: ['Puts per second', formatRounded],
@@ -14,6 +17,8 @@ const charts: Readonly<Record<Field, readonly [title: string, format: (value: nu
   p99Ms: ['Request latency, p99', formatMs],
   diskP99Ms: ['Disk latency, p99', formatMs],
   peerP99Ms: ['Peer round trip, p99', formatMs],
+  cpuPercent: ['CPU, of one core', formatPercent],
+  residentBytes: ['Memory', (value) => formatSize(value * mebibyte)],
   lag: ['Lag in entries', formatCount],
 }
 
@@ -25,7 +30,8 @@ function buildSeries(member: ClusterMember, field: Field, all: readonly ClusterM
       const value = read(sample)
       return typeof value === 'number' ? { timeMs: sample.atMs, value } : []
     })
-  const own = toPoints(member, (sample) => sample[field])
+  const unit = field === 'residentBytes' ? mebibyte : 1
+  const own = toPoints(member, (sample) => sample[field]).map((point) => ({ ...point, value: point.value / unit }))
   // The leader also knows the lag of a member that is down.
   const reported =
     field === 'lag' ? all.flatMap((leader) => toPoints(leader, ({ followerLag }) => followerLag?.[member.id])) : []

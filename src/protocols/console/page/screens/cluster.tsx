@@ -1,16 +1,18 @@
 /** The cluster overview: findings, members and charts of the last hour. */
 import type { ComponentChildren } from 'preact'
+import { escapeBytes } from '../../../../tools/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
 import { findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
-import { formatClock, formatCount, formatMs, formatSeconds, formatSize } from '../formats/units.ts'
+import { formatClock, formatCount, formatSeconds, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
 import { seriesClass } from '../ui/chart.tsx'
 import { Badge, Card, Empty, Facts, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Charts } from './charts.tsx'
 import { Findings } from './findings.tsx'
-import { MemberDetails } from './member.tsx'
+import { Load } from './load.tsx'
+import { MemberDetails, MemberRemedies } from './member.tsx'
 import { Regions } from './regions.tsx'
 import { Replica } from './replica.tsx'
 
@@ -91,13 +93,15 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
             {formatSize(dbSize)} {dbSizeQuota > 0 && <small>of {formatSize(dbSizeQuota)}</small>}
           </>
         )),
-        'Disk p99': statusCell(({ diskP99Ms }) => diskP99Ms && formatMs(diskP99Ms)),
-        'Peers p99': statusCell(({ peerP99Ms }) => peerP99Ms && formatMs(peerP99Ms)),
         'Leader changes': statusCell(({ leaderChanges }) => leaderChanges),
         ...(members.some(({ status }) => status?.certificates.length) && {
           Certificates: statusCell(certificateExpiry),
         }),
-        Version: statusCell(({ version }) => version),
+        Version: statusCell(({ release, version }) => (
+          <>
+            {release && `Keelson ${release}`} <small>etcd API {version}</small>
+          </>
+        )),
         Uptime: statusCell(({ startedMs }) => formatSeconds((atMs - startedMs) / 1000)),
       }}
     />
@@ -138,16 +142,27 @@ function Overview(cluster: ClusterUpdate) {
   return (
     <>
       <Facts kind="tiles" facts={facts} tones={findTones(cluster)} />
-      <Findings findings={cluster.findings} />
+      <Findings {...cluster} />
       <Replica {...cluster} />
       <Regions {...cluster} />
       <Card title="Members">
         <Members {...cluster} />
       </Card>
+      <Load {...cluster} />
       <Charts
         cluster={cluster}
         members={members}
-        fields={['puts', 'reads', 'watchEvents', 'p99Ms', 'diskP99Ms', 'lag']}
+        fields={[
+          'puts',
+          'reads',
+          'watchEvents',
+          'p99Ms',
+          'diskP99Ms',
+          'lag',
+          'peerP99Ms',
+          'cpuPercent',
+          'residentBytes',
+        ]}
       />
     </>
   )
@@ -156,11 +171,13 @@ function Overview(cluster: ClusterUpdate) {
 /** The URL may select one member by its ID or name. */
 export function ClusterScreen({ path }: PageLocation) {
   const { cluster, error } = useCluster()
-  const member = path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === path)
+  const member =
+    path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === escapeBytes(path))
   const about = member ? `ID ${member.id} · ${member.peerUrls.join(', ')}` : cluster && `ID ${cluster.clusterId}`
   return (
     <>
       <Heading title={member ? `Member ${memberName(member)}` : 'Cluster'} about={about ?? 'Connecting…'}>
+        {cluster && member && <MemberRemedies cluster={cluster} member={member} />}
         {cluster && (
           <Badge tone={error ? 'bad' : 'good'}>
             <span class="dot" /> {error ? `as of ${formatClock(cluster.atMs)}, reconnecting` : 'live'}

@@ -1,5 +1,6 @@
 /** The findings of `keelsonctl doctor`. Problems are always visible, while notes and passed checks are collapsed. */
-import type { ClusterFinding } from '../../messages.ts'
+import type { ClusterFinding, ClusterMember, ClusterUpdate } from '../../messages.ts'
+import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { Notice, type Tone } from '../ui/parts.tsx'
 
@@ -7,30 +8,64 @@ function sentenceOf({ member, finding }: ClusterFinding): string {
   return member === undefined ? finding : `${member} ${finding}`
 }
 
-/** Groups findings with the same advice into one notice. */
-function notices(findings: readonly ClusterFinding[], tone: Tone) {
-  return [...new Set(findings.map(({ advice }) => advice))].map((advice) => (
-    <Notice key={advice} tone={tone}>
-      {findings
-        .filter((one) => one.advice === advice)
-        .map((one, i) => (
-          <p key={i}>
-            <span class="unseen">{one.severity}: </span>
-            <b>{sentenceOf(one)}</b>
-          </p>
-        ))}
-      {advice && <p>What to do: {advice}</p>}
-    </Notice>
-  ))
+/** Links to the screen that shows the cause of a finding, if that is not the member's page. */
+function NextStep({ check, finding }: ClusterFinding) {
+  if (check === 'quota' || check === 'memory' || finding.startsWith('NOSPACE'))
+    return <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
+  return null
 }
 
-export function Findings({ findings }: { findings: readonly ClusterFinding[] }) {
+/** Groups findings with the same advice into one notice. */
+function notices(findings: readonly ClusterFinding[], tone: Tone, linked: readonly ClusterMember[]) {
+  return [...new Set(findings.map(({ advice }) => advice))].map((advice) => {
+    const group = findings.filter((one) => one.advice === advice)
+    return (
+      <Notice key={advice} tone={tone}>
+        {group.map((one, i) => {
+          const member = linked.find(({ name }) => name === one.member)
+          return (
+            <p key={i}>
+              <span class="unseen">{one.severity}: </span>
+              <b>
+                {member ? <a href={buildPageUrl('cluster', member.id)}>{member.name}</a> : one.member} {one.finding}
+              </b>
+            </p>
+          )
+        })}
+        {advice && <p>What to do: {advice}</p>}
+        {group[0] && <NextStep {...group[0]} />}
+      </Notice>
+    )
+  })
+}
+
+export function isProblem({ severity }: ClusterFinding): boolean {
+  return severity === 'critical' || severity === 'warning'
+}
+
+/** @param linked the members whose names link to their pages */
+export function Problems({
+  findings,
+  linked = [],
+}: {
+  findings: readonly ClusterFinding[]
+  linked?: readonly ClusterMember[]
+}) {
+  const all = (severity: ClusterFinding['severity']) => findings.filter((one) => one.severity === severity)
+  return (
+    <>
+      {notices(all('critical'), 'bad', linked)}
+      {notices(all('warning'), 'warn', linked)}
+    </>
+  )
+}
+
+export function Findings({ findings, members }: ClusterUpdate) {
   const all = (severity: ClusterFinding['severity']) => findings.filter((one) => one.severity === severity)
   const [passed, notes] = [all('ok'), all('note')]
   return (
     <section class="findings" aria-label="Findings">
-      {notices(all('critical'), 'bad')}
-      {notices(all('warning'), 'warn')}
+      <Problems findings={findings} linked={members} />
       <Notice tone={passed.length + notes.length === findings.length ? 'good' : 'plain'}>
         <details>
           <summary>

@@ -1,12 +1,17 @@
-/** One member: how far it is behind the leader and why, its connections, and its recent events. */
+/** One member: how far it is behind the leader or how slow it is and why, its connections, and its recent events. */
 import type { ClusterMember, ClusterUpdate, MemberEvent, Replication } from '../../messages.ts'
-import { diagnose, findLag, findRecentPeak, normalLag } from '../formats/diagnosis.ts'
+import { Replace } from '../dialogs/new-member.tsx'
+import { MoveLeader } from '../dialogs/operations.tsx'
+import { diagnose, findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatSize, formatTimestamp } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
+import { DialogButton } from '../ui/action.tsx'
 import { Badge, Bar, Card, Facts, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Charts } from './charts.tsx'
+import { isProblem, Problems } from './findings.tsx'
+import { loadFigures } from './load.tsx'
 
 interface MemberProps {
   readonly cluster: ClusterUpdate
@@ -75,6 +80,27 @@ function Events({ cluster, member }: MemberProps) {
   )
 }
 
+/** The remedies for a member that is down, and for a slow leader. */
+export function MemberRemedies({ cluster, member }: MemberProps) {
+  if (member.status === undefined) {
+    return (
+      <DialogButton admin opens={<Replace cluster={cluster} member={member} />}>
+        Replace
+      </DialogButton>
+    )
+  }
+  if (member.role !== 'leader') return null
+  const followers = cluster.members.filter(({ role, status }) => role === 'follower' && status)
+  const diskMs = ({ status }: ClusterMember) => status?.recent?.diskP99Ms ?? 0
+  const [fastest] = followers.toSorted((a, b) => diskMs(a) - diskMs(b))
+  if (fastest === undefined) return null
+  return (
+    <DialogButton admin opens={<MoveLeader {...fastest} />}>
+      Make {memberName(fastest)} the leader
+    </DialogButton>
+  )
+}
+
 export function MemberDetails({ cluster, member }: MemberProps) {
   const { status, replication, role } = member
   const { tone, text } = diagnose(member, cluster.members)
@@ -84,17 +110,31 @@ export function MemberDetails({ cluster, member }: MemberProps) {
     'Entries behind': formatOrDash(lag, formatCount),
     'Received, not applied': formatOrDash(status?.applyBacklog, formatCount),
     Replication: replication ? replicationNames[replication.state] : '–',
-    'Recent disk p99': formatOrDash(findRecentPeak(member, 'diskP99Ms'), formatMs),
-    'Recent peer p99': formatOrDash(findRecentPeak(member, 'peerP99Ms'), formatMs),
   }
+  const load = Object.fromEntries(Object.entries(loadFigures).map(([name, show]) => [name, show(member)]))
+  const findings = cluster.findings.filter((finding) => finding.member === member.name && isProblem(finding))
   return (
     <>
       <Facts kind="tiles" facts={facts} tones={{ 'Entries behind': (lag ?? 0) > normalLag ? 'warn' : undefined }} />
-      <Notice tone={tone}>
+      <Notice tone={tone === 'good' && findings.length > 0 ? 'plain' : tone}>
         <p>{text}</p>
         {replication?.snapshot && <SnapshotProgress {...replication.snapshot} />}
       </Notice>
-      <Charts cluster={cluster} members={[member]} fields={['lag', 'diskP99Ms', 'peerP99Ms']} />
+      {findings.length > 0 && (
+        <section class="findings" aria-label="Findings">
+          <Problems findings={findings} />
+        </section>
+      )}
+      {status && (
+        <Card title="Latency and load" actions={<span class="muted">The last minute</span>}>
+          <Facts facts={load} />
+        </Card>
+      )}
+      <Charts
+        cluster={cluster}
+        members={[member]}
+        fields={['lag', 'p99Ms', 'diskP99Ms', 'peerP99Ms', 'cpuPercent', 'residentBytes']}
+      />
       <Peers cluster={cluster} member={member} />
       <Events cluster={cluster} member={member} />
     </>

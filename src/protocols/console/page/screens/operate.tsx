@@ -1,6 +1,7 @@
 /** Administrative operations on members and on the whole store. */
 import { Download } from 'lucide-preact'
 import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
+import { AddMember, Replace } from '../dialogs/new-member.tsx'
 import { Compact, Defragment, Disarm, MoveLeader, Promote, Remove } from '../dialogs/operations.tsx'
 import { formatCount, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
@@ -10,9 +11,14 @@ import { Badge, Card, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Role } from './cluster.tsx'
 
-function memberActions(member: ClusterMember) {
+function MemberActions({ cluster, member }: { cluster: ClusterUpdate; member: ClusterMember }) {
   return (
     <>
+      {member.status === undefined && (
+        <DialogButton admin opens={<Replace cluster={cluster} member={member} />}>
+          Replace
+        </DialogButton>
+      )}
       {member.role === 'follower' && (
         <DialogButton admin opens={<MoveLeader {...member} />}>
           Make leader
@@ -33,7 +39,13 @@ function memberActions(member: ClusterMember) {
   )
 }
 
-function Operations({ members, alarms, revision, compactRevision }: ClusterUpdate) {
+function Operations(cluster: ClusterUpdate) {
+  const { members, alarms, revision, compactRevision } = cluster
+  const add = (
+    <DialogButton admin opens={<AddMember cluster={cluster} />}>
+      Add a member
+    </DialogButton>
+  )
   const snapshot = session().admin && (
     <a class="button" href={routes.snapshot} download>
       <Download /> Download snapshot
@@ -41,7 +53,7 @@ function Operations({ members, alarms, revision, compactRevision }: ClusterUpdat
   )
   return (
     <>
-      <Card title="Members">
+      <Card title="Members" actions={add}>
         <Table
           label="Members"
           rows={members}
@@ -55,7 +67,7 @@ function Operations({ members, alarms, revision, compactRevision }: ClusterUpdat
             Role: (member) => <Role member={member} />,
             Database: ({ status }) =>
               status ? `${formatSize(status.dbSize)}, ${formatSize(status.dbSizeInUse)} in use` : '–',
-            Actions: memberActions,
+            Actions: (member) => <MemberActions cluster={cluster} member={member} />,
           }}
         />
       </Card>

@@ -12,14 +12,21 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Bar, Card, Facts, Heading, KeyText, ToggleGroup } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
-const fieldOf = { Bytes: 'bytes', Keys: 'keys', Writes: 'writes', History: 'history_bytes' } as const
-type Order = keyof typeof fieldOf
-const orders = Object.keys(fieldOf) as Order[]
+const measures = {
+  Total: ({ bytes, history_bytes }: Weight) => int64ToNumber(bytes) + int64ToNumber(history_bytes),
+  Bytes: ({ bytes }: Weight) => int64ToNumber(bytes),
+  History: ({ history_bytes }: Weight) => int64ToNumber(history_bytes),
+  Keys: ({ keys }: Weight) => int64ToNumber(keys),
+  Writes: ({ writes }: Weight) => int64ToNumber(writes),
+}
+type Order = keyof typeof measures
+const orders = Object.keys(measures) as Order[]
 const figures: Record<Order, (weight: Weight) => string> = {
-  Bytes: ({ bytes }) => formatSize(int64ToNumber(bytes)),
-  Keys: ({ keys }) => formatCount(int64ToNumber(keys)),
-  Writes: ({ writes }) => formatCount(int64ToNumber(writes)),
-  History: ({ history_bytes }) => formatSize(int64ToNumber(history_bytes)),
+  Total: (weight) => formatSize(measures.Total(weight)),
+  Bytes: (weight) => formatSize(measures.Bytes(weight)),
+  History: (weight) => formatSize(measures.History(weight)),
+  Keys: (weight) => formatCount(measures.Keys(weight)),
+  Writes: (weight) => formatCount(measures.Writes(weight)),
 }
 
 function Share({ part, whole }: { part: number; whole: number }) {
@@ -34,16 +41,17 @@ function Share({ part, whole }: { part: number; whole: number }) {
 function Totals({ total, since_ms, since_revision }: WeighResponse) {
   const since = since_ms ? formatTimestamp(int64ToNumber(since_ms)) : `revision ${int64ToNumber(since_revision)}`
   const facts = {
+    Total: figures.Total(total),
     'Current keys and values': figures.Bytes(total),
+    'History that compaction would free': figures.History(total),
     Keys: figures.Keys(total),
     [`Writes since ${since}`]: figures.Writes(total),
-    'History that compaction would free': figures.History(total),
   }
   return <Facts kind="tiles" facts={facts} />
 }
 
 export function WeightScreen({ path, query }: PageLocation) {
-  const order = orders.find((one) => one === query.get('by')) ?? 'Bytes'
+  const order = orders.find((one) => one === query.get('by')) ?? 'Total'
   const hours = query.get('hours') ?? '1'
   const depth = query.get('depth') ?? 1
   const request = { prefix: btoa(path), depth, order: order.toUpperCase(), seconds: Number(hours) * 3600, limit: 100 }
@@ -60,17 +68,25 @@ export function WeightScreen({ path, query }: PageLocation) {
         </a>
       ),
     Share: (weight: Weight) => (
-      <Share part={int64ToNumber(weight[fieldOf[order]])} whole={int64ToNumber(load.value?.total[fieldOf[order]])} />
+      <Share part={measures[order](weight)} whole={measures[order](load.value?.total ?? {})} />
     ),
     ...figures,
-    Actions: ({ prefix }: Weight) => <a href={buildPageUrl('keys', decodeBase64(prefix), { as: 'prefix' })}>Browse</a>,
+    Actions: ({ prefix }: Weight) => (
+      <>
+        <a href={buildPageUrl('changes', decodeBase64(prefix), { period: 'all' })}>Changes</a> ·{' '}
+        <a href={buildPageUrl('keys', decodeBase64(prefix), { as: 'prefix' })}>Browse</a>
+      </>
+    ),
   }
   const choice = (
     <ToggleGroup label="Order" options={orders} value={order} onChange={(by) => location.assign(to(path, { by }))} />
   )
   return (
     <>
-      <Heading title="Weight" about="Bytes, keys and writes by prefix." />
+      <Heading
+        title="Weight"
+        about="Space and writes by prefix. The total includes history, which counts towards the quota too."
+      />
       <NavigationForm
         action="Weigh"
         to={(fields) => to(parseEscaped(fields('path')), { depth: fields('depth'), hours: fields('hours') })}

@@ -1,5 +1,6 @@
 /** Subscribes to the cluster stream and keeps each member's samples for the last hour. */
 import { useEffect, useState } from 'preact/hooks'
+import { escapeName } from '../../../../tools/key-files/bytes.ts'
 import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
 import { keepConnected, stream } from './requests.ts'
 
@@ -8,6 +9,17 @@ const hourMs = 3_600_000
 /** A member that has never started has no name. */
 export function memberName({ name, id }: ClusterMember): string {
   return name || id
+}
+
+/**
+ * Escapes every string of an update. Names and URLs are chosen by users and also appear inside findings and events, so
+ * escaping them once here keeps control characters off every screen.
+ */
+function escapeStrings<T>(value: T): T {
+  if (typeof value === 'string') return escapeName(value) as T
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(escapeStrings) as T
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, escapeStrings(field)])) as T
 }
 
 function withEarlierSamples(update: ClusterUpdate, earlier: ClusterUpdate | undefined): ClusterUpdate {
@@ -41,7 +53,7 @@ export function useCluster(): { cluster?: ClusterUpdate; error?: Error } {
     const connect = async () => {
       let cluster: ClusterUpdate | undefined
       for await (const update of stream<ClusterUpdate>(routes.cluster, {}, controller.signal)) {
-        cluster = withEarlierSamples(update, cluster)
+        cluster = withEarlierSamples(escapeStrings(update), cluster)
         setState({ cluster })
       }
     }

@@ -18,7 +18,7 @@ async function writeClipboard(text: string): Promise<void> {
 }
 
 /** Copies text exactly, and other bytes with `\xNN` escapes. */
-export function CopyButton({ name, bytes }: { name: 'key' | 'prefix' | 'value'; bytes: Bytes }) {
+export function CopyButton({ name, bytes }: { name: 'key' | 'prefix' | 'value' | 'command'; bytes: Bytes }) {
   const [error, setError] = useState<Error>()
   const copy = async () => {
     const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(toUint8Array(bytes))

@@ -1,7 +1,7 @@
 /** Input fields, and a form that shows its error and keeps the user's input. */
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { refresh } from './load.tsx'
-import type { ChildrenProps } from './parts.tsx'
+import { type ChildrenProps, Failure } from './parts.tsx'
 
 /** Returns a field's value by name. An unchecked checkbox gives ''. */
 export type FormValues = (name: string) => string
@@ -95,17 +95,22 @@ export function NavigationForm({
   to,
   children,
 }: ChildrenProps & { action: string; to: (fields: FormValues) => string }) {
-  const { onSubmit } = useSubmit((fields) => (to(fields) === location.hash ? refresh() : location.assign(to(fields))))
+  const { onSubmit, error } = useSubmit((fields) =>
+    to(fields) === location.hash ? refresh() : location.assign(to(fields)),
+  )
   const onChange = (event: Event) => {
     const form = event.currentTarget as HTMLFormElement
     if ((event.target as Element).matches('select, [type=checkbox]') && form.checkValidity()) form.requestSubmit()
   }
   return (
-    <form class="toolbar" onChange={onChange} onSubmit={onSubmit}>
-      {children}
-      <button type="submit" class="button">
-        {action}
-      </button>
-    </form>
+    <>
+      <form class="toolbar" onChange={onChange} onSubmit={onSubmit}>
+        {children}
+        <button type="submit" class="button">
+          {action}
+        </button>
+      </form>
+      <Failure error={error} />
+    </>
   )
 }
