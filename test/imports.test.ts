@@ -45,11 +45,25 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'state/mvcc': [engine],
   'state/lease': [engine],
   'state/auth': ['state/mvcc', engine],
+  // The store counts the usage of each quota, and enforces its size limits.
+  'state/quota': ['state/mvcc', engine],
   // Raft provides the quorum arithmetic here, in the controller and in doctor.
   'state/cluster': [raft, engine],
   // Raft defines the defaults and maximums of the fast path's limits.
   [config]: [raft, io, telemetry],
-  [member]: [raft, peer, wal, engine, 'state/mvcc', 'state/lease', 'state/auth', 'state/cluster', io, telemetry],
+  [member]: [
+    raft,
+    peer,
+    wal,
+    engine,
+    'state/mvcc',
+    'state/lease',
+    'state/auth',
+    'state/cluster',
+    'state/quota',
+    io,
+    telemetry,
+  ],
   // The member's interface uses MVCC's result and event types.
   [api]: [member, 'state/mvcc'],
   [rpc]: [api, io, tls],
@@ -125,7 +139,16 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', 'resources', raft, 'state/mvcc', 'state/lease', 'state/auth', 'state/cluster']
+const deterministic = [
+  'base',
+  'resources',
+  raft,
+  'state/mvcc',
+  'state/lease',
+  'state/auth',
+  'state/cluster',
+  'state/quota',
+]
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

@@ -47,6 +47,7 @@ const long = [
   'test/e2e/managed',
   'test/e2e/memory',
   'test/e2e/package',
+  'test/e2e/quotas',
   'test/e2e/replica',
   'test/e2e/shortages',
   'test/e2e/snapshot-store',

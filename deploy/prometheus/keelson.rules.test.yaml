@@ -284,6 +284,28 @@ tests:
           - { labels: '{alertname="KeelsonMemoryHeadroomLow", instance="a"}', value: 1 }
           - { labels: '{alertname="KeelsonConnectionLimitReached", instance="b"}', value: 1 }
 
+  - name: a prefix reaches 80% of a limit, once for all members and only for the limits that it has
+    interval: 1m
+    input_series:
+      - { series: 'keelson_quota_used_bytes{job="keelson",instance="a",prefix="/full/"}', values: 80x10 }
+      - { series: 'keelson_quota_limit_bytes{job="keelson",instance="a",prefix="/full/"}', values: 100x10 }
+      - { series: 'keelson_quota_used_bytes{job="keelson",instance="b",prefix="/full/"}', values: 80x10 }
+      - { series: 'keelson_quota_limit_bytes{job="keelson",instance="b",prefix="/full/"}', values: 100x10 }
+      - { series: 'keelson_quota_used_keys_count{job="keelson",instance="a",prefix="/full/"}', values: 9x10 }
+      - { series: 'keelson_quota_limit_keys_count{job="keelson",instance="a",prefix="/full/"}', values: 10x10 }
+      - { series: 'keelson_quota_used_bytes{job="keelson",instance="a",prefix="/many/"}', values: 999x10 }
+      - { series: 'keelson_quota_used_keys_count{job="keelson",instance="a",prefix="/many/"}', values: 12x10 }
+      - { series: 'keelson_quota_limit_keys_count{job="keelson",instance="a",prefix="/many/"}', values: 10x10 }
+      - { series: 'keelson_quota_used_bytes{job="keelson",instance="a",prefix="/well/"}', values: 79x10 }
+      - { series: 'keelson_quota_limit_bytes{job="keelson",instance="a",prefix="/well/"}', values: 100x10 }
+    promql_expr_test:
+      - expr: count by (alertname, prefix, limit) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="KeelsonPrefixQuotaNearlyFull", prefix="/full/", limit="bytes"}', value: 1 }
+          - { labels: '{alertname="KeelsonPrefixQuotaNearlyFull", prefix="/full/", limit="keys"}', value: 1 }
+          - { labels: '{alertname="KeelsonPrefixQuotaNearlyFull", prefix="/many/", limit="keys"}', value: 1 }
+
   - name: replicas lag or lose their source, while a waiting feed and a stopped former source are normal
     interval: 1m
     input_series:

@@ -152,6 +152,19 @@ groups:
           summary: The database is close to its quota.
           description: '{{ $labels.job }}: {{ $labels.instance }} uses {{ $value }}% of its quota. At 100% it rejects writes.'
           runbook_url: docs/runbooks.md#quota-nearly-full
+      # All members report the same usage, so each prefix fires once for each of its limits.
+      - alert: KeelsonPrefixQuotaNearlyFull
+        expr: >-
+          max without (instance, pod) (
+          label_replace(keelson_quota_used_bytes{job=~".*keelson.*"} / keelson_quota_limit_bytes{job=~".*keelson.*"}, "limit", "bytes", "", "")
+          or label_replace(keelson_quota_used_keys_count{job=~".*keelson.*"} / keelson_quota_limit_keys_count{job=~".*keelson.*"}, "limit", "keys", "", "")
+          ) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A prefix is close to its quota.
+          description: '{{ $labels.job }}: {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its limit on {{ $labels.limit }}. At 100% its writes are rejected.'
+          runbook_url: docs/runbooks.md#prefix-quota-nearly-full
       - alert: KeelsonMemoryHeadroomLow
         expr: keelson_memory_headroom_ratio{job=~".*keelson.*"} < 0.2
         for: 10m

@@ -464,6 +464,35 @@ export const rows = [
     ],
   },
   {
+    title: 'Quotas by prefix',
+    panels: [
+      {
+        title: 'Fullest quotas',
+        unit: 'percentunit',
+        text: 'Empty unless a prefix has a quota.',
+        queries: [
+          [
+            'topk(10, max by (prefix) (keelson_quota_used_bytes{$members} / keelson_quota_limit_bytes{$members}))',
+            '{{prefix}} bytes',
+          ],
+          [
+            'topk(10, max by (prefix) (keelson_quota_used_keys_count{$members} / keelson_quota_limit_keys_count{$members}))',
+            '{{prefix}} keys',
+          ],
+        ],
+      },
+      {
+        title: 'Writes rejected by a quota',
+        queries: [
+          [
+            'topk(10, sum by (prefix, limit) (rate(keelson_quota_rejections_total{$members}[$__rate_interval])))',
+            '{{prefix}} {{limit}}',
+          ],
+        ],
+      },
+    ],
+  },
+  {
     title: 'Replica',
     panels: [
       {

@@ -24,6 +24,7 @@ import * as etcdFiles from '../../src/generated/keelson/etcd_files.ts'
 import * as explorer from '../../src/generated/keelson/explorer.ts'
 import * as lifecycle from '../../src/generated/keelson/lifecycle.ts'
 import * as peer from '../../src/generated/keelson/peer.ts'
+import * as quota from '../../src/generated/keelson/quota.ts'
 import * as raft from '../../src/generated/keelson/raft.ts'
 import * as regionAdmin from '../../src/generated/keelson/region_admin.ts'
 import * as regions from '../../src/generated/keelson/regions.ts'
@@ -51,6 +52,7 @@ const modules = [
   lifecycle,
   raft,
   explorer,
+  quota,
   regionAdmin,
   replica,
   regions,

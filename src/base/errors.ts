@@ -225,6 +225,22 @@ export const errorTable = {
     code: Code.Unavailable,
     text: 'keelson: this member cannot write its audit log, and rejects the requests that it must record: try another member',
   },
+  QuotaExceeded: { code: Code.ResourceExhausted, text: 'keelson: quota exceeded', hasDetail: true },
+  QuotaRateExceeded: { code: Code.ResourceExhausted, text: 'keelson: write rate quota exceeded', hasDetail: true },
+  InvalidQuota: { code: Code.InvalidArgument, text: 'keelson: invalid quota', hasDetail: true },
+  QuotaNotFound: { code: Code.NotFound, text: 'keelson: the prefix has no quota', hasDetail: true },
+  TooManyQuotas: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: the cluster has 10000 quotas, which is the maximum: remove one first',
+  },
+  QuotasNotSupported: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: a member is down or runs a release without quotas: start or upgrade all members, then try again',
+  },
+  DowngradeWithQuotas: {
+    code: Code.FailedPrecondition,
+    text: "keelson: earlier versions do not support quotas: remove them with 'keelsonctl quota remove' first",
+  },
   /** The reason is appended to the message. */
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: the region change was rejected' },
   NotAuthorized: {
@@ -234,7 +250,7 @@ export const errorTable = {
   /** The member is already receiving a snapshot. The sender retries later. */
   SnapshotBusy: { code: Code.Unavailable, text: 'keelson: a snapshot is already being received by this member' },
   SnapshotStale: { code: Code.FailedPrecondition, text: 'keelson: this member does not need that snapshot' },
-} as const satisfies Record<string, { code: Code; text: string }>
+} as const satisfies Record<string, { code: Code; text: string; hasDetail?: true }>
 
 /** A key of the error table. */
 export type Reason = keyof typeof errorTable
@@ -245,8 +261,10 @@ export class RequestError extends Error {
   readonly reason: Reason
   readonly code: Code
 
-  constructor(reason: Reason, options?: ErrorOptions) {
-    super(errorTable[reason].text, options)
+  /** @param options `detail` follows the message after a colon. Clients recognize it only in rows with `hasDetail`. */
+  constructor(reason: Reason, options?: ErrorOptions & { readonly detail?: string }) {
+    const { text } = errorTable[reason]
+    super(options?.detail === undefined ? text : `${text}: ${options.detail}`, options)
     this.reason = reason
     this.code = errorTable[reason].code
   }

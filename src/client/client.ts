@@ -17,6 +17,7 @@ import type { Bytes } from './keys.ts'
 import { Maintenance } from './maintenance.ts'
 import { Namespace } from './namespace.ts'
 import { type CallOptions, type ClientOptions, callRules } from './options.ts'
+import { Quotas } from './quotas.ts'
 import type { Session, SessionOptions } from './session.ts'
 import { Transport } from './transport.ts'
 import type { Watch, WatchOptions } from './watch.ts'
@@ -40,6 +41,7 @@ export class Client extends Namespace implements AsyncDisposable {
   readonly maintenance: Maintenance
   readonly auth: Auth
   readonly clients: Clients
+  readonly quotas: Quotas
   readonly #transport: Transport
 
   /**
@@ -55,6 +57,7 @@ export class Client extends Namespace implements AsyncDisposable {
     this.maintenance = new Maintenance(this.#transport)
     this.auth = new Auth(this.#transport)
     this.clients = new Clients(this.#transport)
+    this.quotas = new Quotas(this.#transport)
   }
 
   /** The current endpoints, in the order in which they will be tried. */

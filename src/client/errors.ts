@@ -63,11 +63,20 @@ export class NotLeading extends Error {
 
 const reasons = new Map(Object.entries(errorTable).map(([reason, { text }]) => [text as string, reason as Reason]))
 
+/** The errors whose message continues with a detail, each with the start of its message. */
+const detailedReasons = Object.entries(errorTable).flatMap(([reason, row]) =>
+  'hasDetail' in row ? [[`${row.text}: `, reason as Reason] as const] : [],
+)
+
 /** Converts a gRPC error to a typed error. Other errors are returned unchanged. */
 export function callError(error: unknown): Error {
   if (!isServiceError(error)) return toError(error)
   const reason = reasons.get(error.details)
   if (reason !== undefined) return new RequestError(reason, { cause: error })
+  for (const [start, detailed] of detailedReasons) {
+    if (error.details.startsWith(start))
+      return new RequestError(detailed, { cause: error, detail: error.details.slice(start.length) })
+  }
   const code = codeNames[error.code] === undefined ? Code.Unknown : (error.code as number as Code)
   // grpc-js includes times and addresses in the messages for these two codes. etcd's clients show the plain message.
   if (code === Code.DeadlineExceeded) return new RequestError('DeadlineExceeded', { cause: error })

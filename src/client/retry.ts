@@ -13,6 +13,7 @@ import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
 import { ClientsService } from '../generated/keelson/clients.ts'
+import { QuotasService } from '../generated/keelson/quota.ts'
 import type { MethodDefinition } from '../generated/runtime/service.ts'
 
 const retryableMethods: readonly MethodDefinition[] = [
@@ -36,6 +37,7 @@ const retryableMethods: readonly MethodDefinition[] = [
   AuthService.methods.roleList,
   ClientsService.methods.clientList,
   ClientsService.methods.authors,
+  QuotasService.methods.quotaList,
 ]
 
 /** What happens to a call in flight when its link is left or the leader changes. See `stranded-calls.ts`. */

@@ -9,6 +9,7 @@ import { HealthService } from './grpc/health/v1/health.ts'
 import { ServerReflectionService } from './grpc/reflection/v1/reflection.ts'
 import { ClientsService } from './keelson/clients.ts'
 import { ExplorerService } from './keelson/explorer.ts'
+import { QuotasService } from './keelson/quota.ts'
 import { ElectionService } from './v3electionpb/v3election.ts'
 import { LockService } from './v3lockpb/v3lock.ts'
 
@@ -24,6 +25,7 @@ export const services = {
   'grpc.reflection.v1.ServerReflection': ServerReflectionService,
   'keelson.clients.Clients': ClientsService,
   'keelson.explorer.Explorer': ExplorerService,
+  'keelson.quota.Quotas': QuotasService,
   'v3electionpb.Election': ElectionService,
   'v3lockpb.Lock': LockService,
 } as const

@@ -13,6 +13,7 @@ import { startCluster } from '../support/cluster.ts'
 import { accessSteps } from './steps/access.ts'
 import { clusterSteps } from './steps/cluster.ts'
 import { hostileSteps } from './steps/hostile.ts'
+import { quotaSteps } from './steps/quotas.ts'
 import { readingSteps } from './steps/reading.ts'
 import { regionSteps } from './steps/regions.ts'
 import { runStep } from './steps/step.ts'
@@ -33,7 +34,15 @@ test('the console works in a browser', { skip: chromiumPath === undefined && 'no
   await using tab = await Tab.open(cluster.member(0).endpoint)
   const client = new Client({ endpoints: [tab.endpoint], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   t.after(() => client.close())
-  const steps = { ...readingSteps, ...writingSteps, ...hostileSteps, ...clusterSteps, ...accessSteps, ...regionSteps }
+  const steps = {
+    ...readingSteps,
+    ...writingSteps,
+    ...quotaSteps,
+    ...hostileSteps,
+    ...clusterSteps,
+    ...accessSteps,
+    ...regionSteps,
+  }
   for (const [name, step] of Object.entries(steps)) {
     await t.test(name, () => runStep(tab, () => step({ tab, client, cluster })))
   }

@@ -33,6 +33,7 @@ const noPartOf = 'a part of etcd that does not exist here'
 const onlyOthers = 'needs other members: the test of three members asks for it'
 const onlyFast = 'needs other members and --enable-fast-path: fast-path.test.ts asks for it'
 const onlyRegions = 'needs --enable-c-raft'
+const onlyQuotas = 'needs a quota: quotas.test.ts checks it'
 const onlyReplica = 'needs a remote cluster: keelsonctl-replica.test.ts checks it'
 const notHappened = 'counts what did not happen'
 const tooLittle = 'RocksDB tells hundredths of a second, and this takes less'
@@ -122,6 +123,13 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   replicaLagRevisions: onlyReplica,
   replicaClients: onlyReplica,
   replicaLostRevisions: onlyReplica,
+  quotaUsedBytes: onlyQuotas,
+  quotaLimitBytes: onlyQuotas,
+  quotaUsedKeys: onlyQuotas,
+  quotaLimitKeys: onlyQuotas,
+  quotaWrittenBytes: onlyQuotas,
+  quotaLimitRate: onlyQuotas,
+  quotaRejections: onlyQuotas,
   fastOpen: onlyFast,
   fastClosed: onlyFast,
   fastProposals: onlyFast,

@@ -252,6 +252,32 @@ import {
   writeUtf8,
 } from '../runtime/writer.ts'
 import {
+  createQuotaPrepare,
+  createQuotaRemoveRequest,
+  createQuotaSetRequest,
+  fromJsonQuotaPrepare,
+  fromJsonQuotaRemoveRequest,
+  fromJsonQuotaSetRequest,
+  QuotaPrepare,
+  type QuotaPrepareInit,
+  QuotaRemoveRequest,
+  type QuotaRemoveRequestInit,
+  QuotaSetRequest,
+  type QuotaSetRequestInit,
+  readQuotaPrepare,
+  readQuotaRemoveRequest,
+  readQuotaSetRequest,
+  sizeQuotaPrepare,
+  sizeQuotaRemoveRequest,
+  sizeQuotaSetRequest,
+  toJsonQuotaPrepare,
+  toJsonQuotaRemoveRequest,
+  toJsonQuotaSetRequest,
+  writeQuotaPrepare,
+  writeQuotaRemoveRequest,
+  writeQuotaSetRequest,
+} from './quota.ts'
+import {
   createReplicaStateChange,
   createSourceChanges,
   fromJsonReplicaStateChange,
@@ -325,6 +351,9 @@ export interface Command {
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequest }
     | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChange }
     | { readonly case: 'sourceChanges'; readonly value: SourceChanges }
+    | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepare }
+    | { readonly case: 'quotaSet'; readonly value: QuotaSetRequest }
+    | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequest }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequest }
     | undefined
 }
@@ -367,6 +396,9 @@ export interface CommandInit {
     | { readonly case: 'downgradeInfoSet'; readonly value: DowngradeInfoSetRequestInit }
     | { readonly case: 'replicaStateChange'; readonly value: ReplicaStateChangeInit }
     | { readonly case: 'sourceChanges'; readonly value: SourceChangesInit }
+    | { readonly case: 'quotaPrepare'; readonly value: QuotaPrepareInit }
+    | { readonly case: 'quotaSet'; readonly value: QuotaSetRequestInit }
+    | { readonly case: 'quotaRemove'; readonly value: QuotaRemoveRequestInit }
     | { readonly case: 'downgradeVersionTest'; readonly value: DowngradeVersionTestRequestInit }
     | undefined
 }
@@ -543,6 +575,18 @@ export function sizeCommand(m: CommandInit): number {
       }
       case 'sourceChanges': {
         bytes += 3 + keep(reserve(), sizeSourceChanges(m.request.value))
+        break
+      }
+      case 'quotaPrepare': {
+        bytes += 3 + keep(reserve(), sizeQuotaPrepare(m.request.value))
+        break
+      }
+      case 'quotaSet': {
+        bytes += 3 + keep(reserve(), sizeQuotaSetRequest(m.request.value))
+        break
+      }
+      case 'quotaRemove': {
+        bytes += 3 + keep(reserve(), sizeQuotaRemoveRequest(m.request.value))
         break
       }
       case 'downgradeVersionTest': {
@@ -790,6 +834,30 @@ export function writeCommand(m: CommandInit, buffer: Buffer, start: number): num
         at = writeSourceChanges(m.request.value, buffer, at)
         break
       }
+      case 'quotaPrepare': {
+        buffer[at++] = 226
+        buffer[at++] = 190
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeQuotaPrepare(m.request.value, buffer, at)
+        break
+      }
+      case 'quotaSet': {
+        buffer[at++] = 234
+        buffer[at++] = 190
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeQuotaSetRequest(m.request.value, buffer, at)
+        break
+      }
+      case 'quotaRemove': {
+        buffer[at++] = 242
+        buffer[at++] = 190
+        buffer[at++] = 2
+        at = writeKept(buffer, at)
+        at = writeQuotaRemoveRequest(m.request.value, buffer, at)
+        break
+      }
       case 'downgradeVersionTest': {
         buffer[at++] = 226
         buffer[at++] = 234
@@ -839,6 +907,9 @@ const fieldsOfCommand: FieldNames = {
   1302: 'downgrade_info_set',
   5000: 'replica_state_change',
   5001: 'source_changes',
+  5100: 'quota_prepare',
+  5101: 'quota_set',
+  5102: 'quota_remove',
   9900: 'downgrade_version_test',
 }
 
@@ -1146,6 +1217,33 @@ export function readCommand(r: Reader): Command {
         r.leave(outer)
         break
       }
+      case 40802: {
+        const outer = r.enter()
+        request = {
+          case: 'quotaPrepare',
+          value: readQuotaPrepare(r, request?.case === 'quotaPrepare' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
+      case 40810: {
+        const outer = r.enter()
+        request = {
+          case: 'quotaSet',
+          value: readQuotaSetRequest(r, request?.case === 'quotaSet' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
+      case 40818: {
+        const outer = r.enter()
+        request = {
+          case: 'quotaRemove',
+          value: readQuotaRemoveRequest(r, request?.case === 'quotaRemove' ? request.value : undefined),
+        }
+        r.leave(outer)
+        break
+      }
       case 79202: {
         const outer = r.enter()
         request = {
@@ -1240,6 +1338,12 @@ function createCommandCase(init: CommandInit['request']): Command['request'] {
       return { case: 'replicaStateChange', value: createReplicaStateChange(init.value) }
     case 'sourceChanges':
       return { case: 'sourceChanges', value: createSourceChanges(init.value) }
+    case 'quotaPrepare':
+      return { case: 'quotaPrepare', value: createQuotaPrepare(init.value) }
+    case 'quotaSet':
+      return { case: 'quotaSet', value: createQuotaSetRequest(init.value) }
+    case 'quotaRemove':
+      return { case: 'quotaRemove', value: createQuotaRemoveRequest(init.value) }
     case 'downgradeVersionTest':
       return { case: 'downgradeVersionTest', value: createDowngradeVersionTestRequest(init.value) }
   }
@@ -1345,6 +1449,15 @@ export function toJsonCommand(m: CommandInit, lists: ListsToJson = eagerLists): 
         break
       case 'sourceChanges':
         json['source_changes'] = toJsonSourceChanges(m.request.value, lists)
+        break
+      case 'quotaPrepare':
+        json['quota_prepare'] = toJsonQuotaPrepare(m.request.value, lists)
+        break
+      case 'quotaSet':
+        json['quota_set'] = toJsonQuotaSetRequest(m.request.value, lists)
+        break
+      case 'quotaRemove':
+        json['quota_remove'] = toJsonQuotaRemoveRequest(m.request.value, lists)
         break
       case 'downgradeVersionTest':
         json['downgrade_version_test'] = toJsonDowngradeVersionTestRequest(m.request.value, lists)
@@ -1511,6 +1624,21 @@ export function fromJsonCommand(json: unknown, depth = 0): Command {
   if (json5001 !== undefined) {
     refuseSecond(request, 'keelson.raft.Command.source_changes')
     request = { case: 'sourceChanges', value: fromJsonSourceChanges(json5001, depth + 1) }
+  }
+  const json5100 = pick(from, 'quota_prepare', 'quotaPrepare')
+  if (json5100 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.quota_prepare')
+    request = { case: 'quotaPrepare', value: fromJsonQuotaPrepare(json5100, depth + 1) }
+  }
+  const json5101 = pick(from, 'quota_set', 'quotaSet')
+  if (json5101 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.quota_set')
+    request = { case: 'quotaSet', value: fromJsonQuotaSetRequest(json5101, depth + 1) }
+  }
+  const json5102 = pick(from, 'quota_remove', 'quotaRemove')
+  if (json5102 !== undefined) {
+    refuseSecond(request, 'keelson.raft.Command.quota_remove')
+    request = { case: 'quotaRemove', value: fromJsonQuotaRemoveRequest(json5102, depth + 1) }
   }
   const json9900 = pick(from, 'downgrade_version_test', 'downgradeVersionTest')
   if (json9900 !== undefined) {

@@ -624,6 +624,18 @@ const activity = {
   auditFailing: gauge('keelson_audit_failing_count', 'Whether the last write to the audit log failed: 1 or 0.'),
 }
 
+/** These have one series for each quota. */
+// biome-ignore format: a table
+const quotas = {
+  quotaUsedBytes: gauge('keelson_quota_used_bytes', 'Size of the current keys and values under a prefix that has a quota.', ['prefix']),
+  quotaLimitBytes: gauge('keelson_quota_limit_bytes', 'Limit on the size of the current keys and values under a prefix.', ['prefix']),
+  quotaUsedKeys: gauge('keelson_quota_used_keys_count', 'Current keys under a prefix that has a quota.', ['prefix']),
+  quotaLimitKeys: gauge('keelson_quota_limit_keys_count', 'Limit on the number of current keys under a prefix.', ['prefix']),
+  quotaWrittenBytes: counter('keelson_quota_written_bytes_total', 'Bytes put through all members under a prefix that has a write rate limit.', ['prefix']),
+  quotaLimitRate: gauge('keelson_quota_write_rate_limit_bytes', 'Limit on the bytes put each second under a prefix, through all members.', ['prefix']),
+  quotaRejections: counter('keelson_quota_rejections_total', "Writes of this member's clients that a quota rejected, by limit: bytes, keys or rate.", ['prefix', 'limit']),
+}
+
 /** All metrics, keyed by the name used in code. */
 export const metricTable = {
   ...server,
@@ -636,6 +648,7 @@ export const metricTable = {
   ...activity,
   ...regions,
   ...replica,
+  ...quotas,
 }
 
 /** The metrics that `keelson grpc-proxy` exports. */

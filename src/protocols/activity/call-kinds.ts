@@ -33,6 +33,7 @@ const methods: Readonly<Record<string, Partial<Record<CallKind, readonly string[
     write: ['Apply'],
   },
   'keelson.clients.Clients': { read: ['ClientList', 'Authors'] },
+  'keelson.quota.Quotas': { read: ['QuotaList'] },
   'keelson.replica.Replica': { read: ['Status'] },
   'keelson.admin.Regions': { read: ['RegionList'] },
   'grpc.health.v1.Health': { probe: ['Check', 'Watch', 'List'] },

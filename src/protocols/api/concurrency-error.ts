@@ -7,9 +7,15 @@ import { failure, type UnaryCall } from './service.ts'
 
 /**
  * These errors mean that the call was interrupted or the member stopped, not that the request is invalid. They keep
- * their code so that Keelson's client can try another member.
+ * their code so that Keelson's client can try another member. Quota errors, which etcd does not have, keep theirs too.
  */
-const passthroughReasons: ReadonlySet<Reason> = new Set<Reason>(['Canceled', 'DeadlineExceeded', 'Stopped'])
+const passthroughReasons: ReadonlySet<Reason> = new Set<Reason>([
+  'Canceled',
+  'DeadlineExceeded',
+  'Stopped',
+  'QuotaExceeded',
+  'QuotaRateExceeded',
+])
 
 /** Replaces the code of a request error with Unknown, as etcd does. */
 export function toConcurrencyError(error: unknown): unknown {

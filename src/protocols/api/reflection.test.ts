@@ -48,6 +48,7 @@ for (const version of ['v1', 'v1alpha'] as const) {
       'grpc.health.v1.Health',
       'grpc.reflection.v1.ServerReflection',
       'keelson.explorer.Explorer',
+      'keelson.quota.Quotas',
       'v3electionpb.Election',
       'v3lockpb.Lock',
     ])

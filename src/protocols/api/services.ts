@@ -9,6 +9,7 @@ import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../../generated/grpc/reflection/v1/reflection.ts'
 import { ExplorerService } from '../../generated/keelson/explorer.ts'
+import { QuotasService } from '../../generated/keelson/quota.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
 import type { MemberPort } from '../../server/member/member-port.ts'
@@ -26,6 +27,7 @@ import { leaseHandlers } from './lease.ts'
 import { lockHandlers } from './lock.ts'
 import { LockQueue } from './lock-queue.ts'
 import { maintenanceHandlers } from './maintenance.ts'
+import { quotaHandlers } from './quota.ts'
 import { legacyReflectionService, reflectionHandlers } from './reflection.ts'
 import { type CallInterceptor, type HostedService, hostService, type Observer, type Timers } from './service.ts'
 import { type StartSpan, tracedServices } from './traced.ts'
@@ -86,6 +88,7 @@ export function createServices(
     hostService(LockService, lockHandlers(kv, lockQueue), admission),
     hostService(ElectionService, electionHandlers(backend, lockQueue), admission),
     hostService(ExplorerService, explorerHandlers({ backend, timers, times }, explorerCalls), admission),
+    hostService(QuotasService, quotaHandlers(backend), admission),
     ...(extraServices?.(admission) ?? []),
     hostService(HealthService, health.handlers, admission),
     hostService(ServerReflectionService, reflection, admission),

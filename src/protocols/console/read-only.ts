@@ -17,6 +17,7 @@ const readMethods: ReadonlySet<string> = new Set([
   ...['AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'],
   ...['Tree', 'Search', 'Weigh', 'History', 'Changes', 'Locks', 'Preview'],
   ...['ClientList', 'Authors'],
+  'QuotaList',
   'Snapshot',
 ])
 

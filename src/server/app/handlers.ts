@@ -36,6 +36,7 @@ import { grpcObserver, refreshLabeledMetrics } from './metrics/connect-metrics.t
 import { withProbeMetrics } from './metrics/member-metrics.ts'
 import { refreshMemoryMetrics } from './metrics/memory-metrics.ts'
 import { refreshQueueMetrics } from './metrics/queue-metrics.ts'
+import { refreshQuotaMetrics } from './metrics/quota-metrics.ts'
 import type { ProcessContext } from './process-context.ts'
 
 const timers: Timers = {
@@ -132,6 +133,7 @@ function monitoringRoutes(
       refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })
       refreshMemoryMetrics(metrics, host, config)
       refreshActivityMetrics(metrics, activity)
+      refreshQuotaMetrics(metrics, host)
       regions?.refreshMetrics()
       return metrics.render(format)
     },

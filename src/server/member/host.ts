@@ -466,6 +466,10 @@ export class Host implements MemberPort {
     return this.member.maintenance
   }
 
+  get quotas(): MemberPort['quotas'] {
+    return this.member.quotas
+  }
+
   clusterVersion(): string | undefined {
     return (this.#member ?? this.#replaced)?.clusterVersion()
   }

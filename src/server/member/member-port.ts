@@ -9,6 +9,7 @@
 import type { RequestError } from '../../base/errors.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
+import type { Quota, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import type { Command } from '../../generated/keelson/raft.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { CallOrigin } from '../../resources/clients.ts'
@@ -24,6 +25,7 @@ import type {
   TxnResult,
 } from '../../state/mvcc/requests.ts'
 import type { WatchSink, WatchStream } from '../../state/mvcc/watch-stream.ts'
+import type { QuotaChange } from '../../state/quota/quotas.ts'
 import type { UserChange } from './state/command-table.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */
@@ -125,6 +127,9 @@ export interface CommandResults extends Record<UserChange['case'], { readonly re
   /** `deleted` counts the lease's keys. It is unknown if a replica's source applied the command. */
   leaseRevoke: { readonly revision: number; readonly deleted?: number }
   alarm: { readonly alarms: readonly Alarm[]; readonly revision: number }
+  quotaPrepare: undefined
+  quotaSet: QuotaChange
+  quotaRemove: { readonly revision: number }
 }
 
 export interface StatusInfo {
@@ -218,6 +223,14 @@ export interface MaintenancePort {
   downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string>
 }
 
+export interface QuotasPort {
+  /** `set` and `remove` require the root role, and raise the cluster's protocol level if necessary. */
+  set(request: QuotaSetRequest, call: Call): Promise<QuotaChange>
+  remove(prefix: string, call: Call): Promise<{ readonly revision: number }>
+  /** Reads local state: the quotas under a prefix whose keys the caller may read. Call `authorize` first. */
+  list(under: string, call: Call): readonly Quota[]
+}
+
 export interface MemberPort {
   readonly clusterId: bigint
   readonly memberId: bigint
@@ -275,4 +288,5 @@ export interface MemberPort {
   readonly auth: AuthPort
   readonly cluster: ClusterPort
   readonly maintenance: MaintenancePort
+  readonly quotas: QuotasPort
 }

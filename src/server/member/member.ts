@@ -33,6 +33,7 @@ import {
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
+import type { MemberQuotas } from './quotas/member-quotas.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import type { FirstElection } from './start/first-election.ts'
 import { hasNeverParticipated, type NewcomerOptions, recordParticipation, verifyMemberIsNew } from './start/newcomer.ts'
@@ -56,7 +57,7 @@ const tokenExpiryMs = 1_000
 export interface MemberServices
   extends Pick<
     Member,
-    'limits' | 'leadership' | 'background' | 'keys' | 'leases' | 'auth' | 'cluster' | 'maintenance'
+    'limits' | 'leadership' | 'background' | 'keys' | 'leases' | 'auth' | 'cluster' | 'maintenance' | 'quotas'
   > {
   readonly requestSpans: RequestSpans
   readonly versions: VersionMonitor
@@ -83,6 +84,7 @@ export class Member implements MemberPort {
   readonly auth: Access
   readonly cluster: ClusterMembers
   readonly maintenance: Maintenance
+  readonly quotas: MemberQuotas
   readonly replica: ReplicaPort | undefined
   readonly #parts: MemberParts
   readonly #services: MemberServices
@@ -129,6 +131,7 @@ export class Member implements MemberPort {
     this.leases = services.leases
     this.cluster = services.cluster
     this.maintenance = services.maintenance
+    this.quotas = services.quotas
     this.published = new Promise((resolve) => {
       this.#published = resolve
     })
@@ -378,9 +381,12 @@ export class Member implements MemberPort {
    */
   submit(request: CommandRequest, finish: Finish, caller: Caller | undefined, span: Span | undefined): void {
     const state = this.machine.membership.replica
+    // On a replica, the source's quotas decide.
+    const admitted = acceptsWrites(state) ? this.quotas.admit(request, finish) : finish
+    if (admitted === undefined) return
     if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.replica === undefined || !isDataWrite(request)) {
-      this.consensus.propose(request, finish, caller, span)
-    } else this.#finishWith(this.replica.write(request, caller, span), finish)
+      this.consensus.propose(request, admitted, caller, span)
+    } else this.#finishWith(this.replica.write(request, caller, span), admitted)
   }
 
   linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {

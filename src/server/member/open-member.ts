@@ -41,6 +41,7 @@ import { Leadership } from './members/leadership.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
+import { MemberQuotas } from './quotas/member-quotas.ts'
 import { type RegionsParts, type RegionsPort, rejectRegionMember } from './regions-port.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
@@ -245,6 +246,8 @@ async function openMachine(
     },
     applyConfChange: (change) => core().applyConfChange(change),
     overQuota: (costBytes) => running().background.space.raiseAlarmIfExceeded(costBytes),
+    onQuotaExceeded: (excess) => running().quotas.onExcess(excess),
+    onQuotaChanged: (prefix) => running().quotas.onChanged(prefix),
     onCompacted: () => running().background.onCompacted(),
     onTerm: (term) => running().consensus.proposer.onTermApplied(term),
     onLeaseGranted: (lease) => {
@@ -396,6 +399,7 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     membership: machine.membership,
     serverVersion: encodeVersion(config.serverVersion, supportedLevel),
     usesEarlyCommit: options.config.fastPath !== undefined && parts.regions === undefined,
+    hasQuotas: () => machine.quotas.size > 0,
     versionOf: (id) => peers.versionOf(id),
     isLeader: () => leadership.isLeader,
     propose: (request, finish) => consensus.propose(request, finish),
@@ -439,6 +443,11 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
       stepDown: () => leadership.stepDown({ minIndex: consensus.status().commit }),
     }),
     maintenance: new Maintenance(parts, background, leadership, versions),
+    quotas: new MemberQuotas(parts, {
+      auth,
+      versions,
+      propose: (request, call, done) => running().propose(request, call, done),
+    }),
   }
 }
 

@@ -225,7 +225,5 @@ export class RegionChanges {
 }
 
 function regionChangeError(reason: string): RequestError {
-  const error = new RequestError('RegionChangeRefused')
-  error.message += `: ${reason}`
-  return error
+  return new RequestError('RegionChangeRefused', { detail: reason })
 }

@@ -19,6 +19,8 @@ export const ProtocolLevel = {
   EarlyCommit: 3,
   /** A cluster can follow another cluster. */
   Replica: 3,
+  /** Key prefixes can have quotas, and a write that exceeds one has no effect. */
+  Quotas: 4,
 } as const
 
 /** The highest level that this build supports. */

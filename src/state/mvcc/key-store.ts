@@ -92,6 +92,10 @@ export class KeyStore {
     return (page.bytes as RawBuffer).latin1Slice(start, start + length)
   }
 
+  lengthOf(slot: number): number {
+    return (this.#page(slot).lengths[pageOffset(slot)] as number) || this.keyOf(slot).length
+  }
+
   /** Negative if the slot's key sorts before `key`, and 0 if they are equal. The first `from` bytes are known to match. */
   compare(slot: number, key: string, from = 0): number {
     const page = this.#page(slot)

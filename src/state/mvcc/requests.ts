@@ -4,6 +4,7 @@
  */
 import type { Reason } from '../../base/errors.ts'
 import type { KeyValue } from './key-value.ts'
+import type { Excess } from './usage-tracker.ts'
 
 export interface RangeRequest {
   readonly key: string
@@ -145,9 +146,14 @@ export interface RowRef {
 
 /** The result of an apply. A failure is a result too, and is the same on every member. */
 export type Outcome<T> =
-  | { readonly ok: T; readonly failed?: never; readonly pause?: never }
-  | { readonly failed: Reason; readonly ok?: never; readonly pause?: never }
-  | { readonly pause: PausedApply<T>; readonly ok?: never; readonly failed?: never }
+  | { readonly ok: T; readonly failed?: never; readonly pause?: never; readonly excess?: never }
+  | { readonly failed: Reason; readonly excess?: Excess; readonly ok?: never; readonly pause?: never }
+  | { readonly pause: PausedApply<T>; readonly ok?: never; readonly failed?: never; readonly excess?: never }
+
+/** The outcome of a write that a size limit rejects. */
+export function quotaExceeded(excess: Excess): Outcome<never> {
+  return { failed: 'QuotaExceeded', excess }
+}
 
 /** A partially executed apply. Its changes are not yet visible, and nothing else may be applied until it finishes. */
 export interface PausedApply<T> {
@@ -160,5 +166,5 @@ export interface PausedApply<T> {
 export function mapOutcome<T, U>(outcome: Outcome<T>, next: (ok: T) => U): Outcome<U> {
   const { ok, failed, pause } = outcome
   if (pause !== undefined) return { pause: { rows: pause.rows, resume: () => mapOutcome(pause.resume(), next) } }
-  return failed === undefined ? { ok: next(ok) } : { failed }
+  return failed === undefined ? { ok: next(ok) } : outcome
 }

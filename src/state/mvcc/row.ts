@@ -72,11 +72,41 @@ function rowBytes(
   value: Buffer,
   lease: bigint,
 ): number {
-  let bytes = 1 + varintSize(key.length) + key.length
+  const bytes = bytesWithoutValue(key.length, createRevision, modRevision, version, lease)
+  return value.length === 0 ? bytes : bytes + 1 + varintSize(value.length) + value.length
+}
+
+function bytesWithoutValue(
+  keyBytes: number,
+  createRevision: number,
+  modRevision: number,
+  version: number,
+  lease: bigint,
+): number {
+  let bytes = 1 + varintSize(keyBytes) + keyBytes
   bytes += 1 + varintSize(createRevision) + 1 + varintSize(modRevision) + 1 + varintSize(version)
-  if (value.length !== 0) bytes += 1 + varintSize(value.length) + value.length
   if (lease !== 0n) bytes += 1 + varint64Size(lease)
   return bytes
+}
+
+/**
+ * Returns the size of the value in a put's row, so that the key index need not store it.
+ * @param storedBytes the size of the row including its revision key, as the index records it
+ */
+export function valueBytesOfRow(
+  storedBytes: number,
+  keyBytes: number,
+  createRevision: number,
+  modRevision: number,
+  version: number,
+  lease: bigint,
+): number {
+  const fieldBytes =
+    storedBytes - revisionKeyBytes - bytesWithoutValue(keyBytes, createRevision, modRevision, version, lease)
+  if (fieldBytes === 0) return 0
+  let valueBytes = fieldBytes - 2
+  while (1 + varintSize(valueBytes) + valueBytes > fieldBytes) valueBytes--
+  return valueBytes
 }
 
 /** Returns the offset at which the row ends. */
@@ -193,9 +223,13 @@ export class RowReader extends VarintReader {
   }
 }
 
+/** The smallest value that needs each varint size from 1 to 9 bytes. Comparing bigints allocates nothing. */
+const varint64Minimums = Array.from({ length: 9 }, (_, i) => (i === 0 ? 0n : 1n << BigInt(7 * i)))
+
 function varint64Size(value: bigint): number {
-  let size = 1
-  for (let rest = BigInt.asUintN(64, value) >> 7n; rest > 0n; rest >>= 7n) size++
+  if (value < 0n || value >= 0x8000_0000_0000_0000n) return 10
+  let size = varint64Minimums.length
+  while (value < (varint64Minimums[size - 1] as bigint)) size--
   return size
 }
 

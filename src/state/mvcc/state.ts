@@ -13,6 +13,7 @@ import { RevisionPins } from './revision-pins.ts'
 import { decodeRow } from './row.ts'
 import type { RowLog } from './row-log.ts'
 import { defaultStepSizes, type StepBudget, type StepSizes } from './steps.ts'
+import { UsageTracker } from './usage-tracker.ts'
 import { ValueCache } from './value-cache.ts'
 
 /** The lease operations that the store needs, provided by the lease module. Ids are never 0n here. */
@@ -88,6 +89,7 @@ export class StoreState {
   readonly index: KeyIndex
   readonly cache: ValueCache
   readonly log: RowLog
+  readonly usage: UsageTracker
   readonly leases: LeaseAttachments
   readonly pins = new RevisionPins()
   readonly stats = new StoreStats()
@@ -127,6 +129,7 @@ export class StoreState {
     this.scheduler = options.scheduler ?? new WorkScheduler((next) => void options.yieldToLoop().then(next))
     this.steps = options.steps ?? defaultStepSizes
     this.cache = new ValueCache(options.valueCacheBytes)
+    this.usage = new UsageTracker(this.index, this.steps.keys)
   }
 
   /** Attaches all live keys to their leases. Call it once, after a restore. */

@@ -37,7 +37,7 @@ import type {
   TxnRequest,
   TxnResult,
 } from './requests.ts'
-import { SortOrder, SortTarget } from './requests.ts'
+import { quotaExceeded, SortOrder, SortTarget } from './requests.ts'
 import { type CheckpointLoadResult, restore } from './restore.ts'
 import { txnResultBytes } from './result-size.ts'
 import { RowLog, scheduledCompactionKey } from './row-log.ts'
@@ -45,6 +45,7 @@ import { type LeaseAttachments, LoadedRows, type OperationContext, StoreState, t
 import { StepBudget, type StepSizes, type Steps } from './steps.ts'
 import { storeClosedBefore } from './store-closed.ts'
 import { TxnExecution } from './txn.ts'
+import type { UsageCounter } from './usage-tracker.ts'
 import { type ChangeListener, Writer } from './writer.ts'
 
 export interface StoreOptions {
@@ -244,6 +245,8 @@ export class Store {
     const writer = this.#writer
     if (request.prevKv || request.ignoreValue || request.ignoreLease) return this.#applyPutWithPrevious(request)
     if (request.lease !== 0n && !state.leases.exists(request.lease)) return this.#fail('LeaseNotFound')
+    const excess = state.usage.checkPut(request)
+    if (excess !== undefined) return quotaExceeded(excess)
     writer.begin(false)
     writer.put(state.index.find(request.key), request.key, request.value, request.lease, this.#loaded)
     state.stats.puts++
@@ -273,6 +276,23 @@ export class Store {
   /** Applies another cluster's revisions. See `copyEvents`. */
   applyEvents(events: readonly Event[]): Outcome<string | undefined> {
     return this.#runStep(this.#copyEvents(events))
+  }
+
+  /** Completes a usage counter as part of an apply. */
+  applyUsageCount(counter: UsageCounter): Outcome<undefined> {
+    return this.#runStep(this.#countUsage(counter))
+  }
+
+  /** Completes a usage counter while other requests are applied. Stops when the store closes, and never rejects. */
+  async countUsageInBackground(counter: UsageCounter): Promise<void> {
+    try {
+      for (const _ of this.#state.usage.count(counter)) {
+        await this.#state.waitForTurn()
+        if (this.#closing.signal.aborted) return
+      }
+    } catch (error) {
+      this.#options.onFailure(error as Error)
+    }
   }
 
   /** Raises the revision by `count` without changing a key, and compacts everything before the new revision. */
@@ -404,6 +424,8 @@ export class Store {
     const state = this.#state
     const failed = checkPut(state, request)
     if (failed !== undefined) return this.#fail(failed)
+    const excess = state.usage.checkPut(request)
+    if (excess !== undefined) return quotaExceeded(excess)
     const missing = findRowToLoadForPut(state, request, this.#loaded)
     if (missing !== undefined) return { pause: { rows: [missing], resume: () => this.#applyPutWithPrevious(request) } }
     const put = preparePut(state, request, this.#loaded)
@@ -452,6 +474,11 @@ export class Store {
     this.#state.stats.deletes += deleted
     if (writer.hasManyLeases) yield* writer.settleLeases()
     return { ok: { revision: writer.commit(), deleted, prevKvs: [] } }
+  }
+
+  *#countUsage(counter: UsageCounter): Steps<Outcome<undefined>> {
+    yield* this.#state.usage.count(counter)
+    return { ok: undefined }
   }
 
   *#copyEvents(events: readonly Event[]): Steps<Outcome<string | undefined>> {

@@ -5,6 +5,9 @@
  * (leases and keys exist, revisions are readable), which makes the transaction all-or-nothing. Most transactions are
  * short and find everything in memory, and `trySync` executes them synchronously. The others run in steps (see
  * `steps.ts`).
+ *
+ * Size quotas apply to the net effect of the transaction. A lone put is checked before it runs. The effect of several
+ * writes is known only afterwards, so they run with an undo log and are rolled back if they exceed a limit.
  */
 import { defined } from '../../base/assert.ts'
 import type { Reason } from '../../base/errors.ts'
@@ -12,15 +15,16 @@ import { evaluateCompareInSteps, tryEvaluateCompare } from './compare.ts'
 import { deleteRange, tryDeleteSync } from './delete.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { RangeExecution } from './range.ts'
-import type {
-  OpResult,
-  Outcome,
-  PutRequest,
-  PutResult,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
-  TxnResult,
+import {
+  type OpResult,
+  type Outcome,
+  type PutRequest,
+  type PutResult,
+  quotaExceeded,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+  type TxnResult,
 } from './requests.ts'
 import type { OperationContext } from './state.ts'
 import { type Steps, yieldOnly } from './steps.ts'
@@ -51,6 +55,8 @@ export class TxnExecution {
   /** True if a put uses `ignoreValue` or `ignoreLease`, which fails if an earlier operation deletes its key. */
   #mayFail = false
   #failed: Reason | undefined = undefined
+  /** One of the puts under a prefix whose usage is tracked, if there are any. */
+  #trackedPut: PutRequest | undefined = undefined
   #puts = 0
   #deletes = 0
   #ranges = 0
@@ -67,8 +73,8 @@ export class TxnExecution {
   trySync(): Outcome<TxnResult> | undefined {
     const decision = this.#tryDecideSync()
     if (decision === undefined) return undefined
-    const failed = this.#begin(decision)
-    if (failed !== undefined) return { failed }
+    const failure = this.#begin(decision)
+    if (failure !== undefined) return failure
     for (const { request } of decision.ops) {
       if (request !== undefined && request.case !== 'requestTxn') {
         const response = this.#tryExecuteOp(request)
@@ -78,6 +84,7 @@ export class TxnExecution {
       this.#done++
       if (this.#failed !== undefined || this.#context.budget.shouldYield(1)) return undefined
     }
+    if (this.#findExcess() !== undefined) return undefined
     return this.#writer?.hasManyLeases === true ? undefined : this.#commit(decision)
   }
 
@@ -85,13 +92,14 @@ export class TxnExecution {
     let decision = this.#decision
     if (decision === undefined) {
       decision = yield* this.#decide(this.#request)
-      const failed = this.#begin(decision)
-      if (failed !== undefined) return { failed }
+      const failure = this.#begin(decision)
+      if (failure !== undefined) return failure
     }
     yield* this.#execute(decision, this.#responses, this.#done)
-    if (this.#failed !== undefined) {
+    const failure = this.#failed === undefined ? this.#findExcess() : { failed: this.#failed }
+    if (failure !== undefined) {
       yield* this.#requireWriter().rollback()
-      return { failed: this.#failed }
+      return failure
     }
     if (this.#writer?.hasManyLeases === true) yield* this.#writer.settleLeases()
     return this.#commit(decision)
@@ -134,12 +142,26 @@ export class TxnExecution {
    * Validates the branch and begins the write. Returns the first error in operation order, in which case nothing has
    * begun.
    */
-  #begin(decision: Decision): Reason | undefined {
+  #begin(decision: Decision): Outcome<never> | undefined {
     const failed = this.#check(decision)
-    if (failed !== undefined) return failed
+    if (failed !== undefined) return { failed }
+    if (this.#trackedPut !== undefined && !this.#mayExceedQuota) {
+      const excess = this.#context.state.usage.checkPut(this.#trackedPut)
+      if (excess !== undefined) return quotaExceeded(excess)
+    }
     this.#decision = decision
-    this.#writer?.begin(this.#mayFail)
+    this.#writer?.begin(this.#mayFail || this.#mayExceedQuota)
     return undefined
+  }
+
+  /** True if the size limits can be checked only after the operations have run. */
+  get #mayExceedQuota(): boolean {
+    return this.#trackedPut !== undefined && this.#puts + this.#deletes > 1
+  }
+
+  #findExcess(): Outcome<never> | undefined {
+    const excess = this.#mayExceedQuota ? this.#context.state.usage.checkPending() : undefined
+    return excess && quotaExceeded(excess)
   }
 
   #check({ ops, nested }: Decision): Reason | undefined {
@@ -150,6 +172,7 @@ export class TxnExecution {
         case 'requestPut':
           this.#puts++
           this.#mayFail ||= request.value.ignoreValue || request.value.ignoreLease
+          if (this.#context.state.usage.match(request.value.key) !== undefined) this.#trackedPut = request.value
           failed = checkPut(this.#context.state, request.value)
           break
         case 'requestRange':

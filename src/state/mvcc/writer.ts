@@ -76,7 +76,9 @@ export class Writer {
    * @param loaded may hold the previous value, for watchers
    */
   put(slot: number, key: string, value: Buffer, lease: bigint, loaded: LoadedRows): void {
-    const { index, cache, log } = this.#state
+    const { index, cache, log, usage } = this.#state
+    const counter = usage.match(key)
+    if (counter !== undefined) usage.record(counter, key, usage.sizeOf(slot), key.length + value.length)
     const known = slot >= 0
     const live = known && index.isLive(slot)
     const oldLease = live ? index.slots.leaseOf(slot) : 0n
@@ -102,8 +104,10 @@ export class Writer {
 
   /** Deletes a live key. */
   delete(slot: number, loaded: LoadedRows): void {
-    const { index, cache, log } = this.#state
+    const { index, cache, log, usage } = this.#state
     const key = index.slots.keyOf(slot)
+    const counter = usage.match(key)
+    if (counter !== undefined) usage.record(counter, key, usage.sizeOf(slot), 0)
     const lease = index.slots.leaseOf(slot)
     const previous = this.#recordingChanges ? this.#previous(slot, loaded) : undefined
     if (this.#undoable) this.#undo.push({ slot, known: true, value: cache.get(slot), lease })
@@ -180,6 +184,7 @@ export class Writer {
     state.log.release()
     state.revision = this.#main
     state.stats.totalPutBytes += this.#putBytes
+    state.usage.finishRequest(true)
     if (this.#undo.length > 0) this.#undo.length = 0
     if (this.#leaseMoves.length > 0) {
       this.#applyLeaseMoves(this.#leaseMoves)
@@ -195,20 +200,25 @@ export class Writer {
 
   /** Undoes all changes, newest first. */
   *rollback(): Steps<void> {
-    const { index, cache, log } = this.#state
+    const { index, cache, log, usage } = this.#state
     log.pop(this.#sub)
     this.#sub = 0
     this.#leaseMoves.length = 0
     this.#changes = []
     for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) {
+      const key = index.slots.keyOf(undo.slot)
+      const undoneSize = usage.sizeOf(undo.slot)
       cache.delete(undo.slot)
       index.undo(undo.slot)
       if (undo.known) {
         index.slots.setLease(undo.slot, undo.lease)
         if (undo.value !== undefined) cache.set(undo.slot, undo.value)
       }
+      const counter = usage.match(key)
+      if (counter !== undefined) usage.record(counter, key, undoneSize, undo.known ? usage.sizeOf(undo.slot) : 0)
       if (this.#undo.length % this.#state.steps.writes === 0) yield yieldOnly
     }
+    usage.finishRequest(false)
     this.#state.indexRevision = this.#state.revision
   }
 

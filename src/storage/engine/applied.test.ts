@@ -13,7 +13,7 @@ import {
   stateTooOldError,
   verifyRowCounts,
 } from './applied.ts'
-import { idKey, replicatedSpaces, revisionKey, spaceKey } from './keyspace.ts'
+import { countedSpaces, idKey, revisionKey, spaceKey } from './keyspace.ts'
 import { openMemory } from './memory.ts'
 
 const counts = new RowCounter()
@@ -31,9 +31,9 @@ test('the applied record round-trips', () => {
 test('a key space missing from an older record is read as empty', () => {
   const record = encodeApplied(applied)
   const countAt = 21 + applied.confState.length
-  record.writeUInt8(replicatedSpaces.length - 1, countAt)
+  record.writeUInt8(countedSpaces.length - 1, countAt)
   const decoded = decodeApplied(record.subarray(0, record.length - 9))
-  assert.equal(decoded.rows.length, replicatedSpaces.length)
+  assert.equal(decoded.rows.length, countedSpaces.length)
   assert.equal(decoded.rows.at(-1), 0)
   assert.equal(new RowCounter(decoded.rows).of('users'), 2)
 })

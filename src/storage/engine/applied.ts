@@ -10,10 +10,10 @@
  */
 import { assert, defined } from '../../base/assert.ts'
 import type { Engine, EngineView } from './engine.ts'
-import { keyspace, replicatedSpaces, type SpaceName, spaceKey, spaceNames, spaceRange } from './keyspace.ts'
+import { countedSpaces, keyspace, type SpaceName, spaceKey, spaceNames, spaceRange } from './keyspace.ts'
 import { rebuildAdvice, StorageError } from './storage-error.ts'
 
-/** The row count of each replicated key space, in the order of `replicatedSpaces`. */
+/** The row count of each counted key space, in the order of `countedSpaces`. */
 export type RowCounts = readonly number[]
 
 export interface Applied {
@@ -30,21 +30,22 @@ export interface Applied {
   readonly proposals?: Buffer | undefined
 }
 
-const spacePositions = new Map(replicatedSpaces.map((space, position) => [space, position]))
+const spacePositions = new Map(countedSpaces.map((space, position) => [space, position]))
 
 /**
- * The exact row count of each replicated key space. Each state module updates its own counts, because the engine cannot
+ * The exact row count of each counted key space. Each state module updates its own counts, because the engine cannot
  * tell an insert from an overwrite.
  */
 export class RowCounter {
   readonly #rows: number[]
 
   constructor(rows: RowCounts = []) {
-    this.#rows = replicatedSpaces.map((_, position) => rows[position] ?? 0)
+    this.#rows = countedSpaces.map((_, position) => rows[position] ?? 0)
   }
 
   /** @param rows 1 per inserted row and -1 per deleted row; an overwrite counts as 0 */
   add(space: SpaceName, rows: number): void {
+    if (keyspace[space].uncounted) return
     const position = getSpacePosition(space)
     const sum = this.#at(position) + rows
     assert(sum >= 0, `the row count of ${space} is not negative`, sum)
@@ -61,7 +62,7 @@ export class RowCounter {
   }
 
   #at(position: number): number {
-    return defined(this.#rows[position], 'every replicated key space has a count', position)
+    return defined(this.#rows[position], 'every counted key space has a count', position)
   }
 }
 
@@ -82,17 +83,17 @@ const formatVersion = 2
  * checksum covers the whole record.
  */
 export function encodeApplied({ index, term, confState, rows, proposals }: Applied): Buffer {
-  const record = Buffer.alloc(22 + confState.length + 9 * replicatedSpaces.length + (proposals?.length ?? 0))
+  const record = Buffer.alloc(22 + confState.length + 9 * countedSpaces.length + (proposals?.length ?? 0))
   record.writeUInt8(formatVersion, 0)
   record.writeBigUInt64BE(BigInt(index), 1)
   record.writeBigUInt64BE(BigInt(term), 9)
   record.writeUInt32BE(confState.length, 17)
   confState.copy(record, 21)
   let at = 21 + confState.length
-  at = record.writeUInt8(replicatedSpaces.length, at)
-  for (const [position, space] of replicatedSpaces.entries()) {
+  at = record.writeUInt8(countedSpaces.length, at)
+  for (const [position, space] of countedSpaces.entries()) {
     at = record.writeUInt8(keyspace[space].prefix, at)
-    at = record.writeBigUInt64BE(BigInt(defined(rows[position], 'every replicated key space has a count', space)), at)
+    at = record.writeBigUInt64BE(BigInt(defined(rows[position], 'every counted key space has a count', space)), at)
   }
   proposals?.copy(record, at)
   return record
@@ -192,7 +193,7 @@ async function readNewestApplied(
  * @throws StorageError `RowsLost`, with the key spaces, the counts and the remedy
  */
 export function verifyRowCounts(expected: RowCounts, found: RowCounter, directory: string): void {
-  const mismatches = replicatedSpaces
+  const mismatches = countedSpaces
     .map((space, position) => ({ space, expected: expected[position] ?? 0, found: found.of(space) }))
     .filter((row) => row.expected !== row.found)
     .map((row) => `${row.space}: ${row.expected} rows written, ${row.found} found`)
@@ -201,10 +202,10 @@ export function verifyRowCounts(expected: RowCounts, found: RowCounter, director
   throw new StorageError('RowsLost', directory, text)
 }
 
-/** Counts the rows of all replicated spaces. */
+/** Counts the rows of all counted spaces. */
 export async function countRows(engine: Engine): Promise<RowCounter> {
   const counts = new RowCounter()
-  for (const space of replicatedSpaces) counts.add(space, await engine.count(spaceRange(space)))
+  for (const space of countedSpaces) counts.add(space, await engine.count(spaceRange(space)))
   return counts
 }
 

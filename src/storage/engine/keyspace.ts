@@ -2,7 +2,8 @@
  * Divides the storage engine's keys into key spaces, each identified by the first byte of the key.
  *
  * Spaces marked `replicated` hold the state that the Raft log produces. They are identical on all members, are included
- * in snapshots, and are counted in the applied record. The other spaces are local to the member.
+ * in snapshots, and are counted in the applied record unless marked `uncounted`. The other spaces are local to the
+ * member.
  */
 import { assert, defined } from '../../base/assert.ts'
 import type { KeyRange } from './engine.ts'
@@ -11,6 +12,11 @@ export interface Space {
   /** The first byte of every key in the space. */
   readonly prefix: number
   readonly replicated: boolean
+  /**
+   * Set for a space that earlier releases lack. They cannot decode an applied record that counts it, so they could
+   * neither take over the data directory again nor report that its protocol level is too high.
+   */
+  readonly uncounted?: true
   readonly doc: string
 }
 
@@ -21,6 +27,7 @@ export type SpaceName =
   | 'history'
   | 'leases'
   | 'members'
+  | 'quotas'
   | 'roles'
   | 'authSettings'
   | 'users'
@@ -44,6 +51,7 @@ export const keyspace: { readonly [name in SpaceName]: Space } = {
   history: { prefix: byte('H'), replicated: true, doc: 'Compaction markers: the scheduled and finished revisions.' },
   leases: { prefix: byte('L'), replicated: true, doc: 'Leases by id: TTL and remaining TTL.' },
   members: { prefix: byte('M'), replicated: true, doc: 'Members by id: name, peer and client URLs, learner or voter.' },
+  quotas: { prefix: byte('Q'), replicated: true, uncounted: true, doc: 'Quotas by key prefix: their limits.' },
   roles: { prefix: byte('R'), replicated: true, doc: 'Roles by name: their permissions.' },
   authSettings: { prefix: byte('S'), replicated: true, doc: 'Whether auth is on, and the auth revision.' },
   users: { prefix: byte('U'), replicated: true, doc: 'Users by name: password hash, roles.' },
@@ -59,8 +67,11 @@ export const keyspace: { readonly [name in SpaceName]: Space } = {
 
 export const spaceNames = Object.keys(keyspace) as readonly SpaceName[]
 
-/** The key spaces included in snapshots and row counts, in key order. */
+/** The key spaces included in snapshots, in key order. */
 export const replicatedSpaces: readonly SpaceName[] = spaceNames.filter((name) => keyspace[name].replicated)
+
+/** The key spaces whose rows the applied record counts, in key order. */
+export const countedSpaces: readonly SpaceName[] = replicatedSpaces.filter((name) => !keyspace[name].uncounted)
 
 const nameOfPrefix = new Map(spaceNames.map((name) => [keyspace[name].prefix, name]))
 

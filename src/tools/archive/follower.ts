@@ -6,8 +6,9 @@
  *  2. Revisions that were written while the follower was disconnected, or while the sink was full, are marked with
  *     `outageUntilRevision`, because they arrive long after they were written.
  */
-import { hexId } from '../../base/bytes.ts'
+import { hexId, keyToBytes } from '../../base/bytes.ts'
 import type { Client, ClientOptions } from '../../client/index.ts'
+import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
@@ -53,6 +54,8 @@ export class ChangeFollower implements Copy {
    */
   readonly #leases = new Map<bigint, number>()
   #hasListedLeases = false
+  /** The quotas that this follower last reported, as JSON. Until then, the archive may hold other quotas. */
+  #reportedQuotas: string | undefined
   /** Leases that events have referred to since the current poll began. The poll's list may lack them. */
   readonly #recentLeases = new Set<bigint>()
   /** The source's revision at the end of the latest outage. */
@@ -170,6 +173,16 @@ export class ChangeFollower implements Copy {
 
   async compact(compactRevision: number): Promise<void> {
     this.#report({ state: { compactRevision } }, { compactRevision })
+  }
+
+  updateQuotas(listed: readonly Quota[]): void {
+    const quotas = listed.map(
+      ({ prefix, limits = {} }) =>
+        [keyToBytes(prefix).toString('base64'), QuotaLimits.encode(limits).toString('base64')] as const,
+    )
+    const text = JSON.stringify(quotas)
+    if (text !== this.#reportedQuotas) this.#report({ state: { quotas } })
+    this.#reportedQuotas = text
   }
 
   hasAuth(status: AuthStatus): boolean {

@@ -55,7 +55,8 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
       if (!('state' in record)) continue
       applyLeaseChanges(leases, record.state)
       compactRevision = Math.max(compactRevision, record.state.compactRevision ?? 0)
-      for (const [name, rows] of Object.entries(record.state.auth ?? {})) {
+      const { auth, quotas } = record.state
+      for (const [name, rows] of Object.entries({ ...auth, ...(quotas && { keelson_quotas: quotas }) })) {
         buckets.set(
           name,
           rows.map(([key, value]) => ({ key: Buffer.from(key, 'base64'), value: Buffer.from(value, 'base64') })),
@@ -63,6 +64,7 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
       }
     }
   }
+  if (buckets.get('keelson_quotas')?.length === 0) buckets.delete('keelson_quotas')
   buckets.set('lease', sortRows([...leases].map(([id, value]) => ({ key: u64(BigInt(id)), value }))))
   buckets.set('meta', withCompactionMarkers(buckets.get('meta') ?? [], compactRevision))
   // Drop the alarms, because they refer to the old cluster's members when the base snapshot was taken.

@@ -64,6 +64,8 @@ export interface StateChange {
    * written during the outage have no accurate time.
    */
   readonly outageUntilRevision?: number
+  /** All quotas, as the rows of their bucket, in base64. */
+  readonly quotas?: readonly (readonly [prefix: string, limits: string])[]
   /** The complete contents of etcd's auth buckets, in base64. */
   readonly auth?: Readonly<Record<string, readonly (readonly [key: string, value: string])[]>>
 }

@@ -1,4 +1,5 @@
 /** The interface between a `Follower` and the copy that it keeps up to date: a replica's store, or an archive. */
+import type { Quota } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import type { AuthStatus, RemoteMember } from './remote-member.ts'
 
@@ -33,6 +34,8 @@ export interface Copy {
   updateLeases(changes: LeaseChanges, signal: AbortSignal): Promise<void>
   /** `compactRevision` is above the copy's, and not above its revision. */
   compact(compactRevision: number): Promise<void>
+  /** Receives all quotas of the source with each poll. Not called if the source does not support quotas. */
+  updateQuotas?(quotas: readonly Quota[]): void
   hasAuth(status: AuthStatus): boolean
   /** Replaces the users and roles with the source's, which are at least as new as `status`. */
   copyAuth(status: AuthStatus, source: RemoteMember, signal: AbortSignal): Promise<void>

@@ -17,6 +17,7 @@ import {
   MaintenanceService,
 } from '../../generated/etcdserverpb/maintenance.ts'
 import { type WatchCreateRequestInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
+import { type Quota, QuotasService } from '../../generated/keelson/quota.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { CallOptions, Connection, Stream } from './connection.ts'
@@ -57,6 +58,7 @@ export class RemoteMember implements Disposable {
   readonly connection: Connection
   readonly #ownStreamCounts: OwnStreamCounts
   readonly #keepAlives: KeepAlives
+  #mayHaveQuotas = true
   /** Known after `readRevision`. */
   clusterId = 0n
 
@@ -118,6 +120,18 @@ export class RemoteMember implements Disposable {
     }
     this.clusterId = header.clusterId
     return { ...response.value, header }
+  }
+
+  /** Returns undefined if the member does not support quotas, and then does not ask it again. */
+  async readQuotas(): Promise<readonly Quota[] | undefined> {
+    if (!this.#mayHaveQuotas) return undefined
+    try {
+      return (await this.call(QuotasService.methods.quotaList, {})).quotas
+    } catch (error) {
+      if (codeOf(error) !== Code.Unimplemented) throw error
+      this.#mayHaveQuotas = false
+      return undefined
+    }
   }
 
   /** A linearizable read. Afterwards this member's lease list is current too. */

@@ -63,9 +63,18 @@ export class StatePoller {
         this.isCopyingAuth = false
         downloadedFor = status
       }
+      await this.#copyQuotas(signal)
       onPolled(startMs)
       await this.#pause(signal)
     }
+  }
+
+  async #copyQuotas(signal: AbortSignal): Promise<void> {
+    const { source, copy } = this.#options
+    if (copy.updateQuotas === undefined) return
+    const quotas = await source.outlastBacklog(() => source.readQuotas())
+    signal.throwIfAborted()
+    if (quotas !== undefined) copy.updateQuotas(quotas)
   }
 
   /**

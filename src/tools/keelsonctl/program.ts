@@ -31,6 +31,7 @@ import { makeMirror } from './make-mirror.ts'
 import { member } from './member.ts'
 import { moveLeader } from './move-leader.ts'
 import { put } from './put.ts'
+import { quota } from './quota.ts'
 import { regionCommands } from './region.ts'
 import { replica } from './replica/commands.ts'
 import { revert } from './revert.ts'
@@ -76,6 +77,7 @@ export const program: Program = {
         { name: 'k8s', summary: 'Kubernetes related commands', commands: [k8sStatus] },
         member,
         moveLeader,
+        quota,
         {
           name: 'region',
           summary: 'Manages the regions of a cluster that runs with --enable-c-raft',

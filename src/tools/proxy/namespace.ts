@@ -12,6 +12,7 @@ import { ElectionService, type LeaderKey } from '../../generated/v3electionpb/v3
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
 import { explorerRewrites } from './explorer-namespace.ts'
 import { type Rewrites, rewriteEntry } from './forward.ts'
+import { quotaRewrites } from './quota-namespace.ts'
 
 interface Keyed {
   readonly key: string
@@ -94,6 +95,7 @@ export class Namespace {
       rewriteEntry(observe, { request: prefixName, response: stripKv }),
       rewriteEntry(resign, { request: prefixLeader }),
       ...explorerRewrites(this.#prefix),
+      ...quotaRewrites(this.#prefix),
     ])
   }
 

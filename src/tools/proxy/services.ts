@@ -11,6 +11,7 @@ import { HealthService } from '../../generated/grpc/health/v1/health.ts'
 import { ServerReflectionService } from '../../generated/grpc/reflection/v1/reflection.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
 import { ExplorerService } from '../../generated/keelson/explorer.ts'
+import { QuotasService } from '../../generated/keelson/quota.ts'
 import type { ServiceDefinition } from '../../generated/runtime/service.ts'
 import { ElectionService } from '../../generated/v3electionpb/v3election.ts'
 import { LockService } from '../../generated/v3lockpb/v3lock.ts'
@@ -69,6 +70,7 @@ export function createProxyServices(options: ProxyServicesOptions): ProxyService
     ...[MaintenanceService, AuthService, LockService, ElectionService, ExplorerService, HealthService].map(forward),
     // The list of clients would show prefixes outside the namespace.
     ...(options.namespace === '' ? [forward(ClientsService)] : []),
+    forward(QuotasService),
     hostService(ServerReflectionService, reflection, interceptor),
     hostService(legacyReflectionService, reflection, interceptor),
   ]

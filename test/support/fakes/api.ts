@@ -131,6 +131,15 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       promoteMember: async () => [],
       ...overrides,
     },
+    quotas: {
+      set: async ({ prefix, limits }) => ({
+        revision: 7,
+        quota: { prefix, limits, usedBytes: 0, usedKeys: 0 },
+        previousLimits: undefined,
+      }),
+      remove: async () => ({ revision: 7 }),
+      list: () => [],
+    },
     maintenance: {
       alarms: () => [],
       status: () => ({

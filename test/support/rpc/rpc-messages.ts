@@ -15,6 +15,7 @@ import { WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { HealthService } from '../../../src/generated/grpc/health/v1/health.ts'
 import { ClientsService } from '../../../src/generated/keelson/clients.ts'
 import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
+import { QuotasService } from '../../../src/generated/keelson/quota.ts'
 import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
 import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
 import { LockService } from '../../../src/generated/v3lockpb/v3lock.ts'
@@ -227,6 +228,13 @@ export const fuzzedMethods: readonly FuzzedMethod[] = [
     message: fc.record({ client: fc.constantFrom('', 'x', 'cert:x'), blockSeconds: count }),
   },
   { method: ClientsService.methods.authors, message: fc.record({ revisions: fc.array(int64) }) },
+  {
+    method: QuotasService.methods.quotaSet,
+    message: fc.record({ prefix: key, limits: fc.record({ bytes: int64, keys: int64, writeBytesPerSecond: int64 }) }),
+    weight: 1,
+  },
+  { method: QuotasService.methods.quotaList, message: fc.record({ prefix: key, serializable: flag }), weight: 1 },
+  { method: QuotasService.methods.quotaRemove, message: fc.record({ prefix: key }) },
   { method: MaintenanceService.methods.status, message: nothing },
   { method: MaintenanceService.methods.defragment, message: nothing },
   { method: MaintenanceService.methods.hash, message: nothing },

@@ -6,6 +6,8 @@
  *   auth             authEnabled -> 0 | 1, authRevision -> u64be    authUsers, authRoles   name -> as in Keelson
  *   alarm            AlarmMember -> empty                           cluster    clusterVersion, downgrade
  *   meta             consistent_index, term -> u64be; confState -> JSON; storageVersion; compaction markers
+ *
+ * Keelson adds the bucket `keelson_quotas` if there are quotas. etcd ignores a bucket that it does not know.
  */
 
 import { isWaitingForTarget } from '../../../base/replica-status.ts'
@@ -32,10 +34,12 @@ export const metaKeys = {
 export const authKeys = { enabled: 'authEnabled', revision: 'authRevision' } as const
 
 /** Buckets whose rows are identical in both formats, except for Keelson's one-byte key prefix. */
-export const sharedBuckets = { key: 'revisions', authUsers: 'users', authRoles: 'roles' } as const satisfies Record<
-  string,
-  SpaceName
->
+export const sharedBuckets = {
+  key: 'revisions',
+  authUsers: 'users',
+  authRoles: 'roles',
+  keelson_quotas: 'quotas',
+} as const satisfies Record<string, SpaceName>
 
 /**
  * The version written into a snapshot while this cluster waits to feed an etcd, which will be restored from that
@@ -63,6 +67,7 @@ export async function smallBuckets(
   )
   const authRevision = settings.get('revision')
   const markers = await readSpace(view, 'history')
+  const quotas = await withoutPrefix(view, sharedBuckets.keelson_quotas)
   const { downgrade } = membership
   const versions = isWaitingForTarget(membership.replica)
     ? { cluster: feedTargetVersion, storage: feedTargetVersion }
@@ -81,6 +86,7 @@ export async function smallBuckets(
       ...(versions.cluster === undefined ? [] : [row('clusterVersion', versions.cluster)]),
       row('downgrade', JSON.stringify({ 'target-version': downgrade.targetVersion, enabled: downgrade.enabled })),
     ],
+    ...(quotas.length === 0 ? {} : { keelson_quotas: quotas }),
     lease: [...leases.list()].map(({ id, ttlSeconds, remainingTtlSeconds }) => ({
       key: u64(id),
       value: LeaseRow.encode({ id, ttl: ttlSeconds, remainingTtl: remainingTtlSeconds }),

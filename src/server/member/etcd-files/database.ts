@@ -122,6 +122,7 @@ export class EtcdDatabase implements Pick<Engine, 'scan'>, AsyncDisposable {
     return [
       ['history', () => once(this.#compactionMarkers())],
       ['leases', () => mapped(this.bolt.scan('lease'), convertLeaseRow)],
+      ['quotas', () => this.#scanWithPrefix('keelson_quotas')],
       ['roles', () => this.#scanWithPrefix('authRoles')],
       ['authSettings', () => this.#authSettings()],
       ['users', () => this.#scanWithPrefix('authUsers')],

@@ -33,6 +33,7 @@ function setUp(others: (string | undefined)[] = [], { level = 0, usesEarlyCommit
     membership,
     serverVersion: encodeVersion('3.7.1', level),
     usesEarlyCommit,
+    hasQuotas: () => false,
     versionOf: async (id) => {
       const version = others[Number(id) - 2]
       if (version === undefined) throw new Error('unreachable')

@@ -28,6 +28,8 @@ export interface VersionMonitorOptions {
   readonly serverVersion: string
   /** True if this member's flags enable early commit. */
   readonly usesEarlyCommit: boolean
+  /** A restored cluster can have quotas before it has their protocol level. */
+  readonly hasQuotas: () => boolean
   /** Fetches another member's version in the same form. Rejects if the member does not report one. */
   readonly versionOf: (id: bigint) => Promise<string>
   readonly isLeader: () => boolean
@@ -102,7 +104,8 @@ export class VersionMonitor {
   }
 
   /**
-   * Raises the protocol level for a feature that is about to be used. Only the leader may call it.
+   * Raises the protocol level for a feature that is about to be used. The caller must be the leader, or must have just
+   * caught up with the leader, so that it knows all members.
    * @returns false during a downgrade, or if a member does not support the level or does not respond
    * @throws RequestError
    */
@@ -133,10 +136,11 @@ export class VersionMonitor {
   }
 
   #neededLevel(): number {
-    const { usesEarlyCommit, membership } = this.#options
+    const { usesEarlyCommit, hasQuotas, membership } = this.#options
     return Math.max(
       usesEarlyCommit ? ProtocolLevel.EarlyCommit : defaultLevel,
       membership.replica === standaloneState ? defaultLevel : ProtocolLevel.Replica,
+      hasQuotas() ? ProtocolLevel.Quotas : defaultLevel,
     )
   }
 

@@ -11,8 +11,10 @@
  * Once these steps have changed any data, the member cannot rejoin its old peers. If they are interrupted, the next
  * start therefore completes them, even without the flag. Starting again with the flag has no further effect.
  */
+
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.ts'
@@ -66,6 +68,8 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
       take: noop,
       applyConfChange: () => machine.confState,
       overQuota: () => false,
+      onQuotaExceeded: () => new RequestError('QuotaExceeded'),
+      onQuotaChanged: () => undefined,
       onCompacted: noop,
       onTerm: noop,
       onLeaseGranted: noop,

@@ -1,6 +1,6 @@
 /**
- * Imports a backup into a new cluster: keys with their revisions, leases, users, roles and alarms. Membership is not
- * imported.
+ * Imports a backup into a new cluster: keys with their revisions, leases, users, roles, quotas and alarms. Membership is
+ * not imported.
  *
  * The new cluster's revision starts far above the backup's, and everything below it counts as compacted. No revision
  * that a client has seen since the backup is reused, and watchers are forced to relist.

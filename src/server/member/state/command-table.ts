@@ -72,6 +72,11 @@ function memberCommand(name: string, changes: 'control' | 'nothing', minLevel: n
   return { proposer: 'member', permission: noFurtherCheck, changes, growth: 'none', minLevel, span: { name } } as const
 }
 
+function quotaCommand(name: string, changes: 'control' | 'nothing') {
+  const minLevel = ProtocolLevel.Quotas
+  return { proposer: 'root', permission: requireRoot, changes, growth: 'none', minLevel, span: { name } } as const
+}
+
 const commands = {
   put: {
     proposer: 'anyone',
@@ -129,6 +134,10 @@ const commands = {
     minLevel: ProtocolLevel.Initial,
     span: { name: 'alarm' },
   },
+
+  quotaPrepare: quotaCommand('quotaPrepare', 'nothing'),
+  quotaSet: quotaCommand('quotaSet', 'control'),
+  quotaRemove: quotaCommand('quotaRemove', 'control'),
 
   authEnable: userChange('authEnable', 'none'),
   authDisable: userChange('authDisable', 'none'),

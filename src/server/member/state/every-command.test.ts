@@ -30,6 +30,7 @@ import { RangeRequest, type RequestOpInit } from '../../../generated/etcdserverp
 import { Command, type CommandInit, MemberChange } from '../../../generated/keelson/raft.ts'
 import { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
+import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { stateDirectories } from '../transfer/incoming-state.ts'
@@ -123,15 +124,20 @@ const guarded: readonly Data[] = (
   ] as const
 ).map((request) => dataOf({ header: { username: 'root', authRevision: 1_000_000 }, request }))
 
+const newestLevel: readonly Data[] = [
+  dataOf({ request: { case: 'clusterVersionSet', value: { ver: encodeVersion('3.7.0', supportedLevel) } } }),
+]
+
 const log = fc
   .tuple(
+    fc.constantFrom([], newestLevel),
     fc.constantFrom([], guarded),
     fc.array(fc.oneof({ weight: 12, arbitrary: entry }, { weight: 1, arbitrary: memberChange }), {
       minLength: 200,
       maxLength: 400,
     }),
   )
-  .map(([before, entries]) => [...before, ...entries])
+  .map(([level, before, entries]) => [...level, ...before, ...entries])
 
 const engineOf = (kind: Engine['kind'], directory: string): Promise<Engine> =>
   openEngine({ kind, directory, files: realFiles })
@@ -154,7 +160,7 @@ async function sent(machine: StateMachine, directory: string): Promise<Engine> {
 
 /** Returns the state that is visible to clients. */
 async function toldBy(machine: StateMachine) {
-  const { auth, membership, alarms, leases, store, confState } = machine
+  const { auth, membership, alarms, leases, quotas, store, confState } = machine
   const everything = RangeRequest.create({ key: '\0', rangeEnd: '\0' })
   return {
     confState,
@@ -165,6 +171,7 @@ async function toldBy(machine: StateMachine) {
     roles: auth.roleNames().map((name) => [name, auth.permissionsOf(name)]),
     auth: [auth.enabled, auth.revision],
     members: membership.members(),
+    quotas: quotas.list(),
     removed: membership.removed().toSorted(),
     versions: [membership.version, membership.downgrade],
     alarms: alarms.list().toSorted((a, b) => Number(a.memberId - b.memberId) || a.alarm - b.alarm),

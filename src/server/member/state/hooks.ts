@@ -1,8 +1,9 @@
 /** The callbacks through which the state machine reaches the rest of the member. */
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason, RequestError } from '../../../base/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Lease } from '../../../state/lease/leases.ts'
+import type { Excess } from '../../../state/mvcc/usage-tracker.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
 import type { CommandRequest } from '../member-port.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
@@ -21,6 +22,10 @@ export interface StateMachineHooks {
    * quota.
    */
   overQuota(costBytes: number): boolean
+  /** Returns the error for a local request that the quota of a prefix has rejected. */
+  onQuotaExceeded(excess: Excess): RequestError
+  /** Called after the quota of a prefix is set or removed. */
+  onQuotaChanged(prefix: string): void
   /** Called after the first entry of `term` is applied. No entry of an earlier term follows. */
   onTerm(term: number): void
   onLeaseGranted(lease: Lease): void

@@ -1,5 +1,5 @@
 /**
- * The replicated state machine: keys, leases, users, members, alarms and the applied index.
+ * The replicated state machine: keys, leases, users, members, alarms, quotas and the applied index.
  *
  * Applying is synchronous and in memory. At the end of a batch, pending requests and then watchers are notified, and the
  * batch's rows are queued for the engine. They are written atomically with the applied record, so the state and the
@@ -18,6 +18,7 @@ import { decodeConfChange, MalformedConfChange } from '../../../consensus/raft/c
 import { type ConfState, isConfChangeV1, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
+import type { QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
@@ -29,6 +30,8 @@ import { Leases, leaseRowBytes } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome, type PausedApply } from '../../../state/mvcc/requests.ts'
 import { Store, type StoreOptions } from '../../../state/mvcc/store.ts'
 import { WatchHub } from '../../../state/mvcc/watch-hub.ts'
+import { checkQuota } from '../../../state/quota/quota-check.ts'
+import { Quotas } from '../../../state/quota/quotas.ts'
 import { RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../../storage/engine/engine.ts'
 import { WriteBehind, type WriteBehindOptions } from '../../../storage/engine/write-behind.ts'
@@ -92,6 +95,7 @@ export class StateMachine {
   readonly auth: AuthStore
   readonly membership: Membership
   readonly alarms: Alarms
+  readonly quotas: Quotas
   readonly appliedProposals: AppliedProposals
   readonly #counts: RowCounter
   readonly #hooks: StateMachineHooks
@@ -129,6 +133,7 @@ export class StateMachine {
       auth: AuthStore
       membership: Membership
       alarms: Alarms
+      quotas: Quotas
       counts: RowCounter
       index: number
       term: number
@@ -148,6 +153,7 @@ export class StateMachine {
     this.auth = parts.auth
     this.membership = parts.membership
     this.alarms = parts.alarms
+    this.quotas = parts.quotas
     this.appliedProposals = new AppliedProposals(parts.proposals, (id) => parts.membership.member(id) !== undefined)
     this.#counts = parts.counts
     this.appliedIndex = this.#finishedIndex = parts.index
@@ -200,12 +206,15 @@ export class StateMachine {
       onCheckpointFailed: (error) => options.hooks.onCheckpointFailed(error),
     })
     verifyRowCounts(applied.rows, counts, engine.directory)
+    const quotas = new Quotas(store)
+    await quotas.restore(engine)
     machine = new StateMachine(options, {
       store,
       leases,
       auth,
       membership,
       alarms,
+      quotas,
       counts,
       index: applied.index,
       term: applied.term,
@@ -371,8 +380,8 @@ export class StateMachine {
 
   #takeOps(): EngineWrite[] {
     const ops = this.store.takeOps(this.appliedIndex)
-    for (const more of [this.leases.takeOps(), this.auth.takeOps(), this.membership.takeOps(), this.alarms.takeOps()]) {
-      for (const op of more) ops.push(op)
+    for (const part of [this.leases, this.auth, this.membership, this.alarms, this.quotas]) {
+      for (const op of part.takeOps()) ops.push(op)
     }
     return ops
   }
@@ -423,7 +432,8 @@ export class StateMachine {
     return this.#onCommand(entry, request, outcome)
   }
 
-  #onCommand(entry: Entry, request: CommandRequest, { ok, failed, pause }: Outcome<unknown>): PausedEntry | undefined {
+  #onCommand(entry: Entry, request: CommandRequest, outcome: Outcome<unknown>): PausedEntry | undefined {
+    const { ok, failed, pause } = outcome
     if (pause !== undefined) {
       return { rows: pause.rows, resume: () => this.#onCommand(entry, request, pause.resume()) }
     }
@@ -432,7 +442,8 @@ export class StateMachine {
     const waiting = this.#hooks.take(entry.data, this.appliedProposals.idsEnabled ? entry.index : 0)
     if (waiting !== undefined) {
       let error: RequestError | undefined
-      if (failed !== undefined) error = new RequestError(failed)
+      if (failed !== undefined)
+        error = outcome.excess ? this.#hooks.onQuotaExceeded(outcome.excess) : new RequestError(failed)
       else if (this.#exceededQuota(request)) error = new RequestError('NoSpace')
       this.#completions.push({ finish: waiting.finish, error, result: ok })
     }
@@ -492,6 +503,13 @@ export class StateMachine {
         const { action, memberId, alarm } = request.value
         return { ok: { alarms: this.#applyAlarm(action, memberId, alarm), revision: this.store.revision } }
       }
+      case 'quotaPrepare':
+        this.quotas.prepare(request.value.prefix)
+        return { ok: undefined }
+      case 'quotaSet':
+        return this.#notifyQuotaChange(request.value.prefix, this.#applyQuotaSet(request.value))
+      case 'quotaRemove':
+        return this.#notifyQuotaChange(request.value.prefix, this.quotas.remove(request.value.prefix))
       case 'clusterVersionSet': {
         const change = this.membership.setVersion(request.value.ver)
         this.appliedProposals.setIdsEnabled(this.membership.protocolLevel >= ProtocolLevel.ProposalIds, index)
@@ -500,6 +518,7 @@ export class StateMachine {
       }
       case 'downgradeInfoSet': {
         const { enabled, ver } = request.value
+        if (enabled && this.quotas.size > 0) return { failed: 'DowngradeWithQuotas' }
         this.membership.setDowngrade(enabled ? ver : '')
         this.#hooks.onDowngrade()
         return { ok: undefined }
@@ -564,6 +583,19 @@ export class StateMachine {
       this.totals.leasesRevoked++
       this.#hooks.onLeaseRevoked(id)
       return { revision, deleted }
+    })
+  }
+
+  #applyQuotaSet(request: QuotaSetRequest): Outcome<unknown> {
+    if (request.limits === undefined || checkQuota(request) !== undefined) return { failed: 'InvalidQuota' }
+    if (this.membership.downgrade.enabled) return { failed: 'DowngradeInProcess' }
+    return this.quotas.set(request.prefix, request.limits)
+  }
+
+  #notifyQuotaChange(prefix: string, outcome: Outcome<unknown>): Outcome<unknown> {
+    return mapOutcome(outcome, (result) => {
+      this.#hooks.onQuotaChanged(prefix)
+      return result
     })
   }
 

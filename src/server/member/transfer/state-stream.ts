@@ -20,7 +20,7 @@ import {
   RowCounter,
 } from '../../../storage/engine/applied.ts'
 import type { Engine, EngineView, PackedRow, Row } from '../../../storage/engine/engine.ts'
-import { replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
+import { countedSpaces, replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/engine/row-envelope.ts'
 import { embedProposalTable } from '../state/conf-state-record.ts'
 
@@ -142,7 +142,7 @@ async function* decodeRows(chunks: AsyncIterable<Buffer>, applied: Applied): Asy
     }
     yield rows
   }
-  const mismatched = replicatedSpaces.filter((space, i) => counts.of(space) !== applied.rows[i])
+  const mismatched = countedSpaces.filter((space, i) => counts.of(space) !== applied.rows[i])
   if (mismatched.length > 0)
     throw new SnapshotStreamError(`the snapshot's row counts do not match its applied record: ${mismatched.join(', ')}`)
 }

@@ -132,7 +132,7 @@ export class Sender {
     const response = await this.target.call(KvService.methods.txn, txn).catch((error: unknown) => {
       const isTooLarge =
         hasReason(error, 'RequestTooLarge', 'TooManyOps') ||
-        (codeOf(error) === Code.ResourceExhausted && !hasReason(error, 'NoSpace'))
+        (codeOf(error) === Code.ResourceExhausted && !hasReason(error, 'NoSpace', 'QuotaExceeded', 'QuotaRateExceeded'))
       if (!isTooLarge) throw error
       throw new HistoryMismatch(`revision ${revision} exceeds the target's --max-request-bytes or --max-txn-ops`, {
         cause: error,

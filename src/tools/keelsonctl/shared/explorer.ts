@@ -1,4 +1,4 @@
-/** Helpers for the commands that use the Explorer service, which only Keelson members provide. */
+/** Helpers for the commands that use the Explorer service, or another service that only Keelson members provide. */
 import { isUtf8 } from 'node:buffer'
 import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'

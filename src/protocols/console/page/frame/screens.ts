@@ -3,6 +3,7 @@ import {
   Activity,
   FileClock,
   FolderTree,
+  Gauge,
   History,
   Lock,
   Radio,
@@ -20,6 +21,7 @@ import { KeysScreen } from '../screens/keys.tsx'
 import { LeasesScreen } from '../screens/leases.tsx'
 import { LocksScreen } from '../screens/locks.tsx'
 import { OperateScreen } from '../screens/operate.tsx'
+import { QuotasScreen } from '../screens/quotas.tsx'
 import { SearchScreen } from '../screens/search.tsx'
 import { UsersScreen } from '../screens/users.tsx'
 import { WatchScreen } from '../screens/watch.tsx'
@@ -35,6 +37,7 @@ export const screens = [
   { name: 'changes', title: 'Changes', letter: 'a', Icon: FileClock, Screen: ChangesScreen },
   { name: 'history', title: 'History', letter: 'h', Icon: History, Screen: HistoryScreen },
   { name: 'weight', title: 'Weight', letter: 'b', Icon: Weight, Screen: WeightScreen },
+  { name: 'quotas', title: 'Quotas', letter: 'q', Icon: Gauge, Screen: QuotasScreen },
   { name: 'watch', title: 'Watch', letter: 'w', Icon: Radio, Screen: WatchScreen },
   { name: 'leases', title: 'Leases', letter: 'l', Icon: Timer, Screen: LeasesScreen },
   { name: 'locks', title: 'Locks', letter: 'e', Icon: Lock, Screen: LocksScreen },

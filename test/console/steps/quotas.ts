@@ -1,0 +1,33 @@
+/** Steps for the Quotas screen. */
+import assert from 'node:assert/strict'
+import type { Steps } from './step.ts'
+
+export const quotaSteps: Steps = {
+  async 'a quota is set, shows its usage, is changed without losing a limit, and is removed'({ tab, client }) {
+    const prefix = '/tenant-<b>/'
+    for (let i = 0; i < 4; i++) await client.kv.put(`${prefix}${i}`, 'value')
+    await client.quotas.set('/quiet/', { bytes: 2 ** 31 })
+    await tab.go('quotas')
+    await tab.click('Set a quota')
+    await tab.submit('Save', { Prefix: prefix, Size: '0' })
+    await tab.sees('"0" is not a limit', tab.dialog)
+    await tab.finish('Save', { Size: '1000001', Keys: '5', Writes: '1 MiB' })
+    const row = tab.row(prefix)
+    for (const text of ['nearly full', '4 of 5', '72 B of 977 KiB', '1 MiB/s']) await tab.sees(text, row)
+    assert.match(await tab.page.locator('tbody tr').first().innerText(), /tenant/)
+    await tab.inspect('quotas')
+
+    await tab.click('Change', row)
+    await tab.finish('Save', { Keys: '3' })
+    await tab.sees('the prefix already exceeds it')
+    const { quotas } = await client.quotas.list({ prefix })
+    assert.deepEqual(quotas[0]?.limits, { bytes: 1_000_001, keys: 3, writeBytesPerSecond: 2 ** 20 })
+
+    await tab.click('Remove', row)
+    await tab.confirm('Remove', prefix)
+    await row.waitFor({ state: 'detached' })
+    await client.quotas.remove('/quiet/')
+    await tab.sees('No prefix that you may read has a quota.')
+    assert.equal((await client.kv.delete(prefix, { prefix: true })).deleted, 4)
+  },
+}
