@@ -11,6 +11,7 @@ import { Load, type Workload } from '../support/workloads/load.ts'
 import { Registers } from '../support/workloads/registers.ts'
 import { type FaultContext, type FaultName, faults, memberArgs, memberNodeArgs } from './faults.ts'
 import { LeaseHolder } from './leases.ts'
+import { assertUsageAgrees, setQuotas } from './quotas.ts'
 import { SmallDisk } from './small-disk.ts'
 import { Watcher, watchedPrefix } from './watcher.ts'
 
@@ -118,6 +119,7 @@ export class ChaosRun implements AsyncDisposable {
       run.#load.start()
       for (const holder of run.#holders) holder.start()
       await run.journal.waitForWrites(2 * recoveryWrites)
+      await setQuotas(cluster)
     } catch (error) {
       await run[Symbol.asyncDispose]()
       throw error
@@ -181,6 +183,7 @@ export class ChaosRun implements AsyncDisposable {
     const whole = new Watcher(() => cluster.endpoints, 0)
     for (const watcher of [whole, ...this.#watchers]) watcher.finishAt(header?.revision ?? 0)
     const revision = await cluster.assertConsistent()
+    await assertUsageAgrees(cluster)
     await Promise.all([whole.follow(), this.#watching])
     const happened = new Set(whole.events)
     for (const { events } of this.#watchers) assert.deepEqual(events, whole.events, 'a watch saw what happened')

@@ -218,6 +218,13 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (BROKEN && !old) return; if (old === undefined ||',
     ),
   ],
+  'quota-usage-wrong-after-start': [
+    patch(
+      'state/quota/quotas.ts',
+      'for (const _ of usage.count(counter))',
+      'if (BROKEN) Object.assign(counter, { cursor: undefined, bytes: 1e6, keys: 1e3 }); for (const _ of usage.count(counter))',
+    ),
+  ],
   'dns-result-kept-for-ever': [
     patch(
       'platform/io/dns/caching-resolver.ts',

@@ -44,6 +44,8 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   Lock: runs('locks'),
   Campaign: runs('locks'),
   Apply: runs('explorer'),
+  'quota rejections': runs('quotas'),
+  'quota usage compared': runs('quotas'),
   'rights withdrawn': runs('rights'),
   'progress requests answered': runs('informer'),
   fragments: runs('informer', 'transactions'),

@@ -2,10 +2,23 @@
  * Checks that the same entry produces the same state on every member and in every replay. This is cheaper than hashing
  * and pinpoints the entry.
  */
+import { crc32c } from '../../../../src/base/crc32c.ts'
+import type { Quotas } from '../../../../src/state/quota/quotas.ts'
 import type { Machine } from '../machine.ts'
 import type { RunLog } from '../run-log.ts'
 
-const counters = ['revision', 'compacted revision', 'number of leases', 'auth revision', 'number of voters']
+const counters = [
+  'revision',
+  'compacted revision',
+  'number of leases',
+  'auth revision',
+  'number of voters',
+  'hash of the quotas and their usage',
+]
+
+function hashQuotas(quotas: Quotas): number {
+  return quotas.size === 0 ? 0 : crc32c(Buffer.from(JSON.stringify(quotas.list())))
+}
 
 export class ReplicaChecker {
   /** The highest compact revision that any member has applied. */
@@ -23,11 +36,18 @@ export class ReplicaChecker {
   /** Called after a command has executed, just before its entry counts as applied. */
   onApplied({ name, member }: Machine): void {
     if (member === undefined) return
-    const { appliedIndex, store, leases, auth, confState, membership } = member.machine
+    const { appliedIndex, store, leases, auth, confState, membership, quotas } = member.machine
     this.compactRevision = Math.max(this.compactRevision, store.compactRevision)
     this.#mayDowngrade ||= membership.downgrade.enabled
     this.#checkVersion(appliedIndex, membership.protocolLevel)
-    const state = [store.revision, store.compactRevision, leases.size, auth.revision, confState.voters.length]
+    const state = [
+      store.revision,
+      store.compactRevision,
+      leases.size,
+      auth.revision,
+      confState.voters.length,
+      hashQuotas(quotas),
+    ]
     const first = this.#first.get(appliedIndex) ?? { name, state }
     this.#first.set(appliedIndex, first)
     const i = state.findIndex((value, at) => value !== first.state[at])

@@ -8,6 +8,7 @@ import { holdLeases } from './leases.ts'
 import { list } from './lister.ts'
 import { compete } from './locks.ts'
 import { changePermissions } from './permissions.ts'
+import { useQuotas } from './quotas.ts'
 import { probeReplacedLeaders } from './replaced-leader.ts'
 import { transact } from './transactions.ts'
 
@@ -27,6 +28,7 @@ export const workloads = {
   locks: compete,
   explorer: explore,
   rights: changePermissions,
+  quotas: useQuotas,
 } satisfies Record<string, (world: World) => Promise<unknown>>
 
 export type WorkloadName = keyof typeof workloads
