@@ -293,7 +293,7 @@ function limitSettings(values: Values) {
     },
     autoDisarmNoSpace: values['auto-disarm-nospace'],
     compactionBatchLimit: values['compaction-batch-limit'] || 1000,
-    compactionSleepMs: values['compaction-sleep-interval'] || 10,
+    compactionSleepMs: values['compaction-sleep-interval'] || (values['compaction-batch-limit'] > 0 ? 10 : 0),
     bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 2 ** 20,
     corruptCheckMs: values['corrupt-check-time'],
     compactHashCheckMs: values['compact-hash-check-time'],

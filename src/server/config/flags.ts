@@ -201,7 +201,7 @@ export const flags = {
   'auto-compaction-mode': maintenance(text, 'periodic', 'How --auto-compaction-retention is interpreted: periodic for a duration, revision for a number of revisions.'),
   'auto-compaction-retention': maintenance(text, '0', 'History to keep: hours, a duration, or a number of revisions. 0 disables auto-compaction.'),
   'compaction-batch-limit': maintenance(int, 0, 'Maximum number of revisions deleted in one compaction batch. 0 means 1000.'),
-  'compaction-sleep-interval': maintenance(duration, 0, 'Pause between compaction batches. 0 means 10ms.'),
+  'compaction-sleep-interval': maintenance(duration, 0, 'Pause between compaction batches. 0 means no pause, or 10ms if --compaction-batch-limit is set.'),
   'bootstrap-defrag-threshold-megabytes': maintenance(uint, 0, 'Defragment at startup if that frees at least this many megabytes. 0 disables it.'),
   'corrupt-check-time': maintenance(duration, 0, 'Interval at which members compare their data. 0 disables the check.'),
   'compact-hash-check-time': maintenance(duration, minute, 'Interval at which members compare compaction hashes.'),

@@ -2,9 +2,13 @@
  * Background compaction. The compaction marker takes effect immediately, and the rows are then deleted in slices.
  *
  * Each slice inspects about a thousand keys and deletes their obsolete revisions. The next slice starts in its turn,
- * and once the storage engine has received the deletes. A pause follows each batch of slices (etcd's
- * `--compaction-batch-limit` and `--compaction-sleep-interval`). Heartbeats and puts therefore wait for at most one
- * slice, and the disk stays available for other work.
+ * and once the storage engine has received the deletes, so heartbeats and puts wait for at most one slice. A slice grows
+ * with the number of rows written since the previous one, because a busy member would otherwise create rows faster than
+ * it deletes them. An optional pause follows each batch (etcd's `--compaction-batch-limit` and
+ * `--compaction-sleep-interval`).
+ *
+ * Every compaction walks the whole index, and does the work of all earlier ones. Compactions that wait for a running one
+ * therefore collapse into the newest.
  *
  * A key's rows are deleted oldest first, so a crash never leaves a put whose tombstone is gone. Two markers store the
  * revisions of the last scheduled and the last finished compaction. If a restart finds the scheduled marker ahead, the
@@ -15,9 +19,12 @@ import { finishedCompactionKey } from './row-log.ts'
 import type { StoreState } from './state.ts'
 import { storeClosedBefore } from './store-closed.ts'
 
-/** The maximum numbers of keys that a slice inspects and of rows that it deletes. A slice takes under 1 ms. */
+/** The numbers of keys that the smallest slice may inspect, and of rows that it may delete. It takes under 1 ms. */
 const sliceKeys = 1024
 const sliceRows = 256
+/** A slice may delete this many more rows for each row written since the previous slice. */
+const rowsPerWrittenRow = 2
+const sliceGrowthMax = 32
 
 /** Receives compaction timings, in milliseconds. */
 export interface CompactionObserver {
@@ -29,7 +36,7 @@ export interface CompactionObserver {
 }
 
 export interface CompactionPace {
-  /** Rows to delete between pauses. */
+  /** Rows to delete between pauses, or infinity. */
   readonly batchRows: number
   /** Sleeps after a batch. Returns early if aborted. */
   readonly pause: (signal: AbortSignal) => Promise<void>
@@ -48,11 +55,18 @@ export interface CompactorOptions {
   readonly onBegin: (revision: number, previous: number) => Promise<void>
 }
 
+interface WaitingCompaction {
+  revision: number
+  previous: number | undefined
+  readonly finished: Promise<void>
+}
+
 export class Compactor {
   readonly #state: StoreState
   readonly #options: CompactorOptions
   /** The tail of the queue that serializes compactions. Never rejects. */
   #last: Promise<void> = Promise.resolve()
+  #waiting: WaitingCompaction | undefined
   #finishedRevision = -1
 
   constructor(state: StoreState, options: CompactorOptions) {
@@ -75,12 +89,18 @@ export class Compactor {
    * @returns a promise that resolves once the rows are gone from this member's storage engine, and rejects on failure
    */
   schedule(revision: number, previous: number | undefined): Promise<void> {
-    const run = this.#last.then(() => this.#run(revision, previous))
-    this.#last = run.then(
+    if (this.#waiting !== undefined) return Object.assign(this.#waiting, { revision, previous }).finished
+    const finished = this.#last.then(() => {
+      this.#waiting = undefined
+      return this.#run(waiting.revision, waiting.previous)
+    })
+    const waiting: WaitingCompaction = { revision, previous, finished }
+    this.#waiting = waiting
+    this.#last = finished.then(
       () => undefined,
-      () => undefined, // the caller receives the error through `run`
+      () => undefined, // the caller receives the error through `finished`
     )
-    return run
+    return finished
   }
 
   /** Resolves when no compaction is running. */
@@ -97,18 +117,22 @@ export class Compactor {
     if (previous !== undefined) await onBegin(revision, previous)
     let next: CompactionCursor | undefined = initialCompactionCursor
     let batch = 0
+    let rowsAddedBefore = log.rowsAdded
     while (next !== undefined) {
       await waitForTurn()
       await pins.waitUntilUnpinned(revision)
       if (signal.aborted) throw storeClosedBefore('a compaction was finished')
+      const growth = Math.min(
+        sliceGrowthMax,
+        1 + (rowsPerWrittenRow * Math.max(0, log.rowsAdded - rowsAddedBefore)) / sliceRows,
+      )
+      rowsAddedBefore = log.rowsAdded
+      const keysMax = Math.floor(growth * sliceKeys)
+      const rowsMax = Math.min(Math.floor(growth * sliceRows), pace.batchRows - batch)
       const bytesBefore = index.rowBytes
       const sliceMs = nowMs()
       const dropped: DroppedRows = { mains: [], subs: [], tombstones: [] }
-      next = index.compact(
-        next,
-        { keysMax: sliceKeys, rowsMax: Math.min(sliceRows, pace.batchRows - batch), revision },
-        dropped,
-      )
+      next = index.compact(next, { keysMax, rowsMax, revision }, dropped)
       const indexedMs = nowMs()
       for (const [i, main] of dropped.mains.entries()) {
         log.drop(main, dropped.subs[i] as number, dropped.tombstones[i] as boolean)

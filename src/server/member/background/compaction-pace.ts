@@ -1,6 +1,6 @@
 /**
- * Paces a compaction. It runs in batches of `--compaction-batch-limit` rows, with pauses of
- * `--compaction-sleep-interval`. Within a batch, the work scheduler gives it turns between the clients' work.
+ * Paces a compaction. The work scheduler gives it turns between the clients' work. If `--compaction-sleep-interval` is
+ * set, it also pauses after every `--compaction-batch-limit` rows.
  */
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { CompactionPace } from '../../../state/mvcc/compaction.ts'
@@ -12,7 +12,9 @@ interface PaceOptions {
   readonly observe?: Pick<MemberObserver, 'onWork'> | undefined
 }
 
-export function compactionPace(clock: Clock, { batchRows, pauseMs, observe }: PaceOptions): CompactionPace {
+export function compactionPace(clock: Clock, options: PaceOptions): CompactionPace {
+  const { pauseMs, observe } = options
+  const batchRows = pauseMs > 0 ? options.batchRows : Number.POSITIVE_INFINITY
   const pause = (signal: AbortSignal): Promise<void> => sleep(clock, pauseMs, signal)
   if (observe === undefined) return { batchRows, pause }
   const observer: CompactionPace['observer'] = {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
+import { eventually } from '../../../../test/support/eventually.ts'
 import {
   applyAndFlush,
   type Data,
@@ -72,4 +73,52 @@ test('after a failed write, every operation fails with the error that writes get
   for (const run of [() => scans.hash(), () => scans.hashKv(0), () => scans.defragment(), () => scans.snapshot('')]) {
     await assert.rejects(run, { reason: 'DiskFailed' })
   }
+})
+
+async function openScans(t: TestContext) {
+  const engine = await openMemory('/state', new SimulatedDisk(1).start())
+  await newState(engine)
+  const machine = await openStateMachine(engine)
+  t.after(() => machine.close())
+  await applyAndFlush(machine, Array(3).fill(entry({ case: 'put', value: { key: 'k', value: Buffer.alloc(5_000) } })))
+  const clock = new SimulatedClock()
+  const warnings: string[] = []
+  const logger = createLogger({ level: 'error', format: 'json', outputs: [], caller: 'test' })
+  t.mock.method(logger, 'warn', (message: string) => void warnings.push(message))
+  const scans = new FullScanOperations({ machine, clock, logger, observe: undefined })
+  return { engine, machine, clock, warnings, scans }
+}
+
+test('repeated defragmentation calls share one run, and a newer compaction adds one more after it', async (t) => {
+  const { engine, machine, scans } = await openScans(t)
+  const runs: (() => void)[] = []
+  t.mock.method(engine, 'compact', () => new Promise<void>((resolve) => runs.push(resolve)))
+  const early = [scans.defragment(), scans.defragment()]
+  await eventually('the first run has started', () => runs.length === 1 || undefined)
+  early.push(scans.defragment())
+  await applyAndFlush(machine, [entry({ case: 'compaction', value: { revision: 3 } })])
+  await eventually('the compaction has finished', () => machine.store.finishedCompactRevision === 3 || undefined)
+  const late = [scans.defragment(), scans.defragment()]
+  assert.equal(scans.inProgress.defragment, 1)
+  runs[0]?.()
+  await Promise.all(early)
+  await eventually('the second run has started', () => runs.length === 2 || undefined)
+  runs[1]?.()
+  await Promise.all(late)
+  assert.equal(runs.length, 2)
+})
+
+test('a backup is logged every 30 seconds while its client does not read it', async (t) => {
+  const { clock, warnings, scans } = await openScans(t)
+  const reader = (await scans.snapshot('3.7.0')).chunks[Symbol.asyncIterator]()
+  await reader.next()
+  clock.advance(20_000)
+  await reader.next()
+  clock.advance(20_000)
+  assert.equal(warnings.length, 0)
+  clock.advance(45_000)
+  assert.equal(warnings.length, 2)
+  await reader.return?.()
+  clock.advance(100_000)
+  assert.equal(warnings.length, 2)
 })

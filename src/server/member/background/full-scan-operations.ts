@@ -4,6 +4,7 @@
  */
 import { crc32c } from '../../../base/crc32c.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { openEtcdSnapshot } from '../etcd-files/snapshot.ts'
@@ -13,10 +14,16 @@ import type { TimedWork } from '../observer.ts'
 
 type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'>
 
+/** As in etcd. */
+const backupWarningMs = 30_000
+
 export class FullScanOperations {
   readonly #options: FullScanOptions
   /** Defragmentations and backups in progress. */
   readonly inProgress = { defragment: 0, backup: 0 }
+  readonly #defragmentations = new SerialQueue()
+  /** The newest unfinished defragmentation. `compacted` is the last compaction that it covers, once it has started. */
+  #defragmentation: { compacted: number | undefined; readonly finished: Promise<void> } | undefined
 
   constructor(options: FullScanOptions) {
     this.#options = options
@@ -35,7 +42,26 @@ export class FullScanOperations {
     return this.#timed('hashAtRevision', () => machine.store.hashKv(revision))
   }
 
-  async defragment(): Promise<void> {
+  /**
+   * Calls share a run, because each run blocks a thread of the pool that also syncs the log. A call that follows a newer
+   * compaction waits for one more run, which frees that space too.
+   */
+  defragment(): Promise<void> {
+    const compacted = (): number => this.#options.machine.store.finishedCompactRevision
+    const newest = this.#defragmentation
+    if (newest !== undefined && (newest.compacted ?? compacted()) === compacted()) return newest.finished
+    const finished = this.#defragmentations.run(() => {
+      next.compacted = compacted()
+      return this.#defragment().finally(() => {
+        if (this.#defragmentation === next) this.#defragmentation = undefined
+      })
+    })
+    const next = { compacted: undefined as number | undefined, finished }
+    this.#defragmentation = next
+    return finished
+  }
+
+  async #defragment(): Promise<void> {
     const { machine, clock, logger } = this.#options
     const before = machine.engine.sizes().totalBytes
     const startedMs = clock.monotonicMs()
@@ -66,7 +92,7 @@ export class FullScanOperations {
     // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
     const { bytes, chunks } = await openEtcdSnapshot(machine.engine, version, knownBytes)
-    return { bytes, version, chunks: this.#timedChunks(chunks) }
+    return { bytes, version, chunks: this.#timedChunks(chunks, bytes) }
   }
 
   /** Waits until the engine holds everything applied. That fails only after a failed write. */
@@ -76,14 +102,34 @@ export class FullScanOperations {
     })
   }
 
-  /** Measures from the first chunk to the last, at the reader's pace. */
-  async *#timedChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    const { clock, observe } = this.#options
+  /** Measures from the first chunk to the last, at the reader's pace, and warns while the reader has stopped. */
+  async *#timedChunks(chunks: AsyncIterable<Buffer>, totalBytes: number): AsyncGenerator<Buffer> {
+    const { clock, logger, observe } = this.#options
     const startMs = clock.monotonicMs()
+    let sentBytes = 0
+    let progressMs = startMs
+    const check = (): void => {
+      const idleMs = clock.monotonicMs() - progressMs
+      const isStalled = idleMs >= backupWarningMs
+      if (isStalled) {
+        logger.warn('a client has stopped reading its snapshot, which keeps compacted data on disk', {
+          'sent-bytes': sentBytes,
+          'total-bytes': totalBytes,
+          stalled: `${Math.round(idleMs / 1000)}s`,
+        })
+      }
+      timer = clock.setTimer(isStalled ? backupWarningMs : backupWarningMs - idleMs, check)
+    }
+    let timer = clock.setTimer(backupWarningMs, check)
     this.inProgress.backup++
     try {
-      yield* chunks
+      for await (const chunk of chunks) {
+        progressMs = clock.monotonicMs()
+        yield chunk
+        sentBytes += chunk.length
+      }
     } finally {
+      timer.cancel()
       this.inProgress.backup--
       observe?.onWork('backup', (clock.monotonicMs() - startMs) / 1000)
     }
