@@ -39,6 +39,7 @@ const long = [
   'test/e2e/chart-scripts',
   'test/e2e/clients',
   'test/e2e/cluster-recovery',
+  'test/e2e/log-catch-up',
   'test/e2e/crash',
   'test/e2e/data-transfers',
   'test/e2e/faults',

@@ -21,7 +21,7 @@ import { Log } from './log.ts'
 import type { Message, MessageDraft } from './message.ts'
 import type { ReadIndex } from './read-index.ts'
 import type { LogFields, LogLevel, RaftConfig, ReadState, Role, SoftState } from './ready.ts'
-import type { HardState } from './storage.ts'
+import type { HardState, ReadOldEntries } from './storage.ts'
 import { ProgressTracker } from './tracker.ts'
 
 /** The member's role, together with the state that exists only in that role. */
@@ -73,6 +73,7 @@ export class Core {
   readonly log: Log
   readonly tracker: ProgressTracker
   readonly fast: FastPath
+  readonly readOldEntries: ReadOldEntries | undefined
 
   /**
    * The current term, which never decreases. It is persisted before any message that depends on it is sent (Raft paper
@@ -104,6 +105,7 @@ export class Core {
   constructor(config: RaftConfig) {
     this.settings = checkedSettings(config)
     this.id = config.id
+    this.readOldEntries = config.readOldEntries
     const bytesMax = config.maxCommittedSizePerReady || this.settings.maxSizePerMessage
     this.log = new Log(config.storage, Math.max(1, bytesMax))
     this.tracker = new ProgressTracker({

@@ -11,6 +11,7 @@
  * No method blocks, reads a clock or has its own source of randomness. The same sequence of calls always gives the same
  * results.
  */
+
 import { assert } from '../../base/assert.ts'
 import { encodeConfChange } from './conf-change-codec.ts'
 import type { ConfChange, ConfState } from './conf-state.ts'
@@ -36,6 +37,7 @@ import type {
   Status,
   StepResult,
 } from './ready.ts'
+import { broadcastNextEntries } from './replication.ts'
 import { becomeFollower } from './roles.ts'
 import { step, tick } from './step.ts'
 import type { HardState } from './storage.ts'
@@ -261,6 +263,11 @@ export class RawNode {
    */
   reportSnapshot(id: MemberId, ok: boolean): void {
     if (this.#core.role === 'leader') onSnapshotReport(this.#core, id, ok)
+  }
+
+  /** Reports that `RaftConfig.readOldEntries` has finished a read. */
+  resumeReplication(): void {
+    if (this.#core.role === 'leader') broadcastNextEntries(this.#core)
   }
 
   /** Sets the election timeout for the current role. For tests that control which member campaigns when. */

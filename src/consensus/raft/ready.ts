@@ -3,7 +3,7 @@ import type { ConfState } from './conf-state.ts'
 import type { Entry, Index, MemberId, Slot } from './entry.ts'
 import type { FastPathOptions } from './fast/options.ts'
 import type { Message } from './message.ts'
-import type { HardState, Snapshot, Storage } from './storage.ts'
+import type { HardState, ReadOldEntries, Snapshot, Storage } from './storage.ts'
 
 /**
  * See Raft paper 5.1. A `preCandidate` checks whether it could win an election without starting a new term (Raft thesis
@@ -97,6 +97,7 @@ export interface RaftConfig {
   /** Ticks between heartbeats. Must be below `electionTicks`; a tenth of it is recommended. */
   readonly heartbeatTicks: number
   readonly storage: Storage
+  readonly readOldEntries?: ReadOldEntries | undefined
   /**
    * The index that the application has already applied. Entries up to it count as committed and are not delivered
    * again.

@@ -1,7 +1,16 @@
 /** Log replication from the leader to its followers (Raft paper 5.3), with flow control. */
 import { assert } from '../../base/assert.ts'
 import type { Core, LeaderState } from './core.ts'
-import { type Index, type MemberId, noEntries, totalDataBytes, totalEntryBytes } from './entry.ts'
+import {
+  type Entry,
+  type Index,
+  type MemberId,
+  noEntries,
+  type Term,
+  totalDataBytes,
+  totalEntryBytes,
+} from './entry.ts'
+import { limitSize } from './log.ts'
 import { draftMessage, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 
@@ -9,6 +18,16 @@ import type { Progress } from './progress.ts'
 export function broadcastAppend(core: Core): void {
   for (const [id, progress] of core.tracker.progress) {
     if (id !== core.id) sendAppend(core, id, progress)
+  }
+}
+
+/** Sends the followers as many of the entries that they lack as their windows allow. */
+export function broadcastNextEntries(core: Core): void {
+  for (const [id, progress] of core.tracker.progress) {
+    if (id === core.id) continue
+    // A probe may have to be empty.
+    if (progress.state.at === 'probe') sendAppend(core, id, progress)
+    else while (sendNextEntries(core, id, progress)) {}
   }
 }
 
@@ -43,9 +62,8 @@ export function sendNextEntries(core: Core, to: MemberId, progress: Progress): b
 function trySendAppend(core: Core, to: MemberId, progress: Progress, sendIfEmpty: boolean): boolean {
   if (progress.paused) return false
   const { log } = core
-  const previous = progress.next - 1
-  const previousTerm = log.term(previous)
-  if (typeof previousTerm !== 'number') return trySendSnapshot(core, to, progress)
+  const previousTerm = log.term(progress.next - 1)
+  if (typeof previousTerm !== 'number') return trySendOldEntries(core, to, progress, sendIfEmpty)
 
   // With a full window, each heartbeat response still allows one empty append. If all in-flight appends were lost, the
   // leader finds out when the empty one is rejected.
@@ -53,11 +71,37 @@ function trySendAppend(core: Core, to: MemberId, progress: Progress, sendIfEmpty
   const entries = hasCapacity ? log.entries(progress.next, core.settings.maxSizePerMessage) : noEntries
   if (entries === 'compacted') return trySendSnapshot(core, to, progress)
   if (entries.length === 0 && !sendIfEmpty) return false
+  sendEntries(core, to, progress, previousTerm, core.fast.starts.extendToEndOfStart(entries))
+  return true
+}
 
+/** Serves a follower whose next entry has left memory: from the log on disk if possible, otherwise with a snapshot. */
+function trySendOldEntries(core: Core, to: MemberId, progress: Progress, sendIfEmpty: boolean): boolean {
+  if (!progress.recentActive) return false
+  const old = core.readOldEntries?.(progress.next) ?? 'compacted'
+  if (old === 'compacted') return trySendSnapshot(core, to, progress)
+  if (old === 'unavailable' || (progress.inflightFull && !sendIfEmpty)) return false
+  // The disk may hold later entries that this leader has overwritten in memory.
+  const truncated = progress.inflightFull ? noEntries : old.entries.slice(0, core.log.firstIndex - progress.next)
+  const entries = limitSize(truncated, core.settings.maxSizePerMessage)
+  // An append must not end inside a leader's start, whose remainder may not have been read.
+  if (entries.at(-1)?.mark === 'recovered') return trySendSnapshot(core, to, progress)
+  sendEntries(core, to, progress, old.previousTerm, entries)
+  return true
+}
+
+function sendEntries(
+  core: Core,
+  to: MemberId,
+  progress: Progress,
+  previousTerm: Term,
+  entries: readonly Entry[],
+): void {
+  const { log } = core
   const append = draftMessage('MsgApp', to)
-  append.index = previous
+  append.index = progress.next - 1
   append.logTerm = previousTerm
-  append.entries = core.fast.starts.extendToEndOfStart(entries)
+  append.entries = entries
   // Every heartbeat response repeats the probe. Repeated large probes would saturate a slow link.
   if (progress.state.at === 'probe' && totalEntryBytes(append.entries) > core.settings.maxProbeBytes) {
     append.entries = noEntries
@@ -67,7 +111,6 @@ function trySendAppend(core: Core, to: MemberId, progress: Progress, sendIfEmpty
   core.send(append)
   progress.sentEntries(append.entries.length, totalDataBytes(append.entries))
   progress.sentCommit(log.committed)
-  return true
 }
 
 /**

@@ -36,6 +36,16 @@ export const emptySnapshot: Snapshot = Object.freeze({ index: 0, term: 0, confSt
 /** `compacted`: before the first log entry. `unavailable`: after the last entry, or temporarily unavailable. */
 export type Missing = 'compacted' | 'unavailable'
 
+/**
+ * Reads committed entries that are before `Storage.firstIndex`, but still on disk. A leader sends them instead of a
+ * snapshot.
+ * @returns some entries from `from` on, or `unavailable` while they are read. The application then calls
+ * `RawNode.resumeReplication`.
+ */
+export type ReadOldEntries = (
+  from: Index,
+) => { readonly previousTerm: Term; readonly entries: readonly Entry[] } | Missing
+
 export interface Storage {
   /** The state to start from. The configuration is the one at the applied index. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState }

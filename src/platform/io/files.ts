@@ -61,6 +61,8 @@ export interface Files {
    */
   remove(path: string): Promise<void>
   syncDirectory(path: string): Promise<void>
+  /** The space that is available on the file system of `path`. Absent if there is no limit. */
+  freeBytes?(path: string): Promise<number>
   /**
    * Locks a file, creating it if necessary. The file must not be moved or deleted. Returns undefined if the lock is
    * held by a process in any container on this machine or, on a network file system, on any machine.

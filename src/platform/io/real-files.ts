@@ -53,6 +53,11 @@ export const realFiles: Files = {
   unlink: (path) => promisify(fs.unlink)(path),
   remove: (path) => promisify(fs.rm)(path, { recursive: true, force: true }),
 
+  async freeBytes(path) {
+    const { bavail, bsize } = await promisify(fs.statfs)(path)
+    return bavail * bsize
+  },
+
   async syncDirectory(path) {
     const fd = await openFd(path, 'r')
     try {

@@ -22,6 +22,7 @@ import { Access } from './access/access.ts'
 import { KeyReads } from './access/key-reads.ts'
 import { BackgroundTasks } from './background/background-tasks.ts'
 import { compactionPace } from './background/compaction-pace.ts'
+import { LogRetention } from './background/log-retention.ts'
 import { LogTruncator } from './background/log-truncator.ts'
 import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
 import { MemberLeases } from './leases/member-leases.ts'
@@ -74,6 +75,8 @@ export interface StorageConfig {
   readonly compactionSleepMs: number
   readonly snapshotCount: number
   readonly snapshotCatchupEntries: number
+  /** Replaces the budget of `LogRetention`, for tests. */
+  readonly retainedLogBytes?: number | undefined
   readonly preVote: boolean
   /** Undefined if the fast path is disabled. */
   readonly fastPath?: (FastPathLimits & { readonly minRoundTripMs?: number }) | undefined
@@ -188,10 +191,12 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   options.resources.memory.setLimits(memoryBudget.limits)
   const assembly: Assembly = { options, disk, peers, proposals, memoryBudget, spans, observe, running }
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
-  const core = coreConfig(assembly, machine)
+  // Regions read the log in memory to supply their own members.
+  const retention = options.openRegions === undefined ? createLogRetention(assembly, machine) : undefined
+  const core = { ...coreConfig(assembly, machine), readOldEntries: retention?.read.bind(retention) }
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
   node = regions?.node ?? new RawNode(core)
-  const truncator = createLogTruncator(assembly, machine)
+  const truncator = createLogTruncator(assembly, machine, retention)
   const reads = new LinearizableReads({
     // Twice the request timeout, to match etcd: there, a read first waits for the previous batch of reads to time out.
     timeoutMs: 2 * memberRequestTimeoutMs({ config, regions }),
@@ -325,7 +330,37 @@ function fastPathOptions(
   return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
 }
 
-function createLogTruncator({ options, disk, memoryBudget, running }: Assembly, machine: StateMachine): LogTruncator {
+function createLogRetention({ options, disk, running }: Assembly, machine: StateMachine): LogRetention {
+  const { config, directory, files, logger } = options
+  const { history } = disk.log.wal
+  history.listener = {
+    onRead: () => running().consensus.resumeReplication(),
+    onReadFailed: (error) =>
+      logger.warn('cannot read the log on disk: members that are behind get a snapshot', { error }),
+  }
+  return new LogRetention({
+    history,
+    storeBytes: () => machine.logicalBytes,
+    freeDiskBytes: async () => {
+      const free = await files.freeBytes?.(directory.wal).catch((error: unknown) => {
+        logger.warn('cannot read the free disk space: members that are behind get a snapshot', { error })
+        return 0
+      })
+      return free ?? Number.POSITIVE_INFINITY
+    },
+    replicatedIndex: () => {
+      const { consensus } = running()
+      return consensus.role === 'leader' ? consensus.replicatedIndex : Number.POSITIVE_INFINITY
+    },
+    budgetBytes: config.retainedLogBytes,
+  })
+}
+
+function createLogTruncator(
+  { options, disk, memoryBudget, running }: Assembly,
+  machine: StateMachine,
+  retention: LogRetention | undefined,
+): LogTruncator {
   const { config, clock, logger } = options
   const { log, storage } = disk
   return new LogTruncator(
@@ -338,6 +373,7 @@ function createLogTruncator({ options, disk, memoryBudget, running }: Assembly, 
       keepEntries: config.snapshotCatchupEntries,
       // Regions read the log to supply their own members, which the Raft core does not track.
       replicatedIndex: options.openRegions === undefined ? () => running().consensus.replicatedIndex : undefined,
+      retention,
       pinnedBytesMax: () => memoryBudget.pinnedLogBytesMax,
       appliedBytesMax: () => options.resources.memory.limitOf('log'),
       onFailure: (error) => running().consensus.onDiskFailure(error),

@@ -19,6 +19,9 @@ export class RecordBatch {
   #chain: number
   #state: LogState
   #highestIndex = 0
+  /** The lowest index of an entry that was added after the last received snapshot. */
+  lowestIndex = Number.POSITIVE_INFINITY
+  hasReceivedSnapshot = false
   #entries = 0
   #waiting: { promise: Promise<void>; resolve: () => void; reject: (error: Error) => void } | undefined
 
@@ -78,7 +81,11 @@ export class RecordBatch {
 
   /** Copies a write into the batch. The write must be valid for `state`. */
   add({ snapshot, entries, slots, hardState }: LogWrite): void {
-    if (snapshot !== undefined) this.#addSnapshot('restart', snapshot)
+    if (snapshot !== undefined) {
+      this.#addSnapshot('restart', snapshot)
+      this.hasReceivedSnapshot = true
+      this.lowestIndex = Number.POSITIVE_INFINITY
+    }
     this.#addEntries(entries)
     if (slots !== undefined) for (const slot of slots) this.#addSlot(slot)
     if (hardState !== undefined) this.#addHardState(hardState)
@@ -129,6 +136,7 @@ export class RecordBatch {
     this.#length = at
     this.#chain = chain
     this.#entries += entries.length
+    this.lowestIndex = Math.min(this.lowestIndex, last.index - entries.length + 1)
     this.#highestIndex = Math.max(this.#highestIndex, last.index)
     this.#state = stateAfterEntry(this.#state, last.index)
   }

@@ -62,12 +62,16 @@ export function putFlushMarker(
   flush.writeUInt32LE(crc32c(flush, chain, recordHeadBytes, flushMarkerBytes), 4)
 }
 
-/** Reads the marker at `at`. If `chain` is undefined, the CRC chain is not checked. */
+/**
+ * Reads the marker at `at`. If `chain` is undefined, the CRC chain is not checked.
+ * @param position the marker's offset in the file, if `bytes` holds only a part of the file
+ */
 export function tryReadFlushMarker(
   bytes: Buffer,
   at: number,
   sequence: number,
   chain: number | undefined,
+  position: number = at,
 ): FlushMarker | undefined {
   if (at + flushMarkerBytes > bytes.length) return undefined
   if (
@@ -76,7 +80,7 @@ export function tryReadFlushMarker(
   ) {
     return undefined
   }
-  if (bytes.readUInt32LE(at + 8) !== recordKinds.flush || bytes.readUInt32LE(at + 12) !== at) return undefined
+  if (bytes.readUInt32LE(at + 8) !== recordKinds.flush || bytes.readUInt32LE(at + 12) !== position) return undefined
   if (bytes.readUInt32LE(at + 24) !== ownCrc(bytes, at, sequence)) return undefined
   const crc = chain === undefined ? undefined : crc32c(bytes, chain, at + recordHeadBytes, at + flushMarkerBytes)
   if (crc !== undefined && bytes.readUInt32LE(at + 4) !== crc) return undefined

@@ -1,5 +1,5 @@
 /**
- * WAL recovery: reads and validates all segments at startup, without modifying any file.
+ * Reads segments. Recovery reads and validates all of them at startup, without modifying any file.
  *
  * Recovery must distinguish a write torn by a crash, which is safe to discard, from corruption of acknowledged data,
  * which Raft assumes is never lost. Only one flush is in flight at a time, so only the last flush of the last segment
@@ -146,6 +146,51 @@ export async function readLog(files: Files, directory: string): Promise<Recovere
     chain: position.chain,
     tornTail,
   }
+}
+
+/** Consecutive flushes in one segment. */
+export interface FlushRange {
+  readonly path: string
+  readonly sequence: number
+  readonly offset: number
+  readonly end: number
+  /** The CRC of the record before the first flush. */
+  readonly chain: number
+}
+
+/**
+ * Reads durable flushes of a log that is open.
+ * @returns the consecutive entries that remain if each record replaces the entries from its index on
+ * @throws WalCorruptError
+ */
+export async function readEntries(files: Files, range: FlushRange): Promise<LogEntry[]> {
+  const { path, sequence, offset, end } = range
+  const bytes = Buffer.alloc(end - offset)
+  const file = await files.open(path, { mode: 'read' })
+  await file.read(bytes, offset).finally(() => file.close())
+  const entries: LogEntry[] = []
+  let { chain } = range
+  for (let at = 0; at < bytes.length; ) {
+    const mark = tryReadFlushMarker(bytes, at, sequence, chain, offset + at)
+    const read = mark === undefined || at + mark.bytes > bytes.length ? undefined : readRecords(bytes, mark, chain)
+    if (mark === undefined || read === undefined || read.bad !== undefined) {
+      throw new WalCorruptError({
+        file: path,
+        offset: offset + (read?.bad ?? at),
+        what: 'acknowledged data is corrupt',
+      })
+    }
+    for (const raw of read.records) {
+      const record = tryParseRecord(bytes, raw)
+      if (record?.kind === 'restart') entries.length = 0
+      if (record?.kind !== 'entry') continue
+      entries.length = Math.max(0, record.entry.index - (entries[0]?.index ?? record.entry.index))
+      entries.push(record.entry)
+    }
+    chain = read.records.at(-1)?.crc ?? chain
+    at += mark.bytes
+  }
+  return entries
 }
 
 function readHeader(file: string, name: string, bytes: Buffer): { header: SegmentHeader; end: number } {

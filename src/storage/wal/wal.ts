@@ -23,6 +23,7 @@ import {
   type SnapshotMarker,
 } from './entry.ts'
 import { WalClosedError, WalWriteError } from './errors.ts'
+import { LogHistory } from './history.ts'
 import { listSegments, type RecoveredLog, type RecoveredSegment, readLog, type TornTail } from './reader.ts'
 import {
   committedIndex,
@@ -131,9 +132,11 @@ interface WalInitialState {
   readonly chain: number
   readonly segments: readonly RecoveredSegment[]
   readonly current: OpenSegment
+  readonly entries?: readonly LogEntry[]
 }
 
 export class Wal {
+  readonly history: LogHistory
   readonly #options: WalOptions
   readonly #segmentBytes: number
   readonly #preallocationZeros: Buffer
@@ -205,8 +208,9 @@ export class Wal {
     }
   }
 
-  private constructor(options: WalOptions, { metadata, state, chain, segments, current }: WalInitialState) {
+  private constructor(options: WalOptions, { metadata, state, chain, segments, current, entries }: WalInitialState) {
     this.#options = options
+    this.history = new LogHistory(options.files, entries?.at(-1) ?? state.snapshot)
     this.#segmentBytes = options.segmentBytes ?? 64 * MiB
     assert(
       this.#segmentBytes > 0 && this.#segmentBytes <= 1024 * MiB,
@@ -252,6 +256,8 @@ export class Wal {
     if (rejection !== undefined) return Promise.reject(rejection)
     checkWrite(this.#filling.state, write)
     this.#filling.add(write)
+    if (write.snapshot !== undefined) this.history.restart(write.snapshot)
+    this.history.onAppend(write.entries)
     return write.mustSync ? this.#flushed() : Promise.resolve()
   }
 
@@ -315,7 +321,9 @@ export class Wal {
 
   async #deleteOldest(): Promise<void> {
     const { files, directory, unsafeNoFsync } = this.#options
-    await files.unlink(defined(this.#segments[0], 'a log has a segment').path)
+    const { path, sequence } = defined(this.#segments[0], 'a log has a segment')
+    this.history.discard(sequence)
+    await files.unlink(path)
     // Sync before deleting the next segment, or a crash could restore this one without its successor.
     if (!unsafeNoFsync) await files.syncDirectory(directory)
     this.#segments.shift()
@@ -375,6 +383,15 @@ export class Wal {
     this.#counters.flushCount++
     this.#counters.bytesWritten += bytes.length
     this.#counters.entriesWritten += batch.entries
+    if (batch.hasReceivedSnapshot) this.history.discard()
+    const range = {
+      path: segment.path,
+      sequence: segment.sequence,
+      offset: segment.end,
+      end,
+      chain: this.#durable.chain,
+    }
+    this.history.onFlush(range, batch.lowestIndex, state.lastIndex)
     segment.end = end
     const writtenEnd = preallocates ? end + this.#preallocationZeros.length : end
     segment.preallocatedEnd = Math.max(segment.preallocatedEnd, writtenEnd)
@@ -418,6 +435,7 @@ export class Wal {
   }
 
   async #close(): Promise<void> {
+    await this.history.close()
     await this.#releasing
     try {
       if (this.#failure === undefined && !this.#filling.isEmpty) await this.#flushed()

@@ -35,6 +35,14 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'log-cut-past-engine-sync': [
     patch('storage/engine/write-behind.ts', 'await this.#engine.sync()', 'if (!BROKEN) await this.#engine.sync()'),
   ],
+  // A leader sends the entries that it reads from its disk without their commands.
+  'old-entries-without-data': [
+    patch(
+      'storage/wal/reader.ts',
+      'entries.push(record.entry)',
+      "entries.push(BROKEN && record.entry.type === 'normal' ? { ...record.entry, data: Buffer.alloc(0) } : record.entry)",
+    ),
+  ],
   'watch-without-catch-up': [
     patch(
       'state/mvcc/watch-hub.ts',

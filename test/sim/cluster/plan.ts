@@ -54,7 +54,7 @@ const autoCompactions = [
 /** @param only numbers of the faults to keep */
 export function generatePlan(seed: number, only?: readonly number[]): Plan {
   const random = new Random(seed)
-  const profile = drawProfile(random)
+  const profile = drawProfile(random, seed)
   return { seed, profile, faults: drawFaults(random, profile).filter(({ number }) => only?.includes(number) ?? true) }
 }
 
@@ -62,7 +62,7 @@ export function drawSeed(random: Random): number {
   return random.below(2 ** 32)
 }
 
-function drawProfile(random: Random): Profile {
+function drawProfile(random: Random, seed: number): Profile {
   const stretch = random.chance(0.04) ? 10 : 1
   return {
     members: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5]),
@@ -78,6 +78,7 @@ function drawProfile(random: Random): Profile {
     config: {
       snapshotCount: random.pick([5, 20, 100, 10_000]),
       snapshotCatchupEntries: random.pick([1, 5, 50]),
+      retainedLogBytes: [0, 0, 20_000, 2 ** 40][seed % 4],
       valueCacheBytes: random.pick([0, 1_024, 1 << 20]),
       writeBehindBytes: random.pick([2_048, 1 << 20]),
       quotaBackendBytes: random.chance(0.15) ? 40_000 : -1,

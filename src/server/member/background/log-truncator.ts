@@ -8,8 +8,11 @@
  * A leader also drops entries from memory as soon as the engine and all other members have them. That lets most
  * entries die before the garbage collector promotes them. The WAL keeps them until the next marker.
  *
- * A member that is receiving a snapshot pins the log, which then grows in memory with every write. Above
- * `pinnedBytesMax` the pins are dropped, because sending another snapshot is better than running out of memory.
+ * A leader with a large store keeps more on disk for members that are behind (`LogRetention`).
+ *
+ * A member that is receiving a snapshot pins the log. Unless the disk retains those entries, the log then grows in memory
+ * with every write. Above `pinnedBytesMax` the pins are dropped, because sending another snapshot is better than running
+ * out of memory.
  */
 import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
 import { noData } from '../../../consensus/raft/entry.ts'
@@ -19,6 +22,7 @@ import { limits } from '../limits.ts'
 import type { Log } from '../loop/log.ts'
 import { decodeConfState } from '../state/conf-state-record.ts'
 import type { StateMachine } from '../state/state-machine.ts'
+import type { LogRetention } from './log-retention.ts'
 
 /** Replicated entries are dropped from memory in groups of at least this many. */
 const droppedEntriesMin = 32
@@ -35,6 +39,7 @@ export interface LogTruncatorOptions {
   readonly keepEntries: number
   /** The highest index that this member has applied and all members have stored, or 0 if that is unknown. */
   readonly replicatedIndex?: (() => number) | undefined
+  readonly retention?: LogRetention | undefined
   /** Defaults to no limit. */
   readonly pinnedBytesMax?: () => number
   /** Lowers `limits.logInMemory`, the size of the applied entries after which the log is truncated. */
@@ -49,6 +54,8 @@ export class LogTruncator {
   readonly #options: LogTruncatorOptions
   #markedIndex: number
   #running: Promise<void> | undefined
+  /** Set while the disk retains entries up to this index only for members that are behind. */
+  #retainedIndex: number | undefined
   /** True after a sync or WAL failure. The log must then be kept, even if a retry would succeed. */
   #failed = false
   readonly #pins = new Set<{ readonly index: number }>()
@@ -78,15 +85,20 @@ export class LogTruncator {
 
   /** Called after each applied batch, and periodically. */
   onApplied(): void {
-    const { machine, snapshotCount, appliedBytesMax } = this.#options
+    const { machine, snapshotCount, appliedBytesMax, retention } = this.#options
     if (this.#running !== undefined || this.#failed) return
     this.#dropReplicatedEntries()
     const entries = machine.appliedIndex - this.#markedIndex
     const bytesMax = Math.min(limits.logInMemory.bound, appliedBytesMax?.() ?? Number.POSITIVE_INFINITY)
-    if (entries < snapshotCount && machine.appliedBytes < bytesMax) return
-    // Keep fewer entries when they are large, because memory use depends on their size.
-    const keepEntries = Math.min(this.#options.keepEntries, entries >> 1)
-    this.#running = this.truncate(keepEntries)
+    const retained = this.#retainedIndex
+    if (entries >= snapshotCount || machine.appliedBytes >= bytesMax) {
+      // Keep fewer entries when they are large, because memory use depends on their size.
+      this.#run(this.truncate(Math.min(this.#options.keepEntries, entries >> 1)))
+    } else if (retained !== undefined && retention?.isNeeded(retained) === false) this.#run(this.#release(retained))
+  }
+
+  #run(work: Promise<void>): void {
+    this.#running = work
       .catch((error: unknown) => {
         this.#failed = true
         if (error instanceof BrokenInvariant) throwToProcess(error)
@@ -113,11 +125,13 @@ export class LogTruncator {
 
   /** Syncs the engine, writes a snapshot marker, and truncates the log to `keepEntries` before the marker. */
   async truncate(keepEntries: number): Promise<void> {
-    const { machine, storage, log, logger, nowMs = () => 0 } = this.#options
+    const { machine, storage, log, logger, retention, nowMs = () => 0 } = this.#options
+    const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const bytes = machine.appliedBytes
     machine.appliedBytes = 0
     const confState = machine.confStateRecord
     const synced = await machine.sync()
+    await retention?.refresh(this.#pins.size > 0 ? pinnedBytesMax : 0)
     if (synced <= this.#markedIndex) return
     assert(
       synced <= machine.syncedIndex,
@@ -139,14 +153,25 @@ export class LogTruncator {
     this.#markedIndex = synced
     this.#advanceSnapshot(synced, confState)
     this.#markers.push({ index: synced, bytes })
-    this.#dropPinsIfTooLarge()
+    this.#dropPinsIfTooLarge(pinnedBytesMax)
     let releaseTo = Math.max(synced - keepEntries, 0)
-    for (const { index } of this.#pins) releaseTo = Math.min(releaseTo, index)
+    for (const { index } of this.#pins) {
+      const isInMemory = index + 1 >= storage.firstIndex()
+      const needsMemory = retention === undefined || (isInMemory && !retention.keeps(index, pinnedBytesMax))
+      if (needsMemory) releaseTo = Math.min(releaseTo, index)
+    }
     assert(releaseTo <= this.#markedIndex, 'only entries below a durable snapshot marker are released', releaseTo)
     storage.compact(releaseTo)
     this.#markers = this.#markers.filter(({ index }) => index > releaseTo)
-    await log.release(releaseTo)
+    await this.#release(releaseTo)
     logger.info('saved snapshot to disk', { 'snapshot-index': synced, 'log-first-index': storage.firstIndex() })
+  }
+
+  async #release(index: number): Promise<void> {
+    const { log, retention } = this.#options
+    const releasable = retention?.releasableIndex(index) ?? index
+    this.#retainedIndex = releasable < index ? index : undefined
+    await log.release(releasable)
   }
 
   /** Must not run during `truncate`, which needs the term of the entry that it is syncing. */
@@ -168,9 +193,8 @@ export class LogTruncator {
     storage.createSnapshot({ index, confState: decodeConfState(confState), data: noData })
   }
 
-  #dropPinsIfTooLarge(): void {
+  #dropPinsIfTooLarge(pinnedBytesMax: number): void {
     const { logger } = this.#options
-    const pinnedBytesMax = this.#options.pinnedBytesMax?.() ?? Number.POSITIVE_INFINITY
     const { pinnedBytes } = this
     if (pinnedBytes <= pinnedBytesMax) return
     this.#pins.clear()

@@ -290,6 +290,12 @@ export class Consensus {
     this.#schedule()
   }
 
+  resumeReplication(): void {
+    if (this.#stopped) return
+    this.#node.resumeReplication()
+    this.#schedule()
+  }
+
   reportUnreachable(id: bigint): void {
     if (this.#stopped) return
     this.#node.reportUnreachable(id)

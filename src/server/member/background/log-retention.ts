@@ -1,0 +1,68 @@
+/**
+ * Decides how much of the log a leader keeps on disk for members that are behind.
+ *
+ * Replaying a short log is much cheaper than sending a large store. The budget therefore follows the store's size, and
+ * is zero for a small store, whose snapshot takes seconds. Nothing is kept while all members are up to date.
+ */
+import type { LogHistory } from '../../../storage/wal/history.ts'
+
+const MiB = 1024 * 1024
+const storeBytesMin = 256 * MiB
+const shareOfStore = 1 / 4
+/** Of the space that would be free without the retained log. The rest is left for the store to grow and merge. */
+const shareOfFreeSpace = 1 / 4
+
+export interface LogRetentionOptions {
+  readonly history: Pick<LogHistory, 'bytes' | 'firstIndex' | 'firstIndexWithin' | 'freeCache' | 'read'>
+  readonly storeBytes: () => number
+  readonly freeDiskBytes: () => Promise<number>
+  /** The highest index that all members have, or infinity if this member is not the leader. */
+  readonly replicatedIndex: () => number
+  /** Replaces the budget, for tests. */
+  readonly budgetBytes?: number | undefined
+}
+
+export class LogRetention {
+  readonly #options: LogRetentionOptions
+  #budgetBytes = 0
+
+  constructor(options: LogRetentionOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Recomputes the budget.
+   * @param pinnedBytes the least that a member which is receiving a snapshot should get, or 0 if there is none
+   */
+  async refresh(pinnedBytes: number): Promise<void> {
+    const { history, storeBytes, freeDiskBytes, budgetBytes } = this.#options
+    if (budgetBytes !== undefined || storeBytes() < storeBytesMin) {
+      this.#budgetBytes = budgetBytes ?? 0
+      return
+    }
+    const wanted = Math.max(shareOfStore * storeBytes(), pinnedBytes)
+    this.#budgetBytes = Math.min(wanted, shareOfFreeSpace * ((await freeDiskBytes()) + history.bytes))
+  }
+
+  /** True if the entries after `index` are on disk, and will be kept until they take `bytes`. */
+  keeps(index: number, bytes: number): boolean {
+    return this.#budgetBytes > 0 && this.#budgetBytes >= bytes && this.#options.history.firstIndex <= index + 1
+  }
+
+  /** Returns the log on disk for a member that is behind, unless a snapshot is cheaper. */
+  read(index: number): ReturnType<LogHistory['read']> {
+    return this.#budgetBytes === 0 ? 'compacted' : this.#options.history.read(index)
+  }
+
+  /** True if a member may still need the entry at `index`. */
+  isNeeded(index: number): boolean {
+    return this.#options.replicatedIndex() < index
+  }
+
+  /** Returns the index up to which the log on disk may be deleted, if memory no longer needs it up to `index`. */
+  releasableIndex(index: number): number {
+    const { history, replicatedIndex } = this.#options
+    history.freeCache()
+    return Math.min(index, Math.max(replicatedIndex(), history.firstIndexWithin(this.#budgetBytes) - 1))
+  }
+}

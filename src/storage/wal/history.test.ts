@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict'
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { MemoryFiles } from '../../testing/memory-files.ts'
+import type { LogEntry } from './entry.ts'
+import { Wal } from './wal.ts'
+
+const common = { clock: new SimulatedClock(), metadata: Buffer.from('test'), unsafeNoFsync: true }
+const entryAt = (index: number, term: number, bytes: number): LogEntry => {
+  return { index, term, type: 'normal', data: Buffer.alloc(bytes, `${index}/${term} `) }
+}
+
+/** Reads as a leader does: again after each finished read. */
+async function read({ history }: Wal, index: number, failures: unknown[] = []) {
+  for (;;) {
+    const { promise, resolve } = deferred()
+    history.listener = { onRead: resolve, onReadFailed: (error) => failures.push(error) }
+    const result = history.read(index)
+    if (result !== 'unavailable') return result
+    await promise
+  }
+}
+
+function deferred() {
+  let resolve = (): void => {}
+  const promise = new Promise<void>((done) => {
+    resolve = done
+  })
+  return { promise, resolve }
+}
+
+const step = fc.record({
+  /** How many entries a new leader overwrites. */
+  overwritten: fc.constantFrom(0, 0, 0, 0, 1, 3, 8),
+  count: fc.integer({ min: 1, max: 4 }),
+  bytes: fc.constantFrom(10, 10, 300_000),
+  isSnapshot: fc.constantFrom(...Array(14).fill(false), true),
+  sharesFlush: fc.boolean(),
+  reads: fc.boolean(),
+})
+
+test('the history returns the entries that the log holds, after any overwrites and received snapshots', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
+      const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal', segmentBytes: 3_000_000 })
+      let base = { index: 0, term: 0 }
+      let model: LogEntry[] = []
+      let term = 1
+      const check = async () => {
+        await wal.append({ entries: [], mustSync: true })
+        assert.equal(await read(wal, base.index), 'compacted')
+        for (const [at, { index }] of model.entries()) {
+          const result = await read(wal, index)
+          assert.ok(result !== 'compacted', `entry ${index} is missing`)
+          assert.equal(result.previousTerm, (model[at - 1] ?? base).term)
+          assert.deepEqual(result.entries, model.slice(at, at + result.entries.length))
+        }
+      }
+      for (const { overwritten, count, bytes, isSnapshot, sharesFlush, reads } of steps) {
+        if (isSnapshot || overwritten > 0) term++
+        if (isSnapshot) base = { index: base.index + 2, term }
+        model = isSnapshot ? [] : model.slice(0, Math.max(0, model.length - overwritten))
+        const entries = Array.from({ length: count }, (_, i) => entryAt(base.index + model.length + 1 + i, term, bytes))
+        model.push(...entries)
+        const snapshot = isSnapshot ? { ...base, data: Buffer.alloc(0) } : undefined
+        await wal.append({ entries, snapshot, mustSync: !sharesFlush })
+        if (reads) await check()
+      }
+      await check()
+      await wal.close()
+    }),
+    { numRuns: 40 },
+  )
+})
+
+/** Twelve entries of 400 KB, three in each segment. */
+async function openLog(directory: string): Promise<Wal> {
+  const wal = await Wal.create({ ...common, files: realFiles, directory, segmentBytes: 1_000_000 })
+  for (let index = 1; index <= 12; index++) await wal.append({ entries: [entryAt(index, 1, 400_000)], mustSync: true })
+  return wal
+}
+
+test('entries are compacted once their segment is released, and sizes are counted from the newest', async () => {
+  await using directory = await temporaryDirectory()
+  const wal = await openLog(directory.path)
+  const firstIndexes = [0, 2_000_000, 1e9].map((bytes) => wal.history.firstIndexWithin(bytes))
+  assert.deepEqual(firstIndexes, [Number.POSITIVE_INFINITY, 10, 1])
+  await wal.markSnapshot({ index: 12, term: 1, data: Buffer.alloc(0) })
+  assert.equal(wal.history.read(2), 'unavailable')
+  await wal.release(7)
+  assert.equal(await read(wal, 6), 'compacted')
+  assert.notEqual(await read(wal, 7), 'compacted')
+  await wal.close()
+})
+
+test('a damaged segment is reported, and its entries are never returned', async () => {
+  await using directory = await temporaryDirectory()
+  const wal = await openLog(directory.path)
+  const [name = ''] = await realFiles.list(directory.path)
+  const file = await open(join(directory.path, name), 'r+')
+  await file.write('damage', 500_000)
+  await file.close()
+  const failures: unknown[] = []
+  assert.equal(await read(wal, 1, failures), 'compacted')
+  assert.match(String(failures), new RegExp(`${name}.*corrupt`))
+  await wal.close()
+})
