@@ -157,8 +157,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'log-in-memory-without-bound': [
     patch(
       'server/member/background/log-truncator.ts',
-      'appliedBytes < bytesMax',
-      'appliedBytes < (BROKEN ? Infinity : bytesMax)',
+      'appliedBytes >= bytesMax',
+      'appliedBytes >= (BROKEN ? Infinity : bytesMax)',
     ),
   ],
   'progress-before-events': [
