@@ -240,9 +240,9 @@ export class Proposer {
   timeoutError({ sinceMs, wasAccepted }: { readonly sinceMs: number; readonly wasAccepted: boolean }): RequestError {
     if (!wasAccepted) return new RequestError('DeadlineExceeded')
     if (this.#loop.state.leader === 0n) return new RequestError('Timeout')
-    const volumeLostAfterMs = this.#leaderLostMs - sinceMs
+    const leaderLostAfterMs = this.#leaderLostMs - sinceMs
     const isNearLeaderLoss =
-      volumeLostAfterMs > -2 * this.#options.electionTimeoutMs && volumeLostAfterMs < this.#options.requestTimeoutMs
+      leaderLostAfterMs > -2 * this.#options.electionTimeoutMs && leaderLostAfterMs < this.#options.requestTimeoutMs
     return new RequestError(isNearLeaderLoss ? 'TimeoutDueToLeaderFail' : 'Timeout')
   }
 
