@@ -326,6 +326,22 @@ tests:
           - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/slow"}', value: 1 }
           - { labels: '{alertname="KeelsonReplicaBehind", job="keelson/disconnected"}', value: 1 }
 
+  - name: an audit log fails, drops lines or rejects requests
+    interval: 1m
+    input_series:
+      - { series: 'keelson_audit_failing_count{job="keelson/well",instance="a"}', values: 0x10 }
+      - { series: 'keelson_audit_dropped_lines_total{job="keelson/well",instance="a"}', values: 7x10 }
+      - { series: 'keelson_audit_failing_count{job="keelson/full",instance="a"}', values: 1x10 }
+      - { series: 'keelson_audit_dropped_lines_total{job="keelson/slow",instance="a"}', values: 0+5x10 }
+      - { series: 'keelson_audit_rejected_requests_total{job="keelson/strict",instance="a"}', values: 0+5x10 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="KeelsonAuditLogFailing", job="keelson/full"}', value: 1 }
+          - { labels: '{alertname="KeelsonAuditLogFailing", job="keelson/slow"}', value: 1 }
+          - { labels: '{alertname="KeelsonAuditLogFailing", job="keelson/strict"}', value: 1 }
+
   - name: a replica diverges, and a former source accepts writes
     interval: 1m
     input_series:

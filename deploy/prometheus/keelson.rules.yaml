@@ -266,6 +266,16 @@ groups:
           summary: RocksDB is stalling writes.
           description: '{{ $labels.job }}: RocksDB compaction on {{ $labels.instance }} cannot keep up with writes.'
           runbook_url: docs/runbooks.md#slow-disk
+      - alert: KeelsonAuditLogFailing
+        expr: >-
+          keelson_audit_failing_count{job=~".*keelson.*"} > 0
+          or increase(keelson_audit_dropped_lines_total{job=~".*keelson.*"}[5m]) > 0
+          or increase(keelson_audit_rejected_requests_total{job=~".*keelson.*"}[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A member cannot write its audit log.
+          description: '{{ $labels.job }}: the audit log of {{ $labels.instance }} is slow or failing, so lines are dropped or requests are rejected.'
+          runbook_url: docs/runbooks.md#audit-log-failing
       - alert: KeelsonCertificateExpires
         expr: keelson_tls_certificate_not_after_seconds{job=~".*keelson.*"} - time() < 7 * 24 * 60 * 60
         for: 1h

@@ -135,6 +135,13 @@ tracing:
   endpoint: localhost:4317
   samplingPerMillion: 10000
 logLevel: info
+auditLog:
+  enabled: false
+  level: writes
+  output: stdout # or a file, such as /data/audit.log
+  maxSize: 100MiB
+  maxFiles: 5
+  onFailure: drop
 extraFlags: {}
 env: {}
 extraEnv: []

@@ -20,6 +20,14 @@ function parseLines(text: string): Line[] {
     .map((line) => JSON.parse(line) as Line)
 }
 
+/** Lines are written in the background. Returns the text once it has a line with `last`. */
+function readUntil(read: () => Promise<string>, last: string): Promise<string> {
+  return eventually(`a line with ${last} is written`, async () => {
+    const text = await read()
+    return text.includes(last) && text.endsWith('\n') ? text : undefined
+  })
+}
+
 function assertLogged(lines: readonly Line[], expected: Line): void {
   const matches = (line: Line): boolean =>
     Object.entries(expected).every(([name, value]) => JSON.stringify(line[name]) === JSON.stringify(value))
@@ -77,9 +85,9 @@ for (const host of ['native', 'grpc-js']) {
     const { memberId } = await admin.session()
     await admin.status('api/v3/kv/put', { key: btoa('console'), value: btoa('secret-value') })
     await admin.status(routes.defragment, { memberId })
+    const text = await readUntil(() => readFile(path, 'utf8'), routes.defragment)
     await server.stop()
 
-    const text = await readFile(path, 'utf8')
     const lines = parseLines(text)
     const byAnn = { client: 'user:ann', member: 'm1', member_id: memberId }
     const denied = { result: 'PermissionDenied', error: 'etcdserver: permission denied' }
@@ -121,15 +129,15 @@ test('the level all records reads on stdout, and a slow request is logged with i
   const args = ['--audit-log=stdout', '--audit-log-level=all', '--warning-unary-request-duration=1ns']
   await using server = await KeelsonProcess.start({ dataDir: data.path, args })
   await using client = new Client({ endpoints: [server.endpoint] })
+  await client.get('first')
   const lease = await eventually('a key is attached to a short lease', async () => {
     const { id } = await client.leases.grant(1)
     await client.put('k', 'abc', { leaseId: id })
     return id
   })
-  await eventually('the lease has expired', async () => ((await client.get('k')) === undefined ? true : undefined))
+  const lines = parseLines(await readUntil(async () => `${server.stdout.join('\n')}\n`, 'lease_expired'))
   await server.stop()
-  const lines = parseLines(`${server.stdout.join('\n')}\n`)
-  assertLogged(lines, { method: range, keys: [{ key: 'k' }], result: 'OK' })
+  assertLogged(lines, { method: range, keys: [{ key: 'first' }], result: 'OK' })
   assertLogged(lines, { event: 'lease_expired', target: { lease: lease.toString(16) }, revision: 3 })
   assertLogged(server.lines, { level: 'warn', msg: 'request stats', 'request content': 'key:"k" value_size:3' })
 })
@@ -156,9 +164,8 @@ for (const policy of ['drop', 'reject']) {
     await mkdir(directory)
     await server.waitForLine(({ msg }) => msg === 'writing the audit log again')
     await client.put('after', 'v')
-    await server.stop()
     assert.deepEqual(
-      parseLines(await readFile(`${directory}/log`, 'utf8')).map(
+      parseLines(await readUntil(() => readFile(`${directory}/log`, 'utf8'), '"after"')).map(
         ({ keys, lines }) => (keys as Line[] | undefined)?.[0]?.['key'] ?? lines,
       ),
       policy === 'drop' ? ['before', 1, 'after'] : ['before', 'after'],

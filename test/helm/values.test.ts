@@ -87,6 +87,9 @@ test('values become flags', { skip }, async () => {
   const rows = [
     ['quotaBackendBytes=8Gi', '--quota-backend-bytes=8589934592'],
     ['quotaBackendBytes=500M', '--quota-backend-bytes=500000000'],
+    ['auditLog.enabled=true', '--audit-log=stdout'],
+    ['auditLog.enabled=true,auditLog.output=/data/audit.log', '--audit-log=/data/audit.log'],
+    ['auditLog.enabled=true,auditLog.onFailure=reject', '--audit-log-on-failure=reject'],
     ['console.enabled=true', '--console=on'],
     ['console.enabled=true,console.readOnly=true', '--console=read-only'],
   ] as const
@@ -116,7 +119,7 @@ test('the credentials for a feed need no follow.endpoints, and a CA needs no cli
 test('--reuse-values renders the same without the defaults of newer values', {
   skip,
 }, async () => {
-  const newer = `global.imageRegistry global.imagePullSecrets clusterDomain commonLabels commonAnnotations extraObjects console
+  const newer = `global.imageRegistry global.imagePullSecrets clusterDomain commonLabels commonAnnotations extraObjects console auditLog
     topologySpreadConstraints schedulerName initContainers extraEnv envFrom tls.client.transition tls.client.extraHosts
     service.nodePort service.externalTrafficPolicy service.loadBalancerClass service.loadBalancerSourceRanges
     metrics.serviceMonitor.relabelings metrics.serviceMonitor.metricRelabelings controller.replaceVolumes follow`

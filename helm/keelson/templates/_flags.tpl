@@ -60,6 +60,13 @@
 {{- $_ := set $flags "distributed-tracing-instance-id" "$(POD_NAMESPACE)/$(POD_NAME)" -}}
 {{- $_ := set $flags "distributed-tracing-sampling-rate" (.Values.tracing.samplingPerMillion | int | toString) -}}
 {{- end -}}
+{{- if (.Values.auditLog).enabled -}}
+{{- $_ := set $flags "audit-log" (.Values.auditLog.output | default "stdout") -}}
+{{- with .Values.auditLog.level }}{{ $_ := set $flags "audit-log-level" . }}{{ end -}}
+{{- with .Values.auditLog.maxSize }}{{ $_ := set $flags "audit-log-max-bytes" . }}{{ end -}}
+{{- with .Values.auditLog.maxFiles }}{{ $_ := set $flags "audit-log-max-files" (int . | toString) }}{{ end -}}
+{{- with .Values.auditLog.onFailure }}{{ $_ := set $flags "audit-log-on-failure" . }}{{ end -}}
+{{- end -}}
 {{- if (.Values.console).enabled -}}
 {{- $_ := set $flags "console" (empty .Values.console.readOnly | ternary "on" "read-only") -}}
 {{- end -}}

@@ -20,7 +20,7 @@ export function quoteText(whole: string): string {
 function formatKey(name: 'key' | 'range_end', key: string): string {
   if (!needsEscape.test(key)) return `"${name}":${quoteText(key)}`
   const bytes = keyToBytes(key)
-  const text = `"${name}":${quoteText(bytes.toString('utf8', 0, 4 * textLengthMax))}`
+  const text = `"${name}":${quoteText(bytes.toString('utf8', 0, 4 * (textLengthMax + 1)))}`
   return isUtf8(bytes) ? text : `${text},"${name}_base64":"${bytes.toString('base64', 0, textLengthMax)}"`
 }
 

@@ -8,8 +8,9 @@ import { type PeerCertificate, TLSSocket } from 'node:tls'
  */
 export function getVerifiedCommonName(socket: Duplex): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined
-  const certificate = socket.getPeerCertificate()
-  return certificate.raw === undefined ? undefined : commonName(certificate)
+  // Node returns null once the socket is destroyed, although its types do not say so.
+  const certificate = socket.getPeerCertificate() as PeerCertificate | null
+  return certificate?.raw === undefined ? undefined : commonName(certificate)
 }
 
 /** If there are several names, the last one is used, as in Go. */

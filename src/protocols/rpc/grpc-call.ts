@@ -1,6 +1,5 @@
 /** Adapts grpc-js calls to the services' call interfaces. */
 import type { Http2Session } from 'node:http2'
-import type { PeerCertificate } from 'node:tls'
 import {
   Metadata,
   type ServerDuplexStream,
@@ -22,7 +21,7 @@ import {
   toFailure,
   type UnaryCall,
 } from '../api/service.ts'
-import { commonName } from './common-name.ts'
+import { getVerifiedCommonName } from './common-name.ts'
 import { getHttp2Session } from './grpc-js-hooks.ts'
 
 export interface CallPorts {
@@ -37,6 +36,7 @@ export class GrpcUnaryCall implements UnaryCall<unknown> {
   readonly deadlineMs: number | undefined
   readonly connection: Http2Session | undefined
   readonly peer: string | undefined
+  readonly commonName: string | undefined
   span: CallContext['span'] = undefined
   readonly #responseMetadata = new ResponseMetadata()
   #responded = false
@@ -46,16 +46,14 @@ export class GrpcUnaryCall implements UnaryCall<unknown> {
     this.#callback = callback
     this.#ports = ports
     this.connection = getHttp2Session(call)
-    this.peer = peerOf(this.connection)
+    const origin = originOf(this.connection)
+    this.peer = origin.peer
+    this.commonName = origin.commonName
     this.deadlineMs = monotonicDeadline(call.getDeadline(), ports.timers)
   }
 
   get canceled(): boolean {
     return this.#call.cancelled
-  }
-
-  get commonName(): string | undefined {
-    return commonNameIn(this.#call.getAuthContext())
   }
 
   metadata(name: string): string | undefined {
@@ -105,6 +103,7 @@ export class GrpcResponseStream<S extends AnyStream = AnyStream> implements Resp
   readonly deadlineMs: number | undefined
   readonly connection: Http2Session | undefined
   readonly peer: string | undefined
+  readonly commonName: string | undefined
   span: CallContext['span'] = undefined
   readonly #endListeners: (() => void)[] = []
   readonly #responseMetadata = new ResponseMetadata()
@@ -114,7 +113,9 @@ export class GrpcResponseStream<S extends AnyStream = AnyStream> implements Resp
     this.stream = stream
     this.#ports = ports
     this.connection = getHttp2Session(stream)
-    this.peer = peerOf(this.connection)
+    const origin = originOf(this.connection)
+    this.peer = origin.peer
+    this.commonName = origin.commonName
     this.deadlineMs = monotonicDeadline(stream.getDeadline(), ports.timers)
     if (stream.cancelled) this.#ended = true
     else stream.once('cancelled', () => this.#onEnded())
@@ -126,10 +127,6 @@ export class GrpcResponseStream<S extends AnyStream = AnyStream> implements Resp
 
   get ended(): boolean {
     return this.#ended
-  }
-
-  get commonName(): string | undefined {
-    return commonNameIn(this.stream.getAuthContext())
   }
 
   metadata(name: string): string | undefined {
@@ -251,21 +248,24 @@ function errorResponse(
   return { name: 'Failure', message, code, details: message, ...(trailing === undefined ? {} : { metadata: trailing }) }
 }
 
-function peerOf(session: Http2Session | undefined): string | undefined {
-  return session === undefined || session.destroyed ? undefined : formatRemoteAddress(session.socket)
+type Origin = Pick<CallContext, 'peer' | 'commonName'>
+
+const origins = new WeakMap<Http2Session, Origin>()
+
+/** Reads a connection's address and certificate once. A closed socket has neither, and a write can outlive its socket. */
+function originOf(session: Http2Session | undefined): Origin {
+  if (session === undefined || session.destroyed) return { peer: undefined, commonName: undefined }
+  let origin = origins.get(session)
+  if (origin === undefined) {
+    origin = { peer: formatRemoteAddress(session.socket), commonName: getVerifiedCommonName(session.socket) }
+    origins.set(session, origin)
+  }
+  return origin
 }
 
 function firstBytes(metadata: Metadata, name: string): Buffer | undefined {
   const [value] = metadata.get(name)
   return Buffer.isBuffer(value) ? value : undefined
-}
-
-/**
- * grpc-js does not report whether the certificate was verified. No check is needed here, because a client port that
- * requests certificates admits only verified ones.
- */
-function commonNameIn({ sslPeerCertificate }: { readonly sslPeerCertificate?: PeerCertificate | null }) {
-  return sslPeerCertificate === undefined || sslPeerCertificate === null ? undefined : commonName(sslPeerCertificate)
 }
 
 function firstValue(metadata: Metadata, name: string): string | undefined {

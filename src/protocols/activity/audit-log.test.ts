@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
+import { Code } from '../../base/errors.ts'
+import { RegionsService } from '../../generated/keelson/region_admin.ts'
+import { ReplicaService } from '../../generated/keelson/replica.ts'
+import type { MethodDefinition } from '../../generated/runtime/service.ts'
+import { services } from '../../generated/services.ts'
+import { flushDelayMs } from '../../platform/telemetry/line-queue.ts'
+import { silentLogger } from '../../platform/telemetry/log.ts'
+import { AuditLog, type AuditLogOptions, auditQueueBytesMax } from './audit-log.ts'
+import { kindOf } from './call-kinds.ts'
+import { firstKey } from './request-keys.ts'
+
+const put = '/etcdserverpb.KV/Put'
+
+/** An audit log whose output accepts nothing until `flush`. */
+function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>) {
+  const clock = new SimulatedClock()
+  let text = ''
+  let unblock = (): void => undefined
+  const unblocked = new Promise<void>((resolve) => {
+    unblock = resolve
+  })
+  const write = async (lines: Buffer): Promise<void> => {
+    await unblocked
+    text += lines.toString()
+  }
+  const output = { write, close: () => undefined }
+  const audit = new AuditLog({ ...options, output, clock, log: silentLogger, memberName: 'm', memberId: 1n })
+  const client = { id: 'user:ann', connection: {} }
+  const record = (path: string, request: unknown, code: Code = Code.OK, statusText = ''): void => {
+    const call = { client, commonName: undefined, metadata: () => undefined, socket: undefined, requestBytes: 0 }
+    const outcome = { code, statusText, response: code === Code.OK ? {} : undefined }
+    audit.record({ ...call, protocol: 'grpc', path, request }, kindOf(path, request), request, outcome)
+  }
+  const flush = async (): Promise<Record<string, unknown>[]> => {
+    unblock()
+    while (audit.queue.bytes > 0) {
+      clock.advance(flushDelayMs)
+      await nextIteration()
+    }
+    return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
+  }
+  return { audit, record, flush }
+}
+
+test('each level adds to the previous one, and every level records denials', async () => {
+  const levels = {
+    admin: ['UserAdd', 'Txn'],
+    writes: ['UserAdd', 'Put', 'Txn'],
+    all: ['UserAdd', 'Put', 'Range', 'Txn'],
+  }
+  for (const level of ['admin', 'writes', 'all'] as const) {
+    const { record, flush } = createAuditLog({ level, onFailure: 'drop' })
+    for (const path of ['/etcdserverpb.Auth/UserAdd', put, '/etcdserverpb.KV/Range', '/grpc.health.v1.Health/Check'])
+      record(path, {})
+    record('/etcdserverpb.KV/Txn', { compare: [], success: [], failure: [] }, Code.PermissionDenied)
+    assert.deepEqual(
+      (await flush()).map(({ method }) => String(method).split('/')[2]),
+      levels[level],
+    )
+  }
+})
+
+test('every method gives a valid line, without the passwords and values of its request', async () => {
+  const { record, flush } = createAuditLog({ level: 'all', onFailure: 'drop' })
+  const methods = [...Object.values(services), ReplicaService, RegionsService].flatMap((service) =>
+    Object.values<MethodDefinition>(service.methods),
+  )
+  const urls = ['https://ann:secret@host:2379']
+  const fields = {
+    password: 'secret',
+    hashedPassword: 'secret',
+    value: Buffer.from('secret'),
+    peerUrls: urls,
+    endpoints: urls,
+  }
+  for (const { path, request } of methods) {
+    const message = request.create(fields)
+    assert.ok(['string', 'undefined'].includes(typeof firstKey(message)), path)
+    record(path, message, Code.PermissionDenied, 'cannot parse "secret"')
+  }
+  const lines = await flush()
+  assert.equal(lines.length, methods.length)
+  assert.doesNotMatch(JSON.stringify(lines), /secret/)
+})
+
+test('closing the log writes the lines that wait', async () => {
+  const { audit, record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  await flush()
+  record(put, { key: 'k' })
+  await audit.close()
+  assert.equal(audit.queue.writtenLines, 1)
+})
+
+test('a long key is cut, and says so', async () => {
+  const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  for (const key of ['k', 'ü', '😀']) record(put, { key: Buffer.from(key.repeat(5000)).toString('latin1') })
+  for (const { keys } of await flush()) assert.match(JSON.stringify(keys), /^\[\{"key":"[^"]{1024}…"\}\]$/)
+})
+
+test('lines that a slow output cannot take are dropped, and the log reports how many', async () => {
+  const { audit, record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  const total = 20_000
+  for (let i = 0; i < total; i++) record(put, { key: 'k'.repeat(1000) })
+  assert.ok(audit.queue.bytes < auditQueueBytesMax + 2000)
+  assert.equal(audit.rejects('write'), false)
+  const lines = await flush()
+  assert.deepEqual([lines.at(-1)?.['event'], lines.at(-1)?.['lines']], ['lines_dropped', total - (lines.length - 1)])
+})
+
+test('with the policy reject, a slow output rejects the calls of the level before a line is lost', async () => {
+  const { audit, record, flush } = createAuditLog({ level: 'writes', onFailure: 'reject' })
+  let admitted = 0
+  for (; admitted < 20_000 && !audit.rejects('write'); admitted++) record(put, { key: 'k'.repeat(1000) })
+  assert.deepEqual([audit.rejects('admin'), audit.rejects('read')], [true, false])
+  assert.equal((await flush()).length, admitted)
+  assert.equal(audit.rejects('write'), false)
+})
