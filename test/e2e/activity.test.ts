@@ -5,6 +5,7 @@ import { Code } from '../../src/base/errors.ts'
 import { AuthorKind, Client, compare, op } from '../../src/client/index.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { scrape } from '../support/metrics-session.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
 
@@ -47,6 +48,18 @@ test('clients and authors', async (t) => {
       ['ann', ['127.0.0.1'], [second.name, third.name], 2, 'ann/jobs/'],
     )
     assert.equal(ann.userAgents.length, 1)
+    await eventually("the third member's metrics show ann", async () => {
+      await annOnThird.put('ann/jobs/1', 'x')
+      const metrics = await scrape(third.endpoint)
+      assert.match(metrics, /^keelson_top_client_connections_count\{client="user:ann"\} 1$/m)
+      assert.match(metrics, /^keelson_top_client_watchers_count\{client="user:ann"\} 2$/m)
+      for (const name of ['requests_count', 'traffic_bytes', 'wait_seconds'])
+        assert.match(
+          metrics,
+          new RegExp(`^keelson_top_client_${name}\\{client="user:ann",kind="write"\\} [0.]*[1-9]`, 'm'),
+        )
+      return true
+    })
     for (const watch of watches) watch.close()
     await Promise.all(watching)
     await eventually('the watchers are gone', async () => ((await findAnn())?.watchers === 0 ? true : undefined))
@@ -54,8 +67,6 @@ test('clients and authors', async (t) => {
       (await ctl('root:rootpw', 'clients')).stdout,
       /^CLIENT +CONNS +WATCHERS.*\nuser:root .*\n {2}addresses: +127\.0\.0\.1\n/s,
     )
-    const metrics = await (await fetch(`${third.clientUrl}/metrics`)).text()
-    assert.match(metrics, /^keelson_top_client_connections_count\{client="user:ann"\} 1$/m)
   })
 
   await t.test('a revision has the author who changed keys, whichever member is asked', async () => {

@@ -8,6 +8,7 @@ import { routes } from '../../src/protocols/console/messages.ts'
 import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { scrape } from '../support/metrics-session.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
 
@@ -156,13 +157,16 @@ for (const policy of ['drop', 'reject']) {
     if (policy === 'drop') await client.put('during', 'v')
     else await assert.rejects(client.put('during', 'v'), /cannot write its audit log/)
     assert.equal((await client.get('during')) !== undefined, policy === 'drop')
-    const metrics = await (await fetch(`http://${server.endpoint}/metrics`)).text()
+    const metrics = await scrape(server.endpoint)
     assert.match(
       metrics,
       policy === 'drop' ? /^keelson_audit_dropped_lines_total 1$/m : /^keelson_audit_rejected_requests_total [1-9]/m,
     )
+    assert.match(metrics, /^keelson_audit_failing_count 1$/m)
+    assert.match(metrics, /^keelson_audit_queue_bytes [1-9]/m)
     await mkdir(directory)
     await server.waitForLine(({ msg }) => msg === 'writing the audit log again')
+    assert.match(await scrape(server.endpoint), /^keelson_audit_written_lines_total [12]$/m)
     await client.put('after', 'v')
     assert.deepEqual(
       parseLines(await readUntil(() => readFile(`${directory}/log`, 'utf8'), '"after"')).map(

@@ -35,6 +35,7 @@ const onlyFast = 'needs other members and --enable-fast-path: fast-path.test.ts 
 const onlyRegions = 'needs --enable-c-raft'
 const onlyQuotas = 'needs a quota: quotas.test.ts checks it'
 const onlyReplica = 'needs a remote cluster: keelsonctl-replica.test.ts checks it'
+const onlyAudit = 'needs --audit-log: audit-log.test.ts checks it'
 const notHappened = 'counts what did not happen'
 const tooLittle = 'RocksDB tells hundredths of a second, and this takes less'
 const momentary = 'a value of the moment, most often 0'
@@ -130,6 +131,16 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   quotaWrittenBytes: onlyQuotas,
   quotaLimitRate: onlyQuotas,
   quotaRejections: onlyQuotas,
+  topClientRequests: momentary,
+  topClientBytes: momentary,
+  topClientWait: momentary,
+  topClientConnections: momentary,
+  topClientWatchers: momentary,
+  auditLines: onlyAudit,
+  auditDropped: onlyAudit,
+  auditRejected: onlyAudit,
+  auditQueueBytes: onlyAudit,
+  auditFailing: onlyAudit,
   fastOpen: onlyFast,
   fastClosed: onlyFast,
   fastProposals: onlyFast,

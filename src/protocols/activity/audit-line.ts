@@ -8,6 +8,7 @@ import { hexId, keyToBytes } from '../../base/bytes.ts'
 import { Code, codeNames, errorTable } from '../../base/errors.ts'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
+import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import { describeClient } from '../../resources/clients.ts'
 import type { CallOutcome, CallRecord } from '../api/call-record.ts'
 import { formatKeyAccess, quoteText } from './json-text.ts'
@@ -20,6 +21,11 @@ const failedKeysMax = 16
 
 /** Other messages may quote a part of the request. */
 const fixedErrorTexts: ReadonlySet<string> = new Set(Object.values(errorTable).map(({ text }) => text))
+const textsWithDetail = Object.values(errorTable).flatMap((row) => ('hasDetail' in row ? [row.text] : []))
+
+function fixedPartOf(statusText: string): string | undefined {
+  return fixedErrorTexts.has(statusText) ? statusText : textsWithDetail.find((text) => statusText.startsWith(text))
+}
 
 /** The part that is the same for all calls of a client on one connection. */
 export function formatCaller(record: CallRecord): string {
@@ -46,8 +52,7 @@ interface ResponseFields {
 }
 
 export function formatResult({ code, statusText, response }: AuditedOutcome): string {
-  if (code !== Code.OK)
-    return `,"result":"${codeNames[code]}"${fixedErrorTexts.has(statusText) ? members({ error: statusText }) : ''}`
+  if (code !== Code.OK) return `,"result":"${codeNames[code]}"${members({ error: fixedPartOf(statusText) })}`
   const { header, succeeded, deleted } = (response ?? {}) as ResponseFields
   let text = header?.revision === undefined ? '' : `,"revision":${header.revision}`
   if (succeeded !== undefined) text += `,"succeeded":${succeeded}`
@@ -80,9 +85,10 @@ interface RequestFields {
   readonly version?: string
   readonly revision?: number
   readonly blockSeconds?: number
+  readonly limits?: QuotaLimits
 }
 
-/** Formats what a request acts on, apart from keys: a lease, a user, a role, a member or a client. */
+/** Formats what a request acts on, apart from keys: a lease, a user, a role, a member, a client or a quota. */
 export function formatTarget(path: string, request: unknown, response: unknown): string {
   if (request === undefined || (path.startsWith('/etcdserverpb.KV/') && !path.endsWith('/Compact'))) return ''
   const target = members(targetOf(path, request as RequestFields, (response ?? {}) as ResponseFields))
@@ -109,6 +115,9 @@ function targetOf(path: string, request: RequestFields, response: ResponseFields
     revision: request.revision || undefined,
     client: request.client,
     block_seconds: request.blockSeconds,
+    limit_bytes: request.limits?.bytes,
+    limit_keys: request.limits?.keys,
+    limit_write_bytes_per_second: request.limits?.writeBytesPerSecond,
   }
 }
 

@@ -95,6 +95,15 @@ test('closing the log writes the lines that wait', async () => {
   assert.equal(audit.queue.writtenLines, 1)
 })
 
+test('a quota is logged with its limits, and a write that it rejects with the reason', async () => {
+  const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  record('/keelson.quota.Quotas/QuotaSet', { prefix: 'a/', limits: { keys: 5 } })
+  record(put, { key: 'a/k' }, Code.ResourceExhausted, 'keelson: quota exceeded: details')
+  const [set, rejected] = await flush()
+  assert.deepEqual([set?.['keys'], set?.['target']], [[{ key: 'a/', range_end: 'a0' }], { limit_keys: 5 }])
+  assert.equal(rejected?.['error'], 'keelson: quota exceeded')
+})
+
 test('a long key is cut, and says so', async () => {
   const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
   for (const key of ['k', 'ü', '😀']) record(put, { key: Buffer.from(key.repeat(5000)).toString('latin1') })
