@@ -22,6 +22,10 @@ const groups = [
       'replacement: duration, s',
     ],
   },
+  {
+    flags: ['--only=cost', '--scale=0.05'],
+    rows: ['audit log: CPU time per request, us', '1,000 quotas: CPU time per request, us'],
+  },
   // The well-behaved client has a fixed rate, so it needs more time to send any request.
   { flags: ['--only=neighbor-1', '--overloads=lists', '--scale=0.2'], rows: ['lists: put p99, ms'] },
 ]

@@ -3,11 +3,13 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { defined } from '../../../src/base/assert.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { buildGenerators, type Overload } from './generators.ts'
 import { sixGigabytes, twentyGigabytes } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
+import { requestCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { growthRows, keys, leases, objects } from './workloads.ts'
 
@@ -17,6 +19,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
   leases-3   three members: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and after 12 s
   leases-1   the same on one member
+  cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
+             each next to the other server's default
   objects    200,000 objects of 5 KB on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart
   20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
@@ -68,6 +72,7 @@ interface Workload {
 const workloads: Readonly<Record<string, Workload>> = {
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
+  cost: { run: compareRequestCost },
   objects: { run: (name, plan) => compare(name, plan, objects) },
   keys: { run: compareKeyCounts },
   '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
@@ -148,6 +153,18 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
   }
   if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
   return results
+}
+
+async function compareRequestCost(name: string, { servers, pairs }: Plan): Promise<void> {
+  const server = defined(servers[0], 'Keelson is measured')
+  const results: Figures[][] = []
+  for (let pair = 1; pair <= pairs; pair++) {
+    const measure = (run: Run) => requestCost(run, servers[1], pair)
+    const figures = await runIsolated(measure, { server, scale, signal: interruption.signal })
+    results.push(figures)
+    printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])
+  }
+  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
 }
 
 async function compareKeyCounts(name: string, plan: Plan): Promise<void> {

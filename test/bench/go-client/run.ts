@@ -25,10 +25,10 @@ export interface Run {
 }
 
 /** Runs `measure` in a new directory. Afterwards, also on failure or interruption, no process or data is left. */
-export async function runIsolated(
-  measure: (run: Run) => Promise<Figures>,
+export async function runIsolated<Result>(
+  measure: (run: Run) => Promise<Result>,
   { server, scale, signal: interrupted }: Omit<Run, 'directory'>,
-): Promise<Figures> {
+): Promise<Result> {
   // Flush the previous run's deletions, so that they do not slow this run's writes.
   await promisify(execFile)('sync')
   await using data = await temporaryDirectory()
