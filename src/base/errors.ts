@@ -228,7 +228,7 @@ export const errorTable = {
   QuotaExceeded: { code: Code.ResourceExhausted, text: 'keelson: quota exceeded', hasDetail: true },
   QuotaRateExceeded: { code: Code.ResourceExhausted, text: 'keelson: write rate quota exceeded', hasDetail: true },
   InvalidQuota: { code: Code.InvalidArgument, text: 'keelson: invalid quota', hasDetail: true },
-  QuotaNotFound: { code: Code.NotFound, text: 'keelson: the prefix has no quota', hasDetail: true },
+  QuotaNotFound: { code: Code.NotFound, text: 'keelson: quota not found', hasDetail: true },
   TooManyQuotas: {
     code: Code.FailedPrecondition,
     text: 'keelson: the cluster has 10000 quotas, which is the maximum: remove one first',

@@ -44,6 +44,8 @@ export class UsageCounter {
   pendingPutBytes = 0
   /** The next counter that the request in progress has changed. Null ends that list; undefined if not in the list. */
   nextChanged: UsageCounter | null | undefined = undefined
+  /** Owned by the member's rate limiter, which would otherwise need a second lookup for each prefix of each write. */
+  rateState: unknown = undefined
 
   constructor(prefix: string) {
     this.prefix = this.cursor = prefix
@@ -74,8 +76,8 @@ export class UsageTracker {
   readonly #keysPerStep: number
   readonly #counters = new PrefixTable<UsageCounter>()
   #firstChanged: UsageCounter | null = null
-  /** Called when a request commits, for each prefix under which it has put keys, with their size including values. */
-  onPut: ((counter: UsageCounter, bytes: number) => void) | undefined = undefined
+  /** Called when a request commits, with the first of the counters that it has changed. Their pending fields are set. */
+  onCommit: ((firstChanged: UsageCounter) => void) | undefined = undefined
 
   constructor(index: KeyIndex, keysPerStep: number) {
     this.#index = index
@@ -87,9 +89,13 @@ export class UsageTracker {
     return this.#counters.size === 0 ? undefined : this.#counters.match(key)
   }
 
+  find(prefix: string): UsageCounter | undefined {
+    return this.#counters.get(prefix)
+  }
+
   /** Returns the counter of a prefix. A new counter is incomplete until `count` has finished. */
   track(prefix: string): UsageCounter {
-    const known = this.#counters.get(prefix)
+    const known = this.find(prefix)
     if (known !== undefined) return known
     const counter = new UsageCounter(prefix)
     this.#counters.add(counter)
@@ -184,11 +190,11 @@ export class UsageTracker {
 
   /** Ends the request in progress. A request that does not commit must have recorded the rollback of its changes. */
   finishRequest(isCommitted: boolean): void {
+    if (isCommitted && this.#firstChanged !== null) this.onCommit?.(this.#firstChanged)
     while (this.#firstChanged !== null) {
       const counter = this.#firstChanged
       this.#firstChanged = counter.nextChanged ?? null
       assert(counter.keys >= 0 && counter.bytes >= 0, 'usage is not negative', counter.keys, counter.bytes)
-      if (isCommitted && counter.pendingPutBytes > 0) this.onPut?.(counter, counter.pendingPutBytes)
       counter.pendingBytes = counter.pendingKeys = counter.pendingPutBytes = 0
       counter.nextChanged = undefined
     }

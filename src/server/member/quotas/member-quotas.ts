@@ -66,7 +66,7 @@ export class MemberQuotas implements QuotasPort {
     await this.#catchUp()
     // A mistyped prefix must not raise the protocol level of a cluster without quotas.
     if (this.#parts.machine.quotas.limitsOf(prefix) === undefined)
-      throw new RequestError('QuotaNotFound', { detail: `${formatKey(prefix)}: see 'keelsonctl quota list'` })
+      throw new RequestError('QuotaNotFound', { detail: `${formatKey(prefix)} is not in 'keelsonctl quota list'` })
     const request = { case: 'quotaRemove', value: { prefix } } as const
     await this.#raiseLevelFor(request)
     return toPromise((done) => this.#options.propose(request, call, done))

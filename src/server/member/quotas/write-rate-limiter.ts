@@ -91,8 +91,7 @@ export class WriteRateLimiter {
 
   constructor(options: WriteRateOptions) {
     this.#options = options
-    const { usage, nowMs, memberCount } = options
-    usage.onPut = (counter, bytes) => this.#bucketOf(counter)?.charge(bytes, nowMs(), memberCount())
+    options.usage.onCommit = (firstChanged) => this.#charge(firstChanged)
   }
 
   bucket(prefix: string): Bucket | undefined {
@@ -104,6 +103,8 @@ export class WriteRateLimiter {
     if (bytesPerSecond === 0) this.#buckets.delete(prefix)
     else if (this.#buckets.get(prefix)?.bytesPerSecond !== bytesPerSecond)
       this.#buckets.set(prefix, new Bucket(prefix, bytesPerSecond, this.#options.nowMs()))
+    const counter = this.#options.usage.find(prefix)
+    if (counter !== undefined) counter.rateState = this.#buckets.get(prefix)
   }
 
   /**
@@ -133,6 +134,14 @@ export class WriteRateLimiter {
       share.bucket.reservedBytes -= share.bytes
   }
 
+  #charge(firstChanged: UsageCounter): void {
+    if (this.#buckets.size === 0) return
+    const nowMs = this.#options.nowMs()
+    const memberCount = this.#options.memberCount()
+    for (let counter: UsageCounter | null | undefined = firstChanged; counter; counter = counter.nextChanged)
+      if (counter.pendingPutBytes > 0) bucketOf(counter)?.charge(counter.pendingPutBytes, nowMs, memberCount)
+  }
+
   #planBranch(ops: readonly RequestOp[], planned: Reservation | undefined): Reservation | undefined {
     for (const { request } of ops) {
       if (request?.case === 'requestPut') planned = this.#planPut(request.value, planned)
@@ -145,13 +154,13 @@ export class WriteRateLimiter {
   #planPut(put: PutRequest, planned: Reservation | undefined): Reservation | undefined {
     const { usage } = this.#options
     for (let counter = usage.match(put.key); counter !== undefined; counter = counter.parent) {
-      const bucket = this.#bucketOf(counter)
+      const bucket = bucketOf(counter)
       if (bucket !== undefined) planned = { bucket, bytes: usage.sizeAfter(put), next: planned }
     }
     return planned
   }
+}
 
-  #bucketOf({ prefix }: UsageCounter): Bucket | undefined {
-    return this.#buckets.get(prefix)
-  }
+function bucketOf({ rateState }: UsageCounter): Bucket | undefined {
+  return rateState instanceof Bucket ? rateState : undefined
 }
