@@ -92,9 +92,13 @@ export class S3Store implements SnapshotStore {
   async open(name: string): Promise<StoredSnapshot> {
     const location = parseObjectName(name)
     // Use GET instead of HEAD, because a failed HEAD returns only a status code.
-    const first = await this.#get({ ...location, Range: 'bytes=0-0' })
+    const first = await this.#get({ ...location, Range: 'bytes=0-0' }).catch((error: Error) => {
+      // An empty object has no byte 0.
+      if (!hasStatus(error.cause, 416)) throw error
+    })
+    if (first === undefined) return { bytes: 0, read: async () => 0, close: async () => {} }
     first.Body?.destroy()
-    const bytes = Number(first.ContentRange?.split('/')[1])
+    const bytes = first.ContentLength === 0 ? 0 : Number(first.ContentRange?.split('/')[1])
     if (!Number.isSafeInteger(bytes)) throw new Error(`the S3 service did not report the size of ${name}`)
     // Reads fail if the object has been replaced in the meantime.
     const read = (buffer: Buffer, at: number) => this.#read({ ...location, IfMatch: first.ETag }, { buffer, at, bytes })
@@ -144,12 +148,14 @@ export class S3Store implements SnapshotStore {
 
 /** Returns false if the request fails with the given HTTP status. */
 function succeedsUnless(request: Promise<unknown>, status: number): Promise<boolean> {
-  const hasStatus = (error: unknown): boolean =>
-    error instanceof S3ServiceException && error.$metadata.httpStatusCode === status
   return request.then(
     () => true,
-    (error: unknown) => (hasStatus(error) ? false : rethrowS3Error(error)),
+    (error: unknown) => (hasStatus(error, status) ? false : rethrowS3Error(error)),
   )
+}
+
+function hasStatus(error: unknown, status: number): boolean {
+  return error instanceof S3ServiceException && error.$metadata.httpStatusCode === status
 }
 
 /** In Node.js, the response body is a Readable stream. */

@@ -76,8 +76,35 @@ export async function openSnapshotStore(
   return files
 }
 
+/** The file system's and S3's error codes that concern one file, as opposed to the whole store. */
+const objectFaults: Readonly<Record<string, 'missing' | 'unreadable'>> = {
+  ENOENT: 'missing',
+  NoSuchKey: 'missing',
+  EIO: 'unreadable',
+  EISDIR: 'unreadable',
+  EACCES: 'unreadable',
+  ELOOP: 'unreadable',
+  // The object has moved to an archival storage class.
+  InvalidObjectState: 'unreadable',
+}
+
+/** Classifies an error of a store. Returns undefined if the store as a whole may have failed. */
+export function findObjectFault(error: unknown): 'missing' | 'unreadable' | undefined {
+  const s3Code = error instanceof Error && error.cause instanceof Error ? error.cause.name : ''
+  return objectFaults[errorCode(error) ?? s3Code]
+}
+
+/** True for a full disk, and for the errors with which S3 services report a full bucket. */
+export function isOutOfSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  return (
+    /^(ENOSPC|EDQUOT)$|Quota|Storage(Full|Exceeded)|InsufficientStorage/.test(errorCode(error) ?? error.name) ||
+    isOutOfSpace(error.cause)
+  )
+}
+
 /** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
-async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
+export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
   const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
   for (let at = 0; at < snapshot.bytes; ) {
     const read = await snapshot.read(buffer, at)
