@@ -253,6 +253,38 @@ tests:
         exp_samples:
           - { labels: '{alertname="KeelsonArchiveBehind", job="keelson/behind/keelson-archive"}', value: 1 }
 
+  - name: an archive has damage, a gap, an old base or no verification
+    interval: 1m
+    input_series:
+      - { series: 'keelson_archive_damaged_files_count{job="keelson/well"}', values: 0x300 }
+      - { series: 'keelson_archive_gaps_total{job="keelson/well"}', values: 0x300 }
+      - { series: 'keelson_archive_last_gap_timestamp_seconds{job="keelson/well"}', values: 0x300 }
+      - { series: 'keelson_archive_base_age_seconds{job="keelson/well"}', values: 600x300 }
+      - { series: 'keelson_archive_base_interval_seconds{job="keelson/well"}', values: 600x300 }
+      - { series: 'keelson_archive_verified_timestamp_seconds{job="keelson/well"}', values: 0+60x300 }
+      - { series: 'keelson_archive_verify_interval_seconds{job="keelson/well"}', values: 600x300 }
+      - { series: 'keelson_archive_verified_timestamp_seconds{job="keelson/unscheduled"}', values: 0x300 }
+      - { series: 'keelson_archive_verify_interval_seconds{job="keelson/unscheduled"}', values: 0x300 }
+      - { series: 'keelson_archive_damaged_files_count{job="keelson/ill"}', values: 1x300 }
+      - { series: 'keelson_archive_gaps_total{job="keelson/ill"}', values: 1x300 }
+      - { series: 'keelson_archive_last_gap_timestamp_seconds{job="keelson/ill"}', values: 1x300 }
+      - { series: 'keelson_archive_base_age_seconds{job="keelson/ill"}', values: 0+60x300 }
+      - { series: 'keelson_archive_base_interval_seconds{job="keelson/ill"}', values: 600x300 }
+      - { series: 'keelson_archive_verified_timestamp_seconds{job="keelson/ill"}', values: 0x300 }
+      - { series: 'keelson_archive_verify_interval_seconds{job="keelson/ill"}', values: 600x300 }
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="KeelsonArchiveDamaged", job="keelson/ill"}', value: 1 }
+          - { labels: '{alertname="KeelsonArchiveGap", job="keelson/ill"}', value: 1 }
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 4h
+        exp_samples:
+          - { labels: '{alertname="KeelsonArchiveDamaged", job="keelson/ill"}', value: 1 }
+          - { labels: '{alertname="KeelsonArchiveBaseStale", job="keelson/ill"}', value: 1 }
+          - { labels: '{alertname="KeelsonArchiveNotVerified", job="keelson/ill"}', value: 1 }
+
   - name: a region is cut off, and still hears itself
     interval: 1m
     input_series:

@@ -307,6 +307,36 @@ groups:
           summary: The archive is missing recent changes.
           description: '{{ $labels.job }}: the archiver is down or more than two minutes behind.'
           runbook_url: docs/runbooks.md#archive-behind
+      - alert: KeelsonArchiveDamaged
+        expr: keelson_archive_damaged_files_count{job=~".*keelson.*"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The archive has missing or damaged files.
+          description: '{{ $labels.job }}: some archived points cannot be restored (damaged files: {{ $value }}).'
+          runbook_url: docs/runbooks.md#archive-damaged
+      - alert: KeelsonArchiveGap
+        expr: time() - keelson_archive_last_gap_timestamp_seconds{job=~".*keelson.*"} < 3600 and keelson_archive_gaps_total{job=~".*keelson.*"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The archive has lost revisions.
+          description: '{{ $labels.job }}: the archiver found a gap {{ $value | humanizeDuration }} ago.'
+          runbook_url: docs/runbooks.md#archive-gap
+      - alert: KeelsonArchiveBaseStale
+        expr: keelson_archive_base_age_seconds{job=~".*keelson.*"} > 1.5 * keelson_archive_base_interval_seconds{job=~".*keelson.*"}
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The newest base snapshot of the archive is too old.
+          description: '{{ $labels.job }}: the newest base snapshot is {{ $value | humanizeDuration }} old.'
+          runbook_url: docs/runbooks.md#stale-archive-base
+      - alert: KeelsonArchiveNotVerified
+        expr: time() - keelson_archive_verified_timestamp_seconds{job=~".*keelson.*"} > 2 * (keelson_archive_verify_interval_seconds{job=~".*keelson.*"} > 0)
+        for: 3h
+        labels: { severity: warning }
+        annotations:
+          summary: The archive has not been verified recently.
+          description: '{{ $labels.job }}: no recent point of the archive has been verified.'
+          runbook_url: docs/runbooks.md#archive-not-verified
 
   - name: keelson-controller
     rules:

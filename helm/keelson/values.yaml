@@ -172,6 +172,10 @@ backup:
   archive: # records every revision on the same target, for recovery to any point in time
     enabled: false
     every: 10s
+    baseEvery: 24h
+    verifyEvery: 24h # reads the whole archive; 0s disables it
+    recipients: [] # age public keys; without any, the archive is not encrypted
+    takeOver: '' # the ID of the cluster that this one replaces, in quotes
     keep: 7d
     size: 20Gi
   serviceAccountName: ''
@@ -182,6 +186,7 @@ backup:
 # Initializes a new cluster from a backup. Existing data is never overwritten.
 restore:
   from: '' # s3://BUCKET/KEY (see backup.s3), or /backup/FILE
+  identitySecret: '' # key `identity`: the age private key, if `from` is an encrypted archive
   toTime: '' # 2026-12-17T14:05:00Z or latest, if `from` is an archive
   existingClaim: '' # holds that file and is readable from all nodes; defaults to the backup claim
 

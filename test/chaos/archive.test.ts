@@ -33,8 +33,7 @@ test('every point has its hash, leases and users, while each member in turn is k
     await writes
     await running.catchUp()
     await changeEverything(client, round)
-    await running.catchUp()
-    points.push({ timeMs: running.archiver.completeUntilMs, wanted: await fingerprintCluster(client) })
+    points.push({ timeMs: await running.markTime(), wanted: await fingerprintCluster(client) })
   }
   await running.stop()
   assert.equal(running.archiver.totals.gaps, 0)
@@ -58,8 +57,9 @@ test('kill -9 at any file operation leaves an archive that verifies and resumes'
     '--base-every=1ms',
     '--keep=1',
   ]
-  // One cycle of saving a base, sealing, committing and deleting has about 35 operations.
-  for (let change = 1; change <= 40; change++) {
+  // The test of the store comes first. Then one cycle of saving a base, sealing, committing and deleting has about 35
+  // operations.
+  for (let change = 13; change <= 52; change++) {
     await client.kv.put('key', String(change))
     injector.before({ change, directory })
     const { status, stderr } = await runKeelsonctl(args, { env: injector.env })

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { promisify } from 'node:util'
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
+import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
+import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../src/client/index.ts'
 import { openBackup } from '../../src/server/app/open-backup.ts'
 import { TestServer } from '../../src/testing/index.ts'
@@ -58,7 +59,8 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   const guide = readFileSync(new URL('../../docs/guides/backup.md', import.meta.url), 'utf8').split(
     '## Recovery to any point',
   )[1]
-  const [start = '', undo = '', restore = ''] = [...(guide ?? '').matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
+  const blocks = [...(guide ?? '').matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
+  const [start = '', find = '', undo = '', restore = ''] = blocks
   const cwd = testDirectory(t)
   await using etcd = await EtcdProcess.start(join(cwd, 'source'), [...(await etcdUrls()), '--bcrypt-cost=4'])
   const options = { credentials: { user: 'root', password: 'secret' }, dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }
@@ -81,16 +83,33 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
   await archiver.catchUp()
   const wanted = await fingerprintCluster(client)
   const before = new Date().toISOString()
+  await archiver.catchUp()
 
   await client.leases.revoke(7n)
   const { header } = await client.kv.delete('/app/', { prefix: true })
   await client.kv.put('/app/new', '')
   await archiver.catchUp()
   await client.kv.compact(header.revision)
+
+  const runShell = async (commands: string): Promise<string> => {
+    const shell = `keelsonctl() { "${process.execPath}" "${keelsonctlProgram}" "$@"; }\n${commands}`
+    const variables = { ...env, BEFORE: before, REVISION: String(wanted.revision) }
+    return (await run('bash', ['-ec', shell], { cwd, env: variables })).stdout
+  }
+  assert.match(await runShell(blocks.at(-1) ?? ''), /^Generation 2 begins at revision .*No generation has expired/s)
   await archiver.stop()
 
-  const shell = `keelsonctl() { "${process.execPath}" "${keelsonctlProgram}" "$@"; }\n${undo}${restore}`
-  const { stdout } = await run('bash', ['-ec', shell], { cwd, env: { ...env, BEFORE: before } })
+  const deletions = (await runShell(find)).split('\n').filter((line) => line.includes('\t'))
+  assert.match(deletions[0] ?? '', new RegExp(`^${wanted.revision + 1}\\t~?20\\S+Z\\tDELETE\\t/app/lock$`))
+  assert.equal(deletions.length, 301)
+  const onlyDeleted = await runShell(
+    'keelsonctl archive revert file:archive /app/ --to-time "$BEFORE" --only-deleted --dry-run',
+  )
+  assert.match(
+    onlyDeleted,
+    new RegExp(`300 to change.*revision ${wanted.revision}, archived at .* state at ${before}`, 's'),
+  )
+  const stdout = await runShell(undo + restore)
   assert.match(stdout, /DELETE\t\/app\/0\n.*CREATE\t\/app\/new\n302 changed from revision/s)
   assert.match(stdout, /Dry run: 301 to change, 0 unchanged, 1 skipped.*301 changed.*The archive is intact/s)
   const { kvs } = await client.kv.get('/app/', { prefix: true })
@@ -104,9 +123,14 @@ test('the commands of the backup guide undo a deletion in etcd, and etcd starts 
 
   await using backup = await openBackup(join(cwd, 'archive'), before)
   assert.equal(await backup.revision(), wanted.revision, '--restore-from reads the same point')
+
+  assert.match(await runShell('keelsonctl archive prune file:archive --keep 1'), /^Deleted generation 1\./)
+  await assert.rejects(openBackup(join(cwd, 'archive'), before), /does not cover/)
 })
 
-test('an archive in S3 has one archiver, restores, and contains no credentials', { skip: noS3 }, async (t) => {
+test('an encrypted archive in S3 has one archiver, restores, and contains no credentials', {
+  skip: noS3,
+}, async (t) => {
   await using s3 = await S3Server.start()
   await using server = await TestServer.start()
   const secretAccessKey = 'not-to-be-printed'
@@ -124,7 +148,10 @@ test('an archive in S3 has one archiver, restores, and contains no credentials',
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
     AWS_EC2_METADATA_DISABLED: 'true',
   }
-  const args = ['archive', 'run', '--to=s3://backups/berlin', '--listen-metrics=127.0.0.1:0']
+  const identity = await generateX25519Identity()
+  writeFileSync(join(cwd, 'key'), identity)
+  const recipient = `--recipient=${await identityToRecipient(identity)}`
+  const args = ['archive', 'run', '--to=s3://backups/berlin', '--listen-metrics=127.0.0.1:0', recipient]
   const both = [await spawnArchiver(t, args, cwd, env), await spawnArchiver(t, args, cwd, env)]
   const client = server.client()
   await changeEverything(client, 1)
@@ -136,7 +163,7 @@ test('an archive in S3 has one archiver, restores, and contains no credentials',
   const outputs = both.map(({ log }) => log())
   for (const command of [
     'archive verify s3://backups/berlin/',
-    'archive restore s3://backups/berlin all.snap',
+    'archive restore s3://backups/berlin all.snap --identity=key',
     'snapshot hashkv all.snap',
   ]) {
     const { status, stdout, stderr } = await runKeelsonctl(command.split(' '), { cwd, env })
@@ -147,12 +174,19 @@ test('an archive in S3 has one archiver, restores, and contains no credentials',
   const revert = ['archive', 'revert', 's3://backups/berlin', 'k', '--to-revision=1', `--endpoints=${other.endpoint}`]
   const { KEELSONCTL_ENDPOINTS: _, ...withoutEndpoints } = env
   assert.match(
-    (await runKeelsonctl(revert, { env: withoutEndpoints })).stderr,
+    (await runKeelsonctl([...revert, '--identity=key'], { cwd, env: withoutEndpoints })).stderr,
     /the archive is of cluster \w+, but --endpoints is/,
   )
   const { hash, revision } = await fingerprintCluster(client)
   assert.equal(outputs.at(-1), `${hash}, ${revision}, -1\n`)
   assert.ok(!outputs.join().includes(secretAccessKey))
+
+  // S3 rejects a range request for an empty object.
+  await sdk.send(new PutObjectCommand({ Bucket: 'backups', Key: 'berlin/00000002-00000000.seg', Body: '' }))
+  const restore = ['archive', 'restore', 's3://backups/berlin', 'earlier.snap', '--identity=key']
+  assert.match((await runKeelsonctl(restore, { cwd, env })).stderr, /00000002-00000000.seg is truncated/)
+  const earlier = await runKeelsonctl([...restore, `--to-revision=${revision}`], { cwd, env })
+  assert.equal(earlier.status, 0, earlier.stderr)
 })
 
 test('bad input is rejected with the value and the remedy', async (t) => {
@@ -160,6 +194,9 @@ test('bad input is rejected with the value and the remedy', async (t) => {
   const cases: readonly (readonly [args: readonly string[], error: RegExp])[] = [
     [['run', '--to=gs://bucket'], /"gs:\/\/bucket" is not an archive: write s3:/],
     [['run', '--to=a', '--keep=forever'], /--keep is "forever": want a number of bases/],
+    [['run', '--to=a', '--recipient='], /--recipient is empty/],
+    [['run', '--to=a', '--take-over=yes'], /--take-over is "yes": want a cluster ID/],
+    [['prune', '.'], /needs --keep/],
     [['list', '.'], /holds no archive: 'keelsonctl archive run' creates one/],
     [['restore', 'a', 'b', '--to-time=2026-12-17 14:05'], /"2026-12-17 14:05" is ambiguous without a time zone: write/],
     [['restore', 'a', 'b', '--to-time='], /--to-time "" is not a date/],

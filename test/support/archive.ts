@@ -9,19 +9,45 @@ import { SnapshotFile } from '../../src/server/member/etcd-files/snapshot-file.t
 import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
 import { Archive } from '../../src/tools/archive/archive.ts'
 import { Archiver, type ArchiverOptions } from '../../src/tools/archive/archiver.ts'
-import { Replay, type RestorePoint } from '../../src/tools/archive/replay.ts'
+import { storeSegment } from '../../src/tools/archive/chain-writer.ts'
+import { Replay, type ReplayOptions } from '../../src/tools/archive/replay.ts'
 import { buildSnapshot } from '../../src/tools/archive/restore.ts'
-import { defaultStoreFlags } from '../../src/tools/backup/snapshot-store.ts'
+import {
+  compressRecords,
+  type EncodedSegment,
+  encodeSegment,
+  type SegmentHeader,
+} from '../../src/tools/archive/segment.ts'
+import { defaultStoreFlags, type SnapshotStore } from '../../src/tools/backup/snapshot-store.ts'
 import { eventually } from './eventually.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 
-export const openArchive = (location: string): Promise<Archive> => Archive.open(location, defaultStoreFlags, {})
+export const openArchive = (location: string, identityFiles: readonly string[] = []): Promise<Archive> =>
+  Archive.open(location, defaultStoreFlags, {}, identityFiles)
+
+/** Stores the segment 0 that `saveBase` has returned. */
+export async function commitBase(archive: Archive, header: SegmentHeader): Promise<EncodedSegment> {
+  const segment = await encodeSegment(header, await compressRecords([]))
+  await storeSegment(archive, segment)
+  return segment
+}
+
+/** Replaces methods of one archive's store, to simulate its faults. */
+export function alterStore(archive: Archive, methods: Partial<SnapshotStore>): void {
+  Object.assign(archive, { store: { ...archive.store, ...methods } })
+}
 
 export function startArchiver(archive: Archive, endpoints: readonly string[], options: Partial<ArchiverOptions> = {}) {
   const connection = options.connection ?? { endpoints }
   const client = new Client(connection)
   const controller = new AbortController()
-  const defaults = { segmentIntervalMs: 20, baseIntervalMs: 86_400_000, retention: {}, logger: silentLogger }
+  const defaults = {
+    segmentIntervalMs: 20,
+    baseIntervalMs: 86_400_000,
+    verifyIntervalMs: 0,
+    retention: {},
+    logger: silentLogger,
+  }
   const archiver = new Archiver({ archive, client, connection, ...defaults, signal: controller.signal, ...options })
   const finished = archiver.run().finally(() => client.close())
   const until = (what: string, check: () => boolean) =>
@@ -30,19 +56,27 @@ export function startArchiver(archive: Archive, endpoints: readonly string[], op
     controller.abort()
     return finished
   }
+  /** Waits until a poll that began after this call has been archived. */
+  const catchUp = async (): Promise<void> => {
+    const calledMs = performance.now()
+    await until(
+      'the archiver has caught up',
+      () => archiver.revision > 0 && performance.now() - archiver.lagMs > calledMs + 5,
+    )
+  }
   return {
     archiver,
     finished,
     until,
     stop,
     [Symbol.asyncDispose]: stop,
-    /** Waits until a survey that began after this call has been archived. */
-    async catchUp(): Promise<void> {
-      const calledMs = Date.now()
-      await until(
-        'the archiver has caught up',
-        () => archiver.revision > 0 && archiver.completeUntilMs > calledMs + 1200,
-      )
+    catchUp,
+    /** Returns a time that has all earlier changes, and that no later change can put into an outage. */
+    async markTime(): Promise<number> {
+      await catchUp()
+      const timeMs = Date.now()
+      await catchUp()
+      return timeMs
     },
   }
 }
@@ -66,7 +100,7 @@ export async function fingerprintCluster(client: Client): Promise<Fingerprint> {
   return { revision, hash, compactRevision, leases: leases.sort(), users: await client.auth.users() }
 }
 
-export async function fingerprintArchive(archive: Archive, point: RestorePoint): Promise<Fingerprint> {
+export async function fingerprintArchive(archive: Archive, point: ReplayOptions): Promise<Fingerprint> {
   await using directory = await temporaryDirectory()
   await using replay = await Replay.open(archive, point)
   const path = `${directory.path}/restored.snap`

@@ -191,6 +191,9 @@ spec:
             {{- if hasPrefix "/" .Values.restore.from }}
             - { name: backup, mountPath: /backup, readOnly: true }
             {{- end }}
+            {{- if .Values.restore.identitySecret }}
+            - { name: restore-identity, mountPath: /restore, readOnly: true }
+            {{- end }}
             {{- if and $restoresS3 .Values.backup.s3.caSecret }}
             - { name: s3-tls, mountPath: /tls/s3, readOnly: true }
             {{- end }}
@@ -223,6 +226,11 @@ spec:
         {{- if hasPrefix "/" .Values.restore.from }}
         - name: backup
           persistentVolumeClaim: { claimName: {{ default (printf "%s-backup" (include "keelson.fullname" .)) (default .Values.backup.existingClaim .Values.restore.existingClaim) }}, readOnly: true }
+        {{- end }}
+        {{- with .Values.restore.identitySecret }}
+        # Optional, so that the private key can be deleted once the cluster has been restored.
+        - name: restore-identity
+          secret: { secretName: {{ . }}, optional: true }
         {{- end }}
         {{- if and $restoresS3 .Values.backup.s3.caSecret }}
         - name: s3-tls

@@ -15,17 +15,25 @@ import { type BackupState, openSnapshotCopy } from '../member/start/import-backu
 /**
  * @param name a file path or `s3://BUCKET/KEY`
  * @param toTime if not empty, `name` is an archive, and this is the time to restore or `latest`
+ * @param identityFile the private key of an encrypted archive
  * @throws Error if the snapshot cannot be read or fails verification
  */
-export async function openBackup(name: string, toTime = ''): Promise<BackupState> {
+export async function openBackup(name: string, toTime = '', identityFile = ''): Promise<BackupState> {
   const copy =
-    toTime === '' ? await openLocalCopy(name, defaultStoreFlags, process.env) : await restoreArchive(name, toTime)
+    toTime === ''
+      ? await openLocalCopy(name, defaultStoreFlags, process.env)
+      : await restoreArchive(name, toTime, identityFile)
   return openSnapshotCopy(copy)
 }
 
 /** Writes a snapshot of the archive into a temporary file. */
-async function restoreArchive(location: string, toTime: string): Promise<LocalCopy> {
-  const archive = await Archive.open(location, defaultStoreFlags, process.env)
+async function restoreArchive(location: string, toTime: string, identityFile: string): Promise<LocalCopy> {
+  const archive = await Archive.open(
+    location,
+    defaultStoreFlags,
+    process.env,
+    identityFile === '' ? [] : [identityFile],
+  )
   await using replay = await Replay.open(archive, toTime === 'latest' ? {} : { timeMs: parseTime(toTime, Date.now()) })
   return await writeTemporaryCopy(buildSnapshot(replay))
 }

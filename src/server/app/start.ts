@@ -120,9 +120,9 @@ async function awaitAdmission(
 }
 
 /** Imports the backup reader lazily, because few members need it. */
-async function loadBackup({ restoreFrom, restoreToTime }: Config) {
+async function loadBackup({ restoreFrom, restoreToTime, restoreIdentityFile }: Config) {
   const { openBackup } = await import('./open-backup.ts')
-  return openBackup(restoreFrom, restoreToTime)
+  return openBackup(restoreFrom, restoreToTime, restoreIdentityFile)
 }
 
 /** Implements `--bootstrap-defrag-threshold-megabytes`. */

@@ -212,6 +212,9 @@ function checkTls(values: Values, warn: Warn): void {
 }
 
 function checkManaged(values: Values, warn: Warn): void {
+  if (values['restore-identity-file'] !== '' && values['restore-to-time'] === '') {
+    throw invalidConfigError('--restore-identity-file is for an archive: set --restore-to-time to a time or latest')
+  }
   if (values['restore-to-time'] !== '' && values['restore-from'] === '') {
     throw invalidConfigError('--restore-to-time needs --restore-from, the archive')
   }

@@ -120,6 +120,7 @@ export interface Config {
   readonly restoreFrom: string
   /** If not empty, `restoreFrom` is an archive. */
   readonly restoreToTime: string
+  readonly restoreIdentityFile: string
   readonly terminationGraceMs: number
   readonly leaveTimeoutMs: number
   /** All settings by flag name, for the log line `starting an etcd server`. */
@@ -228,6 +229,7 @@ function memberSettings(values: Values) {
     controllerUrls: values['controller-url'].map((url) => completeUrl(url, localhost)),
     lifecycleSecretFile: values['lifecycle-secret-file'],
     restoreFrom: values['restore-from'],
+    restoreIdentityFile: values['restore-identity-file'],
     restoreToTime: values['restore-to-time'],
     terminationGraceMs: values['termination-grace-period'],
     leaveTimeoutMs: values['leave-timeout'],

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
-import { cp, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import {
+  alterStore,
   changeEverything,
+  commitBase,
   fingerprintArchive,
   fingerprintCluster,
   openArchive,
@@ -11,12 +13,12 @@ import {
 } from '../../../test/support/archive.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { hexId } from '../../base/bytes.ts'
 import { TestServer } from '../../testing/index.ts'
 import { segmentName } from './archive.ts'
 import { saveBase } from './base.ts'
-import { ArchiveInUse, storeSegment } from './chain-writer.ts'
-import { applyRetention } from './retention.ts'
-import { compressRecords } from './segment.ts'
+import { readChain } from './chain.ts'
+import { ArchiveInUse } from './chain-writer.ts'
 import { verifyArchive } from './verify.ts'
 
 describe('an archive', { concurrency: true }, () => {
@@ -36,12 +38,11 @@ describe('an archive', { concurrency: true }, () => {
         if (isDown && name.startsWith(archive.location)) throw new Error('the store is down')
         return created
       }
-      Object.assign(archive, { store: { ...archive.store, create: flaky } })
+      alterStore(archive, { create: flaky })
       await changeEverything(client, round)
       if (isDown) await running.until('a write has failed', () => running.archiver.totals.failures > 0)
       isDown = false
-      await running.catchUp()
-      points.push({ timeMs: running.archiver.completeUntilMs, wanted: await fingerprintCluster(client) })
+      points.push({ timeMs: await running.markTime(), wanted: await fingerprintCluster(client) })
     }
     assert.equal((await archive.list()).generations.length, 1, 'each archiver resumed')
     for (const { timeMs, wanted } of points) {
@@ -76,7 +77,8 @@ describe('an archive', { concurrency: true }, () => {
     // Another cluster with more revisions.
     await using restored = await TestServer.start()
     for (const value of ['a', 'b', 'c', 'd', 'e', 'f']) await restored.client().kv.put('key', value)
-    await using running = startArchiver(archive, restored.endpoints)
+    const takeOver = hexId((await client.kv.get('key')).header.clusterId)
+    await using running = startArchiver(archive, restored.endpoints, { takeOver })
     await running.until('a new base is saved', () => running.archiver.totals.baseSnapshots === 1)
     assert.deepEqual((await verifyArchive(archive)).damage, [])
   })
@@ -86,13 +88,14 @@ describe('an archive', { concurrency: true }, () => {
     const client = server.client()
     const archive = await openArchive(testDirectory(t))
     const running = startArchiver(archive, server.endpoints, { baseIntervalMs: 1, retention: { generations: 2 } })
-    while (running.archiver.totals.baseSnapshots < 4) await client.kv.put('key', 'value')
+    while (running.archiver.totals.baseSnapshots < 5) await client.kv.put('key', 'value')
     await running.stop()
     const { extents, damage } = await verifyArchive(archive)
     assert.deepEqual(damage, [])
-    assert.equal(extents.length, 2)
+    // Stopping may interrupt the last two deletions, but not the one before them.
+    assert.ok((extents[0]?.generation.id ?? 0) > 1 && extents.length <= 4)
     const [older, newer] = extents
-    assert.ok(older?.last !== undefined && newer !== undefined && older.last.revision >= newer.first.revision)
+    assert.ok(older !== undefined && newer !== undefined && older.last.revision >= newer.first.revision)
     assert.equal(newer.first.history, 1)
   })
 
@@ -106,14 +109,17 @@ describe('an archive', { concurrency: true }, () => {
     await before.stop()
     await client.kv.put('key', 'value', { leaseId })
     await client.leases.revoke(leaseId)
-    const timeMs = before.archiver.completeUntilMs + 2100
+    const timeMs = Date.now() + 2100
     await eventually('the outage has lasted long enough', () => Date.now() > timeMs || undefined)
     await using after = startArchiver(archive, server.endpoints)
-    await after.catchUp()
+    const laterMs = await after.markTime()
     await after.stop()
-    await assert.rejects(fingerprintArchive(archive, { timeMs }), /was disconnected at .* give a revision from 1 to 3/)
+    await assert.rejects(
+      fingerprintArchive(archive, { timeMs }),
+      /was disconnected or behind .* give a revision from 1 to 3/,
+    )
     assert.deepEqual((await fingerprintArchive(archive, { revision: 2 })).leases, [`${leaseId} 3600`])
-    assert.equal((await fingerprintArchive(archive, { timeMs: after.archiver.completeUntilMs })).revision, 3)
+    assert.equal((await fingerprintArchive(archive, { timeMs: laterMs })).revision, 3)
   })
 
   test('does not go back to a base that is older than the end of the previous generation', async (t) => {
@@ -122,33 +128,12 @@ describe('an archive', { concurrency: true }, () => {
     const archive = await openArchive(testDirectory(t))
     const running = startArchiver(archive, server.endpoints)
     await running.until('the base is saved', () => running.archiver.revision > 0)
-    const base = await saveBase(archive, client, 2, AbortSignal.timeout(60_000))
+    const base = await saveBase({ archive, client }, 2, AbortSignal.timeout(60_000))
     await client.kv.put('key', 'value')
     await running.catchUp()
     await running.stop()
-    await storeSegment(archive, { ...base, history: 1 }, await compressRecords([]))
+    await commitBase(archive, { ...base, history: 1 })
     assert.equal((await fingerprintArchive(archive, {})).revision, 2)
-  })
-
-  test('deletes neither the last intact base nor the bases of a cluster that was just replaced', async (t) => {
-    const directory = testDirectory(t)
-    const archive = await openArchive(directory)
-    const addBase = async (server: TestServer, generation: number) => {
-      const header = await saveBase(archive, server.client(), generation, AbortSignal.timeout(60_000))
-      await storeSegment(archive, header, await compressRecords([]))
-      return header.base
-    }
-    const keepOne = () => applyRetention(archive, { generations: 1 }, Date.now())
-    await using old = await TestServer.start()
-    await using current = await TestServer.start()
-    await addBase(old, 1)
-    await addBase(current, 2)
-    assert.deepEqual(await keepOne(), [])
-    await truncate(join(directory, await addBase(current, 3)), 100)
-    await assert.rejects(keepOne(), /snap is truncated/)
-    await addBase(current, 4)
-    assert.deepEqual(await applyRetention(archive, { ms: 3_600_000 }, Date.now()), [])
-    assert.deepEqual(await keepOne(), [1, 2, 3])
   })
 
   test('stops the second of two archivers, and stays intact', async (t) => {
@@ -170,7 +155,14 @@ describe('an archive', { concurrency: true }, () => {
       await running.until('the put is archived', () => running.archiver.revision === revision)
     }
     await running.stop()
-    const name = segmentName(1, 4)
+    const [generation] = (await running.archiver.options.archive.list()).generations
+    assert.ok(generation)
+    let number = 0
+    for await (const { header } of readChain(running.archiver.options.archive, generation)) {
+      number = header.number
+      if (header.revision === 5) break
+    }
+    const name = segmentName(1, number)
     const flipBit = async (path: string) => {
       const bytes = await readFile(path)
       await writeFile(path, bytes.fill((bytes[60] ?? 0) ^ 1, 60, 61))
@@ -180,14 +172,21 @@ describe('an archive', { concurrency: true }, () => {
       [/is truncated or modified/, (path) => truncate(path, 100)],
       [/is truncated or modified/, (path) => truncate(path, 0)],
       [/is truncated or modified/, flipBit],
-      [/is a duplicate of 00000001-00000003.seg/, (path) => cp(join(intact, segmentName(1, 3)), path)],
+      [
+        /cannot be read: EISDIR/,
+        (path) =>
+          rm(path)
+            .then(() => mkdir(join(path, 'child'), { recursive: true }))
+            .then(() => {}),
+      ],
+      [/is a duplicate of 00000001-00000001.seg/, (path) => cp(join(intact, segmentName(1, 1)), path)],
     ]
     for (const [problem, apply] of kinds) {
       const copy = testDirectory(t)
       await cp(intact, copy, { recursive: true })
       await apply(join(copy, name))
       const archive = await openArchive(copy)
-      const message = new RegExp(`${name} ${problem.source}.* can be restored up to 20\\S+Z \\(revision [34]\\)`)
+      const message = new RegExp(`${name} ${problem.source}.* can be restored up to 20\\S+Z \\(revision 4\\)`)
       assert.match((await verifyArchive(archive)).damage.join(), message)
       await assert.rejects(fingerprintArchive(archive, {}), message)
       await assert.rejects(fingerprintArchive(archive, { revision: 6 }), message)

@@ -1,28 +1,34 @@
 /**
  * Keeps an archive up to date until it is stopped.
  *
- * It resumes the newest generation if that is possible, and otherwise saves a base. Failures of the cluster and of the
- * store are retried without limit once the first requests have succeeded.
+ * It resumes the newest generation if that can be restored, and otherwise saves a base. Failures of the cluster and of
+ * the store are retried without limit once the first requests have succeeded.
  */
+
+import { defined } from '../../base/assert.ts'
 import { backOffMs } from '../../base/back-off.ts'
 import { AbortScope } from '../../client/background.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
-import { type Archive, ArchiveDamaged } from './archive.ts'
-import { saveBase } from './base.ts'
+import { isOutOfSpace } from '../backup/snapshot-store.ts'
+import { baseRequestName } from './archive.ts'
+import { type BaseOptions, saveBase } from './base.ts'
+import { requestPollMsMax } from './base-request.ts'
+import type { GenerationExtent } from './chain.ts'
 import { ArchiveInUse, ChainWriter, type StoredSegment, storeSegment } from './chain-writer.ts'
 import { ChangeFollower, HistoryBroken, type SourceAccess } from './follower.ts'
-import { applyRetention, type Retention } from './retention.ts'
-import { compressRecords, type SegmentHeader, UnknownFormat } from './segment.ts'
+import { checkOwner, OtherCluster, readArchiveState } from './resume.ts'
+import { deleteUncommittedBases } from './retention.ts'
+import { compressRecords, encodeSegment, type SegmentHeader } from './segment.ts'
 import { readStatus } from './source.ts'
+import { checkStore } from './store-check.ts'
+import { Upkeep, type UpkeepOptions } from './upkeep.ts'
 
-export interface ArchiverOptions extends SourceAccess {
-  readonly archive: Archive
+export interface ArchiverOptions extends SourceAccess, BaseOptions, UpkeepOptions {
   readonly segmentIntervalMs: number
   /** A new base is saved when the current base is this old. */
   readonly baseIntervalMs: number
-  readonly retention: Retention
-  readonly logger: Logger
+  /** The ID, in hex, of another cluster whose archive this archiver may continue. */
+  readonly takeOver?: string | undefined
   /** Stops the archiver, which first stores what it has received. */
   readonly signal: AbortSignal
 }
@@ -31,6 +37,10 @@ export interface ArchiverOptions extends SourceAccess {
 const heartbeatMs = 60_000
 const pollMs = 50
 const slowStoreMs = 10_000
+/** A generation that takes longer to verify is resumed meanwhile, because waiting risks a gap. */
+const resumeCheckMs = 10_000
+/** A system clock that has not returned this long after a step is adopted, which takes a new generation. */
+const clockStepMsMax = 600_000
 
 /** The generation that is being written. */
 interface OpenGeneration {
@@ -38,78 +48,111 @@ interface OpenGeneration {
   readonly baseTimeMs: number
 }
 
+/** Why a generation ends. Only with `base` does the next generation follow without missing a revision. */
+type Ending = { readonly base: SegmentHeader } | 'gap' | 'damage' | 'new recipients'
+
 export class Archiver {
   readonly totals = { baseSnapshots: 0, gaps: 0, failures: 0 }
-  readonly #options: ArchiverOptions
-  readonly #startMs = Date.now()
-  #writer: ChainWriter | undefined
+  /** When the latest gap was found, or 0. */
+  lastGapMs = 0
+  readonly upkeep: Upkeep
+  readonly options: ArchiverOptions
+  readonly #startMs = realClock.monotonicMs()
+  readonly #stopUpkeep: AbortScope
+  readonly #upkeepTasks: Promise<void>[] = []
+  #current: OpenGeneration | undefined
+  /** The cluster of the newest generation. */
+  #owner: string | undefined
 
   constructor(options: ArchiverOptions) {
-    this.#options = options
+    this.options = options
+    this.#stopUpkeep = new AbortScope(options.signal)
+    this.upkeep = new Upkeep(options, this.#stopUpkeep.signal)
   }
 
   /** The newest stored revision. */
   get revision(): number {
-    return this.#writer?.stored.revision ?? 0
+    return this.#current?.writer.stored.revision ?? 0
   }
 
-  /** The last time at which the archive is known to have held every change. */
-  get completeUntilMs(): number {
-    const writer = this.#writer
-    const isBehind = writer?.hasRecords || writer?.hasQueuedSegments
-    return (isBehind ? writer?.stored : writer?.position)?.timeMs ?? this.#startMs
+  /** The time since the store was last known to hold every change. */
+  get lagMs(): number {
+    return this.#current?.writer.lagMs ?? realClock.monotonicMs() - this.#startMs
   }
 
-  /** @throws ArchiveInUse; Error if the cluster or the store fails at the start, or the store at the final write */
+  /** Counts from the archiver's start until there is a base. */
+  get baseAgeMs(): number {
+    return this.#current === undefined ? this.lagMs : this.#nowMs() - this.#current.baseTimeMs
+  }
+
+  /**
+   * @throws ArchiveInUse; OtherCluster; Error if the cluster or the store fails at the start, or the store at the final
+   * write
+   */
   async run(): Promise<void> {
-    const { archive, client, signal } = this.#options
-    let deletion: Promise<void> | undefined
     try {
-      await readStatus(client, signal)
-      await archive.createDirectory()
-      const { nextId, resumed, sealed } = await this.#findNewest()
-      let current = resumed ?? (await this.#commit(await saveBase(archive, client, nextId, signal), sealed))
-      for (;;) {
-        deletion = this.#deleteExpired()
-        const nextBase = await this.#follow(current)
-        await deletion
-        const { writer } = current
-        writer.cutSegment({ sealed: true })
-        await this.#flush(writer, signal)
-        const id = writer.stored.generation + 1
-        const base = nextBase ?? (await this.#retry('save a base', signal, () => saveBase(archive, client, id, signal)))
-        current = await this.#commit(base)
-      }
+      await this.#archiveUntilStopped()
     } catch (error) {
-      if (!signal.aborted || error instanceof ArchiveInUse) throw error
+      if (error instanceof OtherCluster) await this.#storeRemaining()
+      if (!this.options.signal.aborted || error instanceof ArchiveInUse) throw error
+      await this.#storeRemaining()
+    } finally {
+      this.#stopUpkeep.abort()
+      await Promise.all(this.#upkeepTasks)
     }
-    await this.#storeRemaining()
-    await deletion
   }
 
-  async #findNewest(): Promise<{
-    readonly nextId: number
-    readonly resumed?: OpenGeneration
-    readonly sealed?: SegmentHeader
-  }> {
-    const { archive, logger } = this.#options
-    const generation = (await archive.list()).generations.at(-1)
-    if (generation === undefined) return { nextId: 1 }
-    const nextId = generation.id + 1
-    try {
-      const first = await archive.readSegment(generation, 0)
-      const last = await archive.readSegment(generation, generation.segments.length - 1)
-      if (!(await archive.exists(first.header.base))) throw archive.damageError(first.header.base, 'is missing')
-      if (last.header.number !== generation.segments.at(-1))
-        throw new ArchiveDamaged(`generation ${generation.id} lacks a segment`)
-      if (last.header.sealed) return { nextId, sealed: last.header }
-      logger.info('resuming the archive', { generation: generation.id, revision: last.header.revision })
-      return { nextId, resumed: this.#open(last, first.header) }
-    } catch (error) {
-      if (!(error instanceof ArchiveDamaged) || error.cause instanceof UnknownFormat) throw error
-      logger.error('the newest generation is damaged; saving a new base', { error: error.message })
-      return { nextId }
+  async #archiveUntilStopped(): Promise<never> {
+    const { signal } = this.options
+    const resumedCheck = await this.#start()
+    this.#upkeepTasks.push(
+      this.upkeep.deletePeriodically(() => this.#nowMs()),
+      resumedCheck.done.then(() => this.upkeep.verifyPeriodically()),
+    )
+    const index = this.#upkeepTasks.length
+    for (;;) {
+      const current = defined(this.#current, 'a generation is open')
+      this.#upkeepTasks[index] = this.upkeep.deleteExpired(this.#nowMs())
+      const ending = await this.#follow(current)
+      const { writer } = current
+      if (ending === 'gap') await this.#recordGap(writer)
+      writer.cutSegment({ sealed: true })
+      await this.#flush(writer, signal)
+      const id = writer.stored.generation + 1
+      if (typeof ending === 'object') await this.#commit(ending.base)
+      else await this.#commit(await this.#saveBaseWithRetries(id, signal), ending === 'gap' ? undefined : writer.stored)
+      await this.#upkeepTasks[index]
     }
+  }
+
+  /** Opens a generation. Changes nothing in an archive that the archiver may not write to. */
+  async #start(): Promise<{ readonly done: Promise<void> }> {
+    const { archive, client, recipients = [], takeOver, logger, signal } = this.options
+    const { clusterId } = await readStatus(client, signal)
+    await archive.createDirectory()
+    const { nextId, newest, damage } = await readArchiveState(archive, recipients)
+    this.#owner = newest?.first.clusterId
+    checkOwner(archive, this.#owner, clusterId, takeOver)
+    await this.#retryAfterFreeingSpace(() => checkStore(archive, logger))
+    this.upkeep.reportDamage(damage)
+    if (newest !== undefined && damage.length === 0 && !newest.last.sealed) return this.#resume(newest)
+    const base = await this.#retryAfterFreeingSpace(() => this.#saveBase(nextId, signal))
+    await this.#commit(base, newest?.last)
+    return { done: Promise.resolve() }
+  }
+
+  /** Returns the verification of the generation, which may still be running. */
+  async #resume({ generation, first, last }: GenerationExtent): Promise<{ readonly done: Promise<void> }> {
+    const { archive, logger, signal } = this.options
+    const done = this.upkeep.verifyResumed(generation)
+    this.#upkeepTasks.push(done)
+    using wait = new AbortScope(signal)
+    await Promise.race([done, sleep(realClock, resumeCheckMs, wait.signal)])
+    signal.throwIfAborted()
+    this.#open(await archive.readSegment(generation, last.number), first)
+    if (!this.upkeep.isDamaged(generation.id))
+      logger.info('resuming the archive', { generation: generation.id, revision: last.revision })
+    return { done }
   }
 
   /**
@@ -117,56 +160,86 @@ export class Archiver {
    * @param previous the last segment of the previous generation. If `base` has the same cluster, revision and last row,
    * the new generation continues the same history.
    */
-  async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<OpenGeneration> {
+  async #commit(base: SegmentHeader, previous?: SegmentHeader): Promise<void> {
     const continues = (['clusterId', 'revision', 'lastRowDigest'] as const).every(
       (field) => previous?.[field] === base[field],
     )
     const header = continues && previous !== undefined ? { ...base, history: previous.history } : base
-    const { archive, logger, signal } = this.#options
-    const body = await compressRecords([])
-    const digest = await this.#retry('store a segment', signal, () => storeSegment(archive, header, body))
+    const { archive, logger, signal } = this.options
+    const segment = await encodeSegment(header, await compressRecords([]))
+    await this.#retry('store a segment', signal, () => storeSegment(archive, segment))
+    this.#open(segment, header)
+    this.#owner = header.clusterId
     this.totals.baseSnapshots++
     logger.info('saved a base', { generation: header.generation, revision: header.revision, file: header.base })
-    return this.#open({ header, digest }, header)
   }
 
-  #open(last: StoredSegment, first: SegmentHeader): OpenGeneration {
-    this.#writer = new ChainWriter(this.#options.archive, last)
-    return { writer: this.#writer, baseTimeMs: first.timeMs }
+  #open(last: StoredSegment, first: SegmentHeader): void {
+    const { archive, clock = realClock } = this.options
+    this.#current = { writer: new ChainWriter(archive, last, clock), baseTimeMs: first.timeMs }
   }
 
-  /** Writes a generation until it has to be sealed. Returns the next base, or undefined after `HistoryBroken`. */
-  async #follow(generation: OpenGeneration): Promise<SegmentHeader | undefined> {
-    const { logger, signal } = this.#options
+  /** Writes a generation until it has to be sealed. */
+  async #follow(generation: OpenGeneration): Promise<Ending> {
+    const { recipients = [], logger, signal } = this.options
     const { writer } = generation
-    const follower = new ChangeFollower(this.#options, writer.position, writer)
+    if (this.upkeep.isDamaged(writer.stored.generation)) return this.#awaitDamage(writer, signal)
+    if (String(writer.stored.recipients ?? []) !== String(recipients)) {
+      logger.info('the recipients have changed; saving a new base')
+      return 'new recipients'
+    }
+    const follower = new ChangeFollower(this.options, writer.position, writer)
     const stop = new AbortScope(signal)
     const tasks = [
       this.#retry('follow the cluster', stop.signal, () => follower.run(stop.signal)),
       this.#storeSegments(writer, stop.signal),
       this.#saveNextBase(generation, stop.signal),
+      this.#awaitDamage(writer, stop.signal),
     ] as const
     try {
       return await Promise.race(tasks)
     } catch (error) {
       if (!(error instanceof HistoryBroken)) throw error
-      this.totals.gaps++
       logger.warn('the archive has a gap; saving a new base', { reason: error.message })
-      return undefined
+      return 'gap'
     } finally {
       stop.abort()
       await Promise.allSettled(tasks)
     }
   }
 
+  /** If another cluster has appeared at the endpoints, the generation stays open for the return of its own. */
+  async #recordGap(writer: ChainWriter): Promise<void> {
+    const { archive, client, takeOver, signal } = this.options
+    this.totals.gaps++
+    this.lastGapMs = Date.now()
+    const { clusterId } = await this.#retry('reach the cluster', signal, () => readStatus(client, signal))
+    checkOwner(archive, writer.stored.clusterId, clusterId, takeOver)
+  }
+
+  async #awaitDamage({ stored: { generation } }: ChainWriter, signal: AbortSignal): Promise<'damage'> {
+    await waitUntil(() => this.upkeep.isDamaged(generation), signal)
+    this.options.logger.error('the newest generation is damaged; saving a new base', { generation })
+    return 'damage'
+  }
+
   async #storeSegments(writer: ChainWriter, signal: AbortSignal): Promise<never> {
-    const { segmentIntervalMs } = this.#options
+    const { segmentIntervalMs, logger } = this.options
+    let reportedOffsetMs = 0
     for (let dueMs = realClock.monotonicMs() + segmentIntervalMs; ; ) {
       await sleep(realClock, Math.min(pollMs, segmentIntervalMs), signal)
       signal.throwIfAborted()
       if (realClock.monotonicMs() >= dueMs) {
         dueMs = realClock.monotonicMs() + segmentIntervalMs
-        if (writer.hasRecords || writer.position.timeMs - writer.stored.timeMs >= heartbeatMs) writer.cutSegment()
+        const { offsetMs } = writer.clock
+        const hasStepped = (offsetMs === 0) !== (reportedOffsetMs === 0)
+        if (hasStepped) logger.warn(`the system clock ${offsetMs === 0 ? 'has returned' : 'was stepped'}`, { offsetMs })
+        reportedOffsetMs = offsetMs
+        // The stored records are not all restorable by time if the last segment was cut before a slow poll had finished.
+        const { timeMs, receivedMs = timeMs } = writer.stored
+        const nextHeartbeatMs = receivedMs > timeMs ? receivedMs : timeMs + heartbeatMs
+        const isHeartbeatDue = writer.completeUntilMs >= nextHeartbeatMs && !writer.hasQueuedSegments
+        if (writer.hasRecords || hasStepped || isHeartbeatDue) writer.cutSegment()
       }
       await this.#flush(writer, signal)
     }
@@ -176,34 +249,62 @@ export class Archiver {
    * Saves the next base when it is due, then waits until the current generation has caught up with that base. The
    * current generation keeps recording throughout, so no revision is missed.
    */
-  async #saveNextBase({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<SegmentHeader> {
-    const { archive, client, baseIntervalMs } = this.#options
-    await sleep(realClock, Math.max(0, baseTimeMs + baseIntervalMs - Date.now()), signal)
+  async #saveNextBase(current: OpenGeneration, signal: AbortSignal): Promise<Ending> {
+    const { writer } = current
     const { generation, history } = writer.stored
-    const base = await this.#retry('save a base', signal, () => saveBase(archive, client, generation + 1, signal))
-    while (writer.position.revision < base.revision || writer.position.timeMs < base.timeMs) {
-      await sleep(realClock, pollMs, signal)
-      signal.throwIfAborted()
-    }
-    return { ...base, history }
+    await this.#retry('check for a base request', signal, () => this.#waitUntilBaseIsDue(current, signal))
+    const base = await this.#saveBaseWithRetries(generation + 1, signal)
+    const savedMs = writer.clock.nowMs()
+    await waitUntil(() => writer.position.revision >= base.revision && writer.confirmedMs >= savedMs, signal)
+    return { base: { ...base, history } }
   }
 
-  /** A failure only delays the deletion until the next base, so it must not stop the archiver. */
-  async #deleteExpired(): Promise<void> {
-    const { archive, retention, logger } = this.#options
+  async #waitUntilBaseIsDue({ writer, baseTimeMs }: OpenGeneration, signal: AbortSignal): Promise<void> {
+    const { archive, baseIntervalMs, segmentIntervalMs, logger } = this.options
+    const request = baseRequestName(writer.stored.generation + 1)
+    for (;;) {
+      const remainingMs = baseTimeMs + baseIntervalMs - writer.clock.nowMs()
+      if (remainingMs <= 0 || writer.clock.steppedForMs >= clockStepMsMax) return
+      if (await archive.exists(request)) break
+      await sleep(realClock, Math.min(remainingMs, Math.max(pollMs, segmentIntervalMs), requestPollMsMax), signal)
+      signal.throwIfAborted()
+    }
+    logger.info('a base was requested')
+    await archive.remove(request).catch((error: unknown) => logger.warn('cannot delete the request', { error }))
+  }
+
+  #saveBaseWithRetries(generation: number, signal: AbortSignal): Promise<SegmentHeader> {
+    return this.#retry('save a base', signal, () => this.#saveBase(generation, signal))
+  }
+
+  async #saveBase(generation: number, signal: AbortSignal): Promise<SegmentHeader> {
+    const { archive, takeOver } = this.options
+    const base = await saveBase(this.options, generation, signal).catch(async (error: unknown) => {
+      // An archiver that was killed may have left a base behind, which retention removes only after the next commit.
+      if (isOutOfSpace(error)) await deleteUncommittedBases(archive)
+      throw error
+    })
+    checkOwner(archive, this.#owner, base.clusterId, takeOver)
+    return base
+  }
+
+  /** The first writes are not retried without limit, so that a wrong setting makes the archiver exit. */
+  async #retryAfterFreeingSpace<T>(write: () => Promise<T>): Promise<T> {
     try {
-      for (const generation of await applyRetention(archive, retention, Date.now()))
-        logger.info('deleted an old base', { generation })
+      return await write()
     } catch (error) {
-      this.totals.failures++
-      logger.warn('cannot delete old files', { error })
+      if (!isOutOfSpace(error)) throw error
+      this.options.logger.warn('the storage is full; deleting expired files', { error })
+      await deleteUncommittedBases(this.options.archive)
+      await this.upkeep.deleteExpired(this.#nowMs())
+      return write()
     }
   }
 
   /** Logs a warning while the store hangs, because a request to S3 takes minutes to time out. */
   async #flush(writer: ChainWriter, signal: AbortSignal): Promise<void> {
     if (!writer.hasQueuedSegments) return
-    const { logger } = this.#options
+    const { logger } = this.options
     const warning = realClock.every(slowStoreMs, () =>
       logger.warn('still waiting for the store', { revision: writer.stored.revision }),
     )
@@ -215,12 +316,17 @@ export class Archiver {
   }
 
   async #storeRemaining(): Promise<void> {
-    const writer = this.#writer
+    const writer = this.#current?.writer
     if (writer === undefined || writer.stored.sealed) return
-    if (writer.hasRecords || (!writer.hasQueuedSegments && writer.position.timeMs > writer.stored.timeMs))
+    if (writer.hasRecords || (!writer.hasQueuedSegments && writer.completeUntilMs > writer.stored.timeMs))
       writer.cutSegment()
     await writer.flush()
-    this.#options.logger.info('stopped', { revision: writer.stored.revision })
+    this.options.logger.info('stopped', { revision: writer.stored.revision })
+  }
+
+  /** The generation's clock ignores a step of the system clock, which could otherwise expire the whole archive. */
+  #nowMs(): number {
+    return this.#current?.writer.clock.nowMs() ?? (this.options.clock ?? realClock).wallMs()
   }
 
   async #retry<T>(action: string, signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
@@ -229,15 +335,23 @@ export class Archiver {
       const startMs = realClock.monotonicMs()
       try {
         const result = await attempt()
-        if (failures > 0) this.#options.logger.info(`able to ${action} again`)
+        if (failures > 0) this.options.logger.info(`able to ${action} again`)
         return result
       } catch (error) {
-        if (error instanceof ArchiveInUse || error instanceof HistoryBroken || signal.aborted) throw error
+        if ([ArchiveInUse, HistoryBroken, OtherCluster].some((type) => error instanceof type) || signal.aborted)
+          throw error
         this.totals.failures++
-        this.#options.logger.warn(`cannot ${action}; retrying`, { error })
+        this.options.logger.warn(`cannot ${action}; retrying`, { error })
       }
       if (realClock.monotonicMs() - startMs > heartbeatMs) failures = 0
       await sleep(realClock, backOffMs(failures, 100, 5000, Math.random()), signal)
     }
+  }
+}
+
+async function waitUntil(isDone: () => boolean, signal: AbortSignal): Promise<void> {
+  while (!isDone()) {
+    await sleep(realClock, pollMs, signal)
+    signal.throwIfAborted()
   }
 }

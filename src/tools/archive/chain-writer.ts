@@ -1,16 +1,20 @@
 /**
- * Appends segments to one generation.
+ * Stamps changes with their arrival time, and appends them to one generation.
  *
- * Records collect in memory until `cut`. The finished segments wait in a queue, so that while the store is down the
- * archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the archiver
- * stops receiving changes.
+ * Records collect in memory until `cutSegment`. The finished segments wait in a queue, so that while the store is down
+ * the archiver can still receive the cluster's changes and record when they arrived. When the queue is full, the
+ * archiver stops receiving changes.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Archive, segmentName } from './archive.ts'
+import { ArchiveClock, type SystemClock } from './clock.ts'
 import type { ChangeSink } from './follower.ts'
+import { OutageTracker, staleMsMax } from './outages.ts'
 import {
   type ArchiveRecord,
+  type Change,
   compressRecords,
+  type EncodedSegment,
   encodeRecord,
   encodeSegment,
   type Position,
@@ -35,26 +39,34 @@ const pollMs = 20
 export type StoredSegment = Pick<Segment, 'header' | 'digest'>
 
 interface QueuedSegment {
-  readonly position: Position
-  readonly sealed: boolean
+  /** The header fields that do not follow from the previous segment. */
+  readonly fields: Partial<SegmentHeader>
   readonly body: Promise<Buffer>
   /** The uncompressed size until `body` resolves. */
   bytes: number
+  /** Kept for a retry, which must send the same bytes. */
+  encoded?: EncodedSegment
 }
 
 export class ChainWriter implements ChangeSink {
+  readonly clock: ArchiveClock
   readonly #archive: Archive
+  readonly #outages: OutageTracker
   /** The last segment in the store. */
   #stored: StoredSegment
   #position: Position
+  #receivedMs: number
   #records: Buffer[] = []
   #recordBytes = 0
   readonly #queue: QueuedSegment[] = []
 
-  constructor(archive: Archive, last: StoredSegment) {
+  constructor(archive: Archive, { header, digest }: StoredSegment, systemClock: SystemClock) {
     this.#archive = archive
-    this.#stored = { header: last.header, digest: last.digest }
-    this.#position = last.header
+    this.#stored = { header, digest }
+    this.#position = header
+    this.#receivedMs = header.receivedMs ?? header.timeMs
+    this.clock = new ArchiveClock(systemClock, Math.max(this.#receivedMs, header.timeMs), header.clockOffsetMs)
+    this.#outages = new OutageTracker(header.confirmed ?? { timeMs: header.timeMs, revision: header.revision })
   }
 
   get stored(): SegmentHeader {
@@ -64,6 +76,23 @@ export class ChainWriter implements ChangeSink {
   /** Includes the changes that are not stored yet. */
   get position(): Position {
     return this.#position
+  }
+
+  /** Every change that was made before this time has been added. */
+  get confirmedMs(): number {
+    return this.#outages.confirmed.timeMs
+  }
+
+  /** The time up to which the added changes can be restored. No outage that is found later begins before it. */
+  get completeUntilMs(): number {
+    const { confirmedMs } = this
+    return Math.max(this.stored.timeMs, confirmedMs, Math.min(this.#receivedMs, confirmedMs + staleMsMax))
+  }
+
+  /** The time since the store was last known to hold every change. */
+  get lagMs(): number {
+    const isStored = !this.hasRecords && !this.hasQueuedSegments
+    return this.clock.nowMs() - (isStored ? this.confirmedMs : (this.stored.confirmed ?? this.stored).timeMs)
   }
 
   get hasRecords(): boolean {
@@ -78,9 +107,25 @@ export class ChainWriter implements ChangeSink {
     return this.#queue.reduce((sum, { bytes }) => sum + bytes, 0) > queueBytesMax
   }
 
-  add(record: ArchiveRecord | undefined, position: Position): void {
+  add(change: Change | undefined, position: Position): void {
     this.#position = position
-    if (record === undefined) return
+    if (change === undefined) return
+    const timeMs = this.clock.nowMs()
+    this.#receivedMs = timeMs
+    const kind = 'events' in change ? 'keys' : change.state.auth === undefined ? 'other' : 'users'
+    this.#outages.addChange(kind, timeMs, position.revision)
+    this.#append({ ...change, timeMs })
+  }
+
+  addBacklog(untilRevision: number): void {
+    this.#append({ state: { outageUntilRevision: untilRevision }, timeMs: this.completeUntilMs })
+  }
+
+  confirm(scope: 'keys' | 'all', monotonicMs: number): void {
+    this.#outages.confirm(scope, this.clock.fromMonotonic(monotonicMs))
+  }
+
+  #append(record: ArchiveRecord): void {
     const bytes = encodeRecord(record)
     this.#records.push(bytes)
     this.#recordBytes += bytes.length
@@ -97,7 +142,16 @@ export class ChainWriter implements ChangeSink {
       queued.bytes = compressed.length
       return compressed
     })
-    const queued: QueuedSegment = { position: this.#position, sealed, body, bytes: this.#recordBytes }
+    // `#position` may be a whole segment header.
+    const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion } = this.#position
+    const outages = this.#outages.takeOutages()
+    const fields = {
+      ...{ clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, sealed },
+      ...{ timeMs: this.completeUntilMs, receivedMs: this.#receivedMs, confirmed: this.#outages.confirmed },
+      clockOffsetMs: this.clock.offsetMs || undefined,
+      outages: outages.length > 0 ? outages : undefined,
+    }
+    const queued: QueuedSegment = { fields, body, bytes: this.#recordBytes }
     this.#queue.push(queued)
     this.#records = []
     this.#recordBytes = 0
@@ -111,27 +165,22 @@ export class ChainWriter implements ChangeSink {
       // archiver has deleted this generation, so also check that the last segment still exists.
       const lastName = segmentName(last.generation, last.number)
       if (!(await this.#archive.exists(lastName))) throw new ArchiveInUse(this.#archive, lastName)
-      const header = { ...last, ...pickPosition(next.position), number: last.number + 1, previous, sealed: next.sealed }
-      this.#stored = { header, digest: await storeSegment(this.#archive, header, await next.body) }
+      const previousOutageSegment = last.outages === undefined ? last.previousOutageSegment : last.number
+      const header = { ...last, ...next.fields, number: last.number + 1, previous, previousOutageSegment }
+      next.encoded ??= await encodeSegment(header, await next.body)
+      await storeSegment(this.#archive, next.encoded)
+      this.#stored = { header, digest: next.encoded.digest }
       this.#queue.shift()
     }
   }
 }
 
-/** Copies only the fields of `Position`, because the argument may be a whole segment header. */
-function pickPosition(position: Position): Position {
-  const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, timeMs } = position
-  return { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, timeMs }
-}
-
 /**
- * Creates a segment and returns its digest. Safe to repeat after a failure whose outcome is unknown.
+ * Creates a segment. Safe to repeat after a failure whose outcome is unknown.
  * @throws ArchiveInUse if another segment has that name
  */
-export async function storeSegment(archive: Archive, header: SegmentHeader, body: Buffer): Promise<string> {
+export async function storeSegment(archive: Archive, { header, bytes }: EncodedSegment): Promise<void> {
   const name = segmentName(header.generation, header.number)
-  const { bytes, digest } = encodeSegment(header, body)
-  const isCreated = await archive.store.create(archive.location + name, bytes)
+  const isCreated = await archive.create(name, bytes)
   if (!isCreated && !bytes.equals(await archive.read(name))) throw new ArchiveInUse(archive, name)
-  return digest
 }

@@ -1,7 +1,14 @@
 /** Reads the segments of one generation in order, and checks that they form an unbroken chain. */
 
 import { formatTime } from '../../base/human-time.ts'
-import { type Archive, ArchiveDamaged, type Generation, type Listing, segmentName } from './archive.ts'
+import {
+  type Archive,
+  ArchiveDamaged,
+  type Generation,
+  type Listing,
+  StoreUnavailable,
+  segmentName,
+} from './archive.ts'
 import { findLastIfConsecutive } from './rows.ts'
 import type { ArchiveRecord, Segment, SegmentHeader } from './segment.ts'
 
@@ -10,30 +17,39 @@ export interface ChainLink {
   readonly records: readonly ArchiveRecord[]
 }
 
-/** @throws ArchiveDamaged that names the first bad segment and the last point that can be restored */
+export interface ChainOptions {
+  /** The first segment to read. */
+  readonly from?: number
+  readonly read?: (name: string) => Promise<Buffer>
+  /** If true and the archive has no identities, encrypted segments are checked but yield no records. */
+  readonly allowEncrypted?: boolean
+}
+
+/** @throws ArchiveDamaged that names the first bad segment and the last point that can be restored; IdentityNeeded */
 export async function* readChain(
   archive: Archive,
   generation: Generation,
-  read?: (name: string) => Promise<Buffer>,
+  { from = 0, read, allowEncrypted = false }: ChainOptions = {},
 ): AsyncGenerator<ChainLink> {
   let previous: Segment | undefined
   const load = async (number: number) => {
     const segment = await archive.readSegment(generation, number, read)
-    return { segment, records: await segment.records() }
+    const isOpaque = allowEncrypted && segment.header.recipients !== undefined && !archive.hasIdentities
+    return { segment, records: isOpaque ? undefined : await segment.records() }
   }
   const lastNumber = generation.segments.at(-1) ?? 0
   // The next segment loads while the caller works on this one. A load error is thrown only if the caller reaches that
   // segment.
-  let next = Promise.allSettled([load(0)])
+  let next = Promise.allSettled([load(from)])
   try {
-    for (let number = 0; number <= lastNumber; number++) {
+    for (let number = from; number <= lastNumber; number++) {
       const [loaded] = await next
       if (number < lastNumber) next = Promise.allSettled([load(number + 1)])
       const problem = loaded.status === 'rejected' ? loaded.reason : checkLink(archive, previous, loaded.value)
       if (problem instanceof ArchiveDamaged) throw withLastRestorablePoint(problem, previous?.header)
       if (loaded.status === 'rejected') throw problem
       previous = loaded.value.segment
-      yield { header: previous.header, records: loaded.value.records }
+      yield { header: previous.header, records: loaded.value.records ?? [] }
     }
   } finally {
     await next
@@ -43,23 +59,24 @@ export async function* readChain(
 function checkLink(
   archive: Archive,
   previous: Segment | undefined,
-  { segment: { header }, records }: { readonly segment: Segment; readonly records: readonly ArchiveRecord[] },
+  { segment: { header }, records }: { readonly segment: Segment; readonly records: ArchiveRecord[] | undefined },
 ): ArchiveDamaged | undefined {
   if (previous === undefined) return undefined
   const name = segmentName(header.generation, header.number)
   if (header.previous !== previous.digest) {
     return archive.damageError(name, 'does not continue the segment before it: one of the two was replaced')
   }
-  const isConsecutive = lastRevision(previous.header.revision, records) === header.revision
+  const isConsecutive = records === undefined || lastRevision(previous.header.revision, records) === header.revision
   return isConsecutive ? undefined : archive.damageError(name, 'skips or repeats a revision')
 }
 
 export function withLastRestorablePoint(damage: ArchiveDamaged, last: SegmentHeader | undefined): ArchiveDamaged {
+  if (damage instanceof StoreUnavailable) return damage
   const extent =
     last === undefined
       ? 'Its generation cannot be restored'
       : `Its generation can be restored up to ${formatTime(last.timeMs)} (revision ${last.revision})`
-  return new ArchiveDamaged(`${damage.message}. ${extent}`, { cause: damage })
+  return new ArchiveDamaged(damage.file, `${damage.message}. ${extent}`, { cause: damage })
 }
 
 function lastRevision(after: number, records: readonly ArchiveRecord[]): number | undefined {
@@ -73,38 +90,73 @@ function lastRevision(after: number, records: readonly ArchiveRecord[]): number 
 export interface GenerationExtent {
   readonly generation: Generation
   readonly first: SegmentHeader
-  /** Undefined if a segment is missing or the last one is damaged. `readChain` then finds the usable part. */
-  readonly last: SegmentHeader | undefined
+  /** The last readable segment before any missing one. `readChain` may still find damage between the two. */
+  readonly last: SegmentHeader
+  /** Set if the generation continues after `last`. */
+  readonly damage?: ArchiveDamaged | undefined
 }
 
-/** Returns the extents of all generations whose first segment is intact, and the damage found while reading them. */
-export async function listExtents(
-  archive: Archive,
-): Promise<{ readonly extents: GenerationExtent[]; readonly damage: ArchiveDamaged[]; readonly listing: Listing }> {
+export interface Extents {
+  /** The generations whose first segment is intact, in ascending order. */
+  readonly extents: GenerationExtent[]
+  /** All damage that was found while reading them. */
+  readonly damage: ArchiveDamaged[]
+  readonly listing: Listing
+}
+
+/** Like `readExtents`, but rejects an empty archive. */
+export async function listExtents(archive: Archive): Promise<Extents> {
+  const result = await readExtents(archive)
+  if (result.listing.generations.length === 0) throw noArchiveError(archive)
+  return result
+}
+
+export function noArchiveError({ location }: Archive): Error {
+  return new Error(`${location} holds no archive: 'keelsonctl archive run' creates one`)
+}
+
+export async function readExtents(archive: Archive): Promise<Extents> {
   const listing = await archive.list()
-  const { generations } = listing
-  if (generations.length === 0)
-    throw new Error(`${archive.location} holds no archive: 'keelsonctl archive run' creates one`)
   const extents: GenerationExtent[] = []
   const damage: ArchiveDamaged[] = []
-  for (const generation of generations) {
-    const readHeader = (number: number): Promise<SegmentHeader | undefined> =>
-      archive.readSegment(generation, number).then(
-        ({ header }) => header,
-        (error: unknown) => {
-          if (!(error instanceof ArchiveDamaged)) throw error
-          damage.push(error)
-          return undefined
-        },
-      )
-    const first = await readHeader(0)
-    if (first === undefined) continue
-    const firstMissing = generation.segments.findIndex((number, index) => number !== index)
-    extents.push({
-      generation,
-      first,
-      last: await readHeader(firstMissing < 0 ? generation.segments.length - 1 : firstMissing),
-    })
+  for (const generation of listing.generations) {
+    const first = await readHeader(archive, generation, 0)
+    if (first instanceof ArchiveDamaged) {
+      damage.push(withLastRestorablePoint(first, undefined))
+      continue
+    }
+    const extent = await readExtent(archive, generation, first)
+    extents.push(extent)
+    if (extent.damage !== undefined) damage.push(extent.damage)
+    if (!listing.names.includes(first.base))
+      damage.push(withLastRestorablePoint(archive.damageError(first.base, 'is missing'), undefined))
   }
   return { extents, damage, listing }
+}
+
+async function readExtent(archive: Archive, generation: Generation, first: SegmentHeader): Promise<GenerationExtent> {
+  const firstMissing = generation.segments.findIndex((number, index) => number !== index)
+  let damage: ArchiveDamaged | undefined
+  for (let number = firstMissing < 0 ? generation.segments.length - 1 : firstMissing; ; number--) {
+    const last = number === 0 ? first : await readHeader(archive, generation, number)
+    if (last instanceof ArchiveDamaged) {
+      // Two failed requests in a row are a failure of the store, and walking further back would only repeat it.
+      if (last instanceof StoreUnavailable && damage instanceof StoreUnavailable) throw last
+      damage = last
+    } else return { generation, first, last, damage: damage && withLastRestorablePoint(damage, last) }
+  }
+}
+
+/** Returns the damage instead of throwing it. */
+export async function readHeader(
+  archive: Archive,
+  generation: Generation,
+  number: number,
+): Promise<SegmentHeader | ArchiveDamaged> {
+  try {
+    return (await archive.readSegment(generation, number)).header
+  } catch (error) {
+    if (error instanceof ArchiveDamaged) return error
+    throw error
+  }
 }

@@ -1,10 +1,7 @@
 /**
  * Turns what a `Follower` reads from the cluster into archive records.
  *
- * Invariants:
- *  1. A lease is reported before the first event that names it.
- *  2. Revisions that were written while the follower was disconnected, or while the sink was full, are marked with
- *     `outageUntilRevision`, because they arrive long after they were written.
+ * A lease is reported before the first event that names it.
  */
 import { hexId, keyToBytes } from '../../base/bytes.ts'
 import type { Client, ClientOptions } from '../../client/index.ts'
@@ -12,7 +9,7 @@ import { type Quota, QuotaLimits } from '../../generated/keelson/quota.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
-import type { Copy, FollowState, LeaseChanges } from '../follower/copy.ts'
+import type { Copy, LeaseChanges } from '../follower/copy.ts'
 import { HistoryMismatch } from '../follower/errors.ts'
 import { Follower } from '../follower/follower.ts'
 import { GrpcNetwork } from '../follower/grpc-network.ts'
@@ -20,17 +17,19 @@ import { RemoteCluster } from '../follower/remote-cluster.ts'
 import type { AuthStatus, RemoteMember } from '../follower/remote-member.ts'
 import { checkArchivedRows, checkProofHash, digestEvents, subtractDigest } from './history-check.ts'
 import { digestRow, encodeEventRow } from './rows.ts'
-import type { ArchiveRecord, Change, Position, StateChange } from './segment.ts'
+import type { Change, Position, StateChange } from './segment.ts'
 import { formatAuthVersion, readAuthBuckets } from './source.ts'
 
 /** The source no longer has the changes that follow the position. Only a new base can continue the archive. */
 export { HistoryMismatch as HistoryBroken }
 
 export interface ChangeSink {
-  /** `position` is the position after the record. A call without a record confirms that nothing else has changed. */
-  add(record: ArchiveRecord | undefined, position: Position): void
-  /** Called when the follower starts or stops receiving changes as they happen. See `FollowState`. */
-  onState?(state: FollowState): void
+  /** `position` is the position after the change. A call without a change only updates the position. */
+  add(change: Change | undefined, position: Position): void
+  /** The revisions up to `untilRevision` were written while the follower was not receiving changes. */
+  addBacklog(untilRevision: number): void
+  /** Every change to keys, or of any kind, that was made before that time has been added. */
+  confirm(scope: 'keys' | 'all', monotonicMs: number): void
   readonly isFull: boolean
   /** Resolves when the sink can take more. */
   ready(signal: AbortSignal): Promise<void>
@@ -58,8 +57,6 @@ export class ChangeFollower implements Copy {
   #reportedQuotas: string | undefined
   /** Leases that events have referred to since the current poll began. The poll's list may lack them. */
   readonly #recentLeases = new Set<bigint>()
-  /** The source's revision at the end of the latest outage. */
-  #catchUpRevision = 0
 
   constructor({ client, connection }: SourceAccess, position: Position, sink: ChangeSink) {
     this.#client = client
@@ -69,16 +66,11 @@ export class ChangeFollower implements Copy {
     // `checkHistory` compares the cluster ID, because another ID needs a new base and not a retry.
     const remote = new RemoteCluster({ endpoints: client.endpoints, clusterId: () => 0n, network, clock: realClock })
     const observer = {
-      onState: (state: FollowState) => sink.onState?.(state),
-      onConnected: (revision: number) => this.#reportOutage(revision),
-      onComplete: (asOfMs: number) =>
-        this.#report(undefined, {}, Math.floor(Date.now() - (realClock.monotonicMs() - asOfMs))),
+      onConnected: (revision: number) => this.#reportBacklog(revision),
+      onReached: (sampleMs: number) => sink.confirm('keys', sampleMs),
+      onComplete: (asOfMs: number) => sink.confirm('all', asOfMs),
     }
     this.#follower = new Follower({ remote, copy: this, observer, clock: realClock })
-  }
-
-  get state(): FollowState {
-    return this.#follower.state
   }
 
   get revision(): number {
@@ -114,7 +106,7 @@ export class ChangeFollower implements Copy {
     // Revisions may have been appended while the source hashed.
     const rowsDigest = subtractDigest(this.#position.proof?.rowsDigest ?? '0', proof?.rowsDigest ?? '0')
     if (proof === undefined && this.revision > revision) return
-    this.#report(undefined, { proof: { ...hash, rowsDigest } }, this.#position.timeMs)
+    this.#report(undefined, { proof: { ...hash, rowsDigest } })
   }
 
   async append(events: readonly Event[], source: RemoteMember, signal: AbortSignal): Promise<void> {
@@ -124,7 +116,7 @@ export class ChangeFollower implements Copy {
       await this.#sink.ready(signal)
       const revision = await source.outlastBacklog(() => source.readRevision())
       signal.throwIfAborted()
-      this.#reportOutage(revision)
+      this.#reportBacklog(revision)
     }
     const named = new Set(events.map((event) => eventKeyValue(event).lease))
     named.delete(0n)
@@ -197,22 +189,17 @@ export class ChangeFollower implements Copy {
     this.#report({ state: { auth } }, { authVersion: formatAuthVersion(status) })
   }
 
-  #reportOutage(sourceRevision: number): void {
-    this.#catchUpRevision = sourceRevision
-    if (sourceRevision <= this.revision) return
-    this.#report({ state: { outageUntilRevision: sourceRevision } }, {}, this.#position.timeMs)
+  #reportBacklog(sourceRevision: number): void {
+    if (sourceRevision > this.revision) this.#sink.addBacklog(sourceRevision)
   }
 
   #unreportedLeases(leases: Iterable<bigint>): bigint[] {
     return [...leases].filter((id) => !this.#leases.has(id))
   }
 
-  /** The position's time never decreases, even if the system clock is set back. */
-  #report(change: Change | undefined, progress: Partial<Position> = {}, nowMs = Date.now()): void {
-    const position = { ...this.#position, ...progress }
-    const timeMs = Math.max(nowMs, position.timeMs)
-    this.#position = position.revision < this.#catchUpRevision ? position : { ...position, timeMs }
-    this.#sink.add(change && { ...change, timeMs }, this.#position)
+  #report(change: Change | undefined, progress: Partial<Position> = {}): void {
+    this.#position = { ...this.#position, ...progress }
+    this.#sink.add(change, this.#position)
   }
 }
 

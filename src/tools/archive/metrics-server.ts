@@ -12,11 +12,19 @@ export async function serveMetrics(archiver: Archiver, { host, port }: HostPort,
   const { cells, render } = createMetricSet(archiveMetricTable)
   const server = createServer((request, response) => {
     if (request.url?.split('?')[0] !== '/metrics') return void response.writeHead(404).end('404 page not found\n')
-    cells.lag.value = Math.max(0, Date.now() - archiver.completeUntilMs) / 1000
+    const { totals, upkeep, options } = archiver
+    cells.lag.value = Math.max(0, archiver.lagMs) / 1000
     cells.revision.value = archiver.revision
-    cells.baseSnapshots.value = archiver.totals.baseSnapshots
-    cells.gaps.value = archiver.totals.gaps
-    cells.failures.value = archiver.totals.failures
+    cells.baseSnapshots.value = totals.baseSnapshots
+    cells.gaps.value = totals.gaps
+    cells.lastGap.value = archiver.lastGapMs / 1000
+    cells.baseAge.value = archiver.baseAgeMs / 1000
+    cells.baseInterval.value = options.baseIntervalMs / 1000
+    cells.verifiedTime.value = (upkeep.verified?.timeMs ?? 0) / 1000
+    cells.verifiedRevision.value = upkeep.verified?.revision ?? 0
+    cells.verifyInterval.value = options.verifyIntervalMs / 1000
+    cells.damagedFiles.value = upkeep.damagedFiles
+    cells.failures.value = totals.failures + upkeep.failures
     render().then(
       (page) => response.writeHead(200, { 'content-type': metricsContentType }).end(page),
       (error: unknown) => response.writeHead(500).end(errorMessage(error)),

@@ -1,4 +1,4 @@
-/** Finds a point in an archive, and reads the base and the changes that lead to it. */
+/** Reads the base and the changes that lead to a point in an archive. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,32 +9,30 @@ import { eventKeyValue } from '../../state/mvcc/copy-events.ts'
 import type { LocalCopy } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
-import { type GenerationExtent, listExtents, readChain } from './chain.ts'
-import type { ArchiveRecord } from './segment.ts'
-import { verifyBase } from './verify.ts'
-
-/** A time or a revision. If neither is set, the point is the newest archived state. */
-export interface RestorePoint {
-  readonly timeMs?: number
-  readonly revision?: number
-}
+import { fetchBase } from './base-file.ts'
+import { type ChainLink, type GenerationExtent, readChain } from './chain.ts'
+import { chooseGenerations, type RestorePoint } from './choose-generation.ts'
+import { mergeOutages, staleMsMax } from './outages.ts'
+import type { ArchiveRecord, Outage } from './segment.ts'
 
 export interface ReplayOptions extends RestorePoint {
+  /** Accepts a point whose keys are known but whose users or leases may be out of date. */
+  readonly keysOnly?: boolean
   readonly signal?: AbortSignal
 }
 
-interface Outage {
-  readonly sinceMs: number
-  readonly untilRevision: number
-}
-
-/** A restored state may be this much older than the requested time, so that a brief reconnect is not a gap. */
-const staleMsMax = 2000
+/** The end of an outage that has not ended: the largest time that can be formatted. */
+const openEndMs = 8.64e15
 
 export class Replay implements AsyncDisposable {
   readonly base: EtcdDatabase
   /** The last revision replayed, and when it arrived. Final once `changes` has been read to the end. */
   reached: { readonly revision: number; readonly timeMs: number }
+  /**
+   * Set if the readable chain ends before a poll had confirmed the point. Users and leases may then be as old as this
+   * time. Final once `changes` has been read to the end.
+   */
+  lastPollMs: number | undefined
   readonly #archive: Archive
   readonly #extent: GenerationExtent
   readonly #point: ReplayOptions
@@ -60,55 +58,58 @@ export class Replay implements AsyncDisposable {
 
   /** @throws Error that lists the restorable spans if the archive does not cover the point; ArchiveDamaged */
   static async open(archive: Archive, point: ReplayOptions): Promise<Replay> {
-    const { extents, damage, listing } = await listExtents(archive)
-    const extent = await preferCaughtUpExtent(archive, extents, chooseExtent(extents, point), point)
-    // If segment 0 of the newest generation is damaged, the newest archived state is unknown.
-    const isUncertain = listing.generations.at(-1)?.id !== extents.at(-1)?.generation.id
-    if (extent === undefined || (isUncertain && point.timeMs === undefined && point.revision === undefined)) {
-      const spans = extents.map(describeExtent).join('; ') || 'nothing'
-      const problems = damage.map(({ message }) => `. ${message}`).join('')
-      const isLater = (point.timeMs ?? 0) > (extents.at(-1)?.last?.timeMs ?? Number.POSITIVE_INFINITY)
-      const hint = isLater ? '. An idle archiver extends this once a minute: wait, or give an earlier time' : ''
-      throw new Error(`the archive does not cover ${describePoint(point)}. It covers ${spans}${problems}${hint}`)
+    let damage: unknown
+    for (const extent of await chooseGenerations(archive, point)) {
+      let copy: LocalCopy | undefined
+      try {
+        copy = await fetchBase(archive, extent.first, point.signal)
+        return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())
+      } catch (error) {
+        await copy?.[Symbol.asyncDispose]()
+        if (!(error instanceof ArchiveDamaged)) throw error
+        damage ??= error
+      }
     }
-    await verifyBase(archive, extent.first, listing.names, point.signal)
-    const copy = await archive.fetchBase(extent.first.base, point.signal)
-    try {
-      return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())
-    } catch (error) {
-      await copy[Symbol.asyncDispose]()
-      throw error
-    }
+    throw damage
   }
 
   /**
    * Yields the changes after the base, up to the point. Can be called more than once.
    * @param label describes this pass in the progress line
-   * @throws ArchiveDamaged if a segment before the point is damaged
+   * @throws ArchiveDamaged if a segment before the point is damaged; Error, at the end, if the point is in an outage
    */
   async *changes(label: string): AsyncGenerator<readonly ArchiveRecord[]> {
-    const { timeMs = Number.POSITIVE_INFINITY, revision = Number.POSITIVE_INFINITY } = this.#point
+    const { timeMs, revision } = this.#point
     const { generation, first } = this.#extent
     using progress = showProgress({ label, unit: 'segments', total: generation.segments.length })
     this.reached = first
-    let outage: Outage | undefined
+    const outages: Outage[] = []
+    let isComplete = false
+    // The arrival time of the last included change to keys or users.
+    let pointMs = first.timeMs
     try {
-      for await (const { header, records } of readChain(this.#archive, generation, (name) => this.#read(name))) {
+      for await (const link of readChain(this.#archive, generation, { read: (name) => this.#read(name) })) {
         this.throwIfAborted()
-        const { included, isComplete } = this.#selectRecords(records, timeMs, revision)
-        for (const record of included) {
-          const untilRevision = 'state' in record ? record.state.outageUntilRevision : undefined
-          if (untilRevision !== undefined) outage = { sinceMs: record.timeMs, untilRevision }
+        outages.push(...(link.header.outages ?? []))
+        deriveOutages(link, outages)
+        if (!isComplete) {
+          const selection = this.#selectRecords(link.records)
+          isComplete = selection.isComplete
+          pointMs = selection.included.findLast((each) => 'events' in each || each.state.auth)?.timeMs ?? pointMs
+          yield selection.included
         }
-        yield included
         progress.add(1)
-        if (isComplete || header.timeMs >= timeMs) break
+        const { timeMs: completeMs, confirmed } = link.header
+        this.lastPollMs = completeMs < this.reached.timeMs ? confirmed?.timeMs : undefined
+        // An outage is recorded only when it ends, so read on until the archive is known to be complete at the point.
+        if (completeMs >= (timeMs ?? (isComplete ? pointMs : Number.POSITIVE_INFINITY))) break
       }
     } catch (error) {
       // The segments after the requested revision could only add changes to leases and users.
       if (!(error instanceof ArchiveDamaged && this.reached.revision === revision)) throw error
     }
-    if (outage !== undefined) this.#rejectTimeInOutage(outage)
+    if (timeMs !== undefined) this.#rejectTimeInOutage(mergeOutages(outages), timeMs)
+    else if (!this.#point.keysOnly) this.#rejectUnknownUsers(mergeOutages(outages), pointMs)
   }
 
   /** The source cluster, in hex. */
@@ -126,31 +127,52 @@ export class Replay implements AsyncDisposable {
     if (this.#cacheDirectory !== undefined) await rm(this.#cacheDirectory, { recursive: true })
   }
 
-  #rejectTimeInOutage({ sinceMs, untilRevision }: Outage): void {
-    const { timeMs } = this.#point
-    if (timeMs === undefined || this.reached.revision >= untilRevision || timeMs - sinceMs <= staleMsMax) return
+  #rejectTimeInOutage(outages: readonly Outage[], timeMs: number): void {
+    const outage = outages.find(({ fromMs, toMs }) => fromMs < timeMs && timeMs < toMs)
+    if (outage === undefined) return
+    const { fromMs, toMs, fromRevision, toRevision } = outage
+    if (fromRevision === toRevision && this.#point.keysOnly) return
+    const remedy =
+      fromRevision === toRevision
+        ? `No key changed, but users or leases may have: give revision ${toRevision}`
+        : `The changes of that period arrived later, without their times: give a revision from ${fromRevision} to ${toRevision}`
     throw new Error(
-      `the archiver was disconnected at ${formatTime(timeMs)}, since ${formatTime(sinceMs)}. It fetched the revisions up to ` +
-        `${untilRevision} later, without their times: give a revision from ${this.reached.revision} to ${untilRevision}, or another time`,
+      `the state at ${formatTime(timeMs)} is unknown, because the archiver was disconnected or behind from ` +
+        `${formatTime(fromMs)} to ${formatTime(toMs)}. ${remedy}, or another time`,
     )
   }
 
-  #selectRecords(
-    records: readonly ArchiveRecord[],
-    timeMs: number,
-    revision: number,
-  ): { readonly included: readonly ArchiveRecord[]; readonly isComplete: boolean } {
+  #rejectUnknownUsers(outages: readonly Outage[], pointMs: number): void {
+    const outage = outages.find(({ fromMs, usersKnownMs = 0 }) => fromMs < pointMs && pointMs < usersKnownMs)
+    if (outage === undefined) return
+    throw new Error(
+      `the users and roles at revision ${this.reached.revision} are unknown, because they changed while the archiver was ` +
+        `disconnected or behind: give revision ${outage.toRevision} or later, or add --allow-stale-users to accept ` +
+        `those of ${formatTime(outage.fromMs - staleMsMax)}`,
+    )
+  }
+
+  #selectRecords(records: readonly ArchiveRecord[]): {
+    readonly included: readonly ArchiveRecord[]
+    readonly isComplete: boolean
+  } {
+    const { timeMs = Number.POSITIVE_INFINITY, revision = Number.POSITIVE_INFINITY } = this.#point
     const included: ArchiveRecord[] = []
     for (const record of records) {
       if (record.timeMs > timeMs) return { included, isComplete: true }
       if ('state' in record) {
+        // The cluster has moved past the requested revision, so what follows may be newer than that revision.
+        if (this.reached.revision === revision && (record.state.outageUntilRevision ?? 0) > revision)
+          return { included, isComplete: true }
         included.push(record)
         continue
       }
       const events = record.events.filter((event) => eventKeyValue(event).modRevision <= revision)
       const last = events.at(-1)
-      if (last !== undefined) this.reached = { revision: eventKeyValue(last).modRevision, timeMs: record.timeMs }
-      included.push({ ...record, events })
+      if (last !== undefined) {
+        this.reached = { revision: eventKeyValue(last).modRevision, timeMs: record.timeMs }
+        included.push({ ...record, events })
+      }
       if (events.length < record.events.length) return { included, isComplete: true }
     }
     return { included, isComplete: false }
@@ -167,55 +189,22 @@ export class Replay implements AsyncDisposable {
 }
 
 /**
- * Consecutive generations overlap while the newer base is saved. In the overlap, only the older generation has accurate
- * arrival times, so this function chooses the oldest intact generation that covers the point.
+ * Release 0.2 recorded only the start of an outage, and the revision that ends it. Such an outage stays open in
+ * `outages` until that revision arrives.
  */
-function chooseExtent(extents: readonly GenerationExtent[], point: RestorePoint): GenerationExtent | undefined {
-  const field = point.revision === undefined ? 'timeMs' : 'revision'
-  const wanted = point[field]
-  if (wanted === undefined) return extents.at(-1)
-  const started = extents.filter(({ first }) => first[field] <= wanted)
-  const covering = started.filter(({ last }) => last !== undefined && wanted <= last[field])
-  if (field === 'revision' && new Set(covering.map(({ first }) => first.history)).size > 1) {
-    const spans = covering.map(describeExtent).join('; ')
-    throw new Error(
-      `revision ${wanted} is ambiguous, because the cluster was replaced or restored (${spans}): give a time instead`,
-    )
+function deriveOutages({ header, records }: ChainLink, outages: Outage[]): void {
+  const first = records.find((record) => 'events' in record)?.events[0]
+  let revision = first === undefined ? header.revision : eventKeyValue(first).modRevision - 1
+  for (const record of records) {
+    if ('state' in record) {
+      const { outageUntilRevision: toRevision } = record.state
+      if (toRevision === undefined || header.confirmed !== undefined) continue
+      outages.push({ fromMs: record.timeMs + staleMsMax, toMs: openEndMs, fromRevision: revision, toRevision })
+      continue
+    }
+    revision = record.events.at(-1)?.kv?.modRevision ?? revision
+    for (const [index, outage] of outages.entries())
+      if (outage.toMs === openEndMs && outage.toRevision <= revision)
+        outages[index] = { ...outage, toMs: record.timeMs }
   }
-  const newest = started.at(-1)
-  return covering[0] ?? (newest?.last === undefined ? newest : undefined)
-}
-
-/**
- * A base can be older than the end of the previous generation, which kept recording while the base was saved. Returns
- * the previous generation if the chosen one had not caught up with it by the requested time.
- */
-async function preferCaughtUpExtent(
-  archive: Archive,
-  extents: readonly GenerationExtent[],
-  chosen: GenerationExtent | undefined,
-  { timeMs, revision }: RestorePoint,
-): Promise<GenerationExtent | undefined> {
-  const previous = chosen && extents[extents.indexOf(chosen) - 1]
-  const end = previous?.last
-  if (chosen === undefined || end === undefined || revision !== undefined) return chosen
-  const overlaps = end.history === chosen.first.history && end.revision > chosen.first.revision
-  if (!overlaps || (timeMs !== undefined && timeMs - end.timeMs > staleMsMax)) return chosen
-  for await (const { records } of readChain(archive, chosen.generation)) {
-    const reachesEnd = (record: ArchiveRecord): boolean =>
-      'events' in record && record.events.some((event) => eventKeyValue(event).modRevision >= end.revision)
-    const caughtUp = records.find(reachesEnd)
-    if (caughtUp !== undefined) return timeMs === undefined || caughtUp.timeMs <= timeMs ? chosen : previous
-  }
-  return previous
-}
-
-function describePoint({ timeMs, revision }: RestorePoint): string {
-  if (revision !== undefined) return `revision ${revision}`
-  return timeMs === undefined ? 'its newest state' : formatTime(timeMs)
-}
-
-function describeExtent({ first, last }: GenerationExtent): string {
-  if (last === undefined) return `${formatTime(first.timeMs)} (revision ${first.revision}) up to a damaged segment`
-  return `${formatTime(first.timeMs)} to ${formatTime(last.timeMs)} (revisions ${first.revision} to ${last.revision})`
 }

@@ -1,9 +1,9 @@
 /** Deletes old generations, and the files that interrupted archivers left behind. */
 
 import { parseLongDuration } from '../../base/human-time.ts'
-import { type Archive, deletionMarkerName, parseFileName } from './archive.ts'
-import { type GenerationExtent, listExtents } from './chain.ts'
-import { verifyBase } from './verify.ts'
+import { type Archive, deletionMarkerName, type Listing, parseFileName } from './archive.ts'
+import { type GenerationExtent, readExtents } from './chain.ts'
+import { verifyGeneration } from './verify.ts'
 
 /** How many generations to keep, or how far back a restore must stay possible. With neither, everything is kept. */
 export interface Retention {
@@ -19,51 +19,132 @@ export function parseRetention(text: string): Retention {
   return { ms }
 }
 
+export interface Deletion {
+  /** The expired generations, in ascending order. */
+  readonly generations: readonly number[]
+  /** The files of those generations, and the leftovers in the others. */
+  readonly files: readonly ArchiveFile[]
+  /** The oldest generation that remains, if any expires. */
+  readonly oldestKept: GenerationExtent | undefined
+}
+
+interface ArchiveFile {
+  readonly name: string
+  readonly generation: number
+}
+
+/**
+ * Never selects the newest generation.
+ * @throws Error if every generation that would remain is damaged
+ */
+export async function planDeletion(
+  archive: Archive,
+  { generations: count, ms }: Retention,
+  nowMs: number,
+  signal?: AbortSignal,
+): Promise<Deletion> {
+  const { extents, listing } = await readExtents(archive)
+  const byCount = count === undefined ? undefined : findOldestByCount(extents, count)
+  const oldestKept = byCount ?? (ms === undefined ? undefined : findOldestByAge(extents, nowMs - ms, nowMs))
+  const oldestKeptId = oldestKept?.generation.id ?? 0
+  if (listing.generations.some(({ id }) => id < oldestKeptId)) {
+    const kept = extents.filter(({ generation }) => generation.id >= oldestKeptId)
+    await requireIntactGeneration(archive, kept, signal)
+  }
+  const files = listFiles(listing)
+  const ids = [...new Set(files.map(({ generation }) => generation))]
+  const generations = ids.filter((id) => id < oldestKeptId || listing.names.includes(deletionMarkerName(id)))
+  // Once a generation is committed, no other base can be committed for it, and a request for it is fulfilled.
+  const bases = new Map(extents.map(({ generation, first }) => [generation.id, first.base]))
+  const isLeftOver = ({ name, generation }: ArchiveFile): boolean =>
+    /-base-|-requested/.test(name) && bases.has(generation) && bases.get(generation) !== name
+  const selected = files.filter((file) => generations.includes(file.generation) || isLeftOver(file))
+  return { generations, files: selected, oldestKept: generations.length > 0 ? oldestKept : undefined }
+}
+
+/** Needs no free space, and can be repeated after an interruption. */
+export async function executeDeletion(archive: Archive, { generations, files }: Deletion): Promise<void> {
+  for (const { name, generation } of files) if (!generations.includes(generation)) await archive.remove(name)
+  for (const id of generations) {
+    const marker = deletionMarkerName(id)
+    const names = files.filter(({ name, generation }) => generation === id && name !== marker).map(({ name }) => name)
+    const mark = (): Promise<boolean> =>
+      archive.write(marker, Buffer.alloc(0)).then(
+        () => true,
+        () => false,
+      )
+    // A full disk or bucket may reject even an empty marker until some files are gone. The base sorts last and is the
+    // largest file, so it goes first. If the store is down instead, `remove` reports that.
+    let isMarked = await mark()
+    for (const name of names.toReversed()) {
+      await archive.remove(name)
+      if (!isMarked) isMarked = await mark()
+    }
+    await archive.remove(marker)
+  }
+}
+
+/** Returns the ids of the generations that it deleted. */
+export async function applyRetention(
+  archive: Archive,
+  retention: Retention,
+  nowMs: number,
+  signal?: AbortSignal,
+): Promise<readonly number[]> {
+  const deletion = await planDeletion(archive, retention, nowMs, signal)
+  await executeDeletion(archive, deletion)
+  return deletion.generations
+}
+
+/** Deletes the bases that were saved for a generation that does not exist. The caller must not be saving a base. */
+export async function deleteUncommittedBases(archive: Archive): Promise<void> {
+  const listing = await archive.list()
+  const newestId = listing.generations.at(-1)?.id ?? 0
+  for (const { name, generation } of listFiles(listing))
+    if (generation > newestId && name.includes('-base-')) await archive.remove(name)
+}
+
+function listFiles({ names }: Listing): ArchiveFile[] {
+  return names.flatMap((name) => {
+    const parsed = parseFileName(name)
+    return parsed === undefined ? [] : [{ name, generation: parsed.generation }]
+  })
+}
+
 /**
  * Another cluster's generations are kept until the current cluster has enough of its own, and at least two. An archiver
- * that is pointed at the wrong archive therefore deletes nothing at first. The same holds if the archivers of two
- * clusters write to one archive alternately.
+ * that takes over the wrong archive therefore deletes nothing at first.
  */
 function findOldestByCount(extents: readonly GenerationExtent[], count: number): GenerationExtent | undefined {
   const clusterId = extents.at(-1)?.first.clusterId
   const own = extents.slice(extents.findLastIndex(({ first }) => first.clusterId !== clusterId) + 1)
-  return own.length < 2 ? undefined : own.at(-count)
+  return own.length < 2 && own.length < extents.length ? undefined : own.at(-count)
 }
 
 /**
- * Never deletes the newest generation. Returns the ids of the generations that it deleted.
- * @throws ArchiveDamaged, without deleting anything, if the oldest base that would remain is damaged
+ * Returns the last generation that began before the cutoff. The search ends at the first generation that began after
+ * the cutoff, so that a later generation from a slow clock does not expire recent ones.
  */
-export async function applyRetention(
-  archive: Archive,
-  { generations, ms }: Retention,
+function findOldestByAge(
+  extents: readonly GenerationExtent[],
+  cutoffMs: number,
   nowMs: number,
-): Promise<number[]> {
-  const { extents, listing } = await listExtents(archive)
-  const byCount = generations === undefined ? undefined : findOldestByCount(extents, generations)
-  const byAge = ms === undefined ? undefined : extents.findLast(({ first }) => first.timeMs <= nowMs - ms)
-  const replacement = byCount ?? byAge
-  const oldestKept = replacement?.generation.id ?? 0
-  const { names } = listing
-  if (replacement !== undefined && replacement !== extents[0]) await verifyBase(archive, replacement.first, names)
-  const files = names.flatMap((name) => {
-    const parsed = parseFileName(name)
-    return parsed === undefined ? [] : [{ name, ...parsed }]
-  })
-  const isExpired = (id: number): boolean => id < oldestKept || names.includes(deletionMarkerName(id))
-  const expired = [...new Set(files.map(({ generation }) => generation))].filter(isExpired)
-  const remove = (name: string): Promise<void> => archive.store.remove(archive.location + name)
-  for (const id of expired) {
-    const marker = deletionMarkerName(id)
-    await archive.store.create(archive.location + marker, Buffer.from('This generation is being deleted.\n'))
-    for (const { name, generation } of files) if (generation === id && name !== marker) await remove(name)
-    await remove(marker)
+): GenerationExtent | undefined {
+  const recentAt = extents.findIndex(({ first }) => cutoffMs < first.timeMs && first.timeMs <= nowMs)
+  return extents.slice(0, recentAt < 0 ? undefined : recentAt).findLast(({ first }) => first.timeMs <= cutoffMs)
+}
+
+async function requireIntactGeneration(
+  archive: Archive,
+  kept: readonly GenerationExtent[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const problems: string[] = []
+  // The newest generation is usually the shortest.
+  for (const { generation } of kept.toReversed()) {
+    const { damage } = await verifyGeneration(archive, generation, { signal })
+    if (damage.length === 0) return
+    problems.push(...damage.map(({ message }) => message))
   }
-  // Once a generation is committed, no other base can be committed for it.
-  const bases = new Map(extents.map(({ generation, first }) => [generation.id, first.base]))
-  for (const { name, generation } of files) {
-    const isLeftOver = name.includes('-base-') && bases.has(generation) && bases.get(generation) !== name
-    if (isLeftOver && !expired.includes(generation)) await remove(name)
-  }
-  return expired
+  throw new Error(`nothing is deleted, because no intact generation would remain: ${problems.join('. ')}`)
 }

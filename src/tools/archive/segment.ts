@@ -3,12 +3,15 @@
  *
  *   segment   "keelson archive 1\n" | header as one line of JSON | gzip(records) | SHA-256 of the preceding bytes
  *   record    kind u8 | arrival time in ms u48be | length u32be | payload
+ *
+ * An encrypted segment is an age file that contains those bytes, with a copy of the header as its public label.
  */
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
+import { encryptWithLabel, isEncrypted, readLabel } from './encryption.ts'
 
 export const formatVersion = 1
 
@@ -24,8 +27,6 @@ export interface Position {
   readonly compactRevision: number
   /** Changes whenever users, roles or the enabled flag change. */
   readonly authVersion: string
-  /** Every change up to this time is included. Does not advance while the archiver catches up after an outage. */
-  readonly timeMs: number
 }
 
 /** The source's HashKV at an archived revision, and a digest of the rows since. See `history-check.ts`. */
@@ -38,6 +39,8 @@ export interface HistoryProof {
 }
 
 export interface SegmentHeader extends Position {
+  /** The chain up to this segment can restore every time up to this one, except during `outages`. */
+  readonly timeMs: number
   readonly generation: number
   readonly number: number
   /** The SHA-256 of the preceding segment. Segment 0 has the SHA-256 of the base instead. */
@@ -48,6 +51,29 @@ export interface SegmentHeader extends Position {
   readonly history: number
   /** True for the final segment of a generation. */
   readonly sealed: boolean
+  /** The public keys to which the generation is encrypted. */
+  readonly recipients?: readonly string[] | undefined
+  /** The arrival time of the last record so far. Release 0.2 wrote neither this field nor the following ones. */
+  readonly receivedMs?: number
+  /** The start of the last poll that proved the archive complete, and the revision that the poll found. */
+  readonly confirmed?: { readonly timeMs: number; readonly revision: number }
+  /** The system clock minus the generation's clock, if the system clock was stepped. */
+  readonly clockOffsetMs?: number | undefined
+  /** The outages that end with a record of this segment. */
+  readonly outages?: readonly Outage[] | undefined
+  /** The number of the last earlier segment that has `outages`, so that a reader finds all outages quickly. */
+  readonly previousOutageSegment?: number | undefined
+}
+
+/** A period, without its end points, in which the cluster's state is unknown because changes arrived late. */
+export interface Outage {
+  readonly fromMs: number
+  readonly toMs: number
+  /** During the outage, the cluster was at one of the revisions in this range. */
+  readonly fromRevision: number
+  readonly toRevision: number
+  /** If users or roles changed at an unknown point of the outage, the time at which that change arrived. */
+  readonly usersKnownMs?: number | undefined
 }
 
 /** Changes that create no revision. Lease ids are decimal strings. */
@@ -102,41 +128,70 @@ export function compressRecords(records: readonly Buffer[]): Promise<Buffer> {
   return promisify(gzip)(Buffer.concat(records), { level: 1 })
 }
 
-export function encodeSegment(
-  header: SegmentHeader,
-  body: Buffer,
-): { readonly bytes: Buffer; readonly digest: string } {
+export interface EncodedSegment {
+  readonly header: SegmentHeader
+  readonly bytes: Buffer
+  readonly digest: string
+}
+
+/** Encrypts the segment if its header has recipients. The bytes then differ from call to call. */
+export async function encodeSegment(header: SegmentHeader, body: Buffer): Promise<EncodedSegment> {
   const head = Buffer.from(`${magic}${formatVersion}\n${JSON.stringify(header)}\n`)
   const digest = createHash('sha256').update(head).update(body).digest()
-  return { bytes: Buffer.concat([head, body, digest]), digest: digest.toString('hex') }
+  const plain = Buffer.concat([head, body, digest])
+  if (header.recipients === undefined) return { header, bytes: plain, digest: digest.toString('hex') }
+  const bytes = await encryptWithLabel(header.recipients, head, plain)
+  return { header, bytes, digest: sha256(bytes).toString('hex') }
 }
 
 /** A segment was written by a newer release. */
 export class UnknownFormat extends Error {}
 
-/** @throws Error whose message says what is wrong with the bytes */
-export function decodeSegment(bytes: Buffer): Segment {
+export const checksumMismatch = 'is truncated or modified: its checksum does not match'
+
+/**
+ * @param decrypt called by `records` if the segment is encrypted
+ * @throws Error whose message says what is wrong with the bytes
+ */
+export function decodeSegment(bytes: Buffer, decrypt: (header: SegmentHeader) => Promise<Buffer>): Segment {
+  if (!isEncrypted(bytes)) return decodePlainSegment(bytes)
+  const label = readLabel(bytes)
+  if (label === undefined) throw new Error(checksumMismatch)
+  const { header } = decodeHead(label)
+  const records = async () => decodePlainSegment(await decrypt(header)).records()
+  return { header, digest: sha256(bytes).toString('hex'), records }
+}
+
+function decodePlainSegment(bytes: Buffer): Segment {
   const content = bytes.subarray(0, Math.max(0, bytes.length - digestBytes))
-  const digest = createHash('sha256').update(content).digest()
-  if (!digest.equals(bytes.subarray(content.length)))
-    throw new Error('is truncated or modified: its checksum does not match')
-  const headerAt = content.indexOf('\n') + 1
-  const firstLine = content.toString('latin1', 0, Math.min(40, headerAt)).trim()
-  if (firstLine !== magic + formatVersion) {
-    throw new UnknownFormat(`has the format ${JSON.stringify(firstLine)}: use a release that supports it`)
-  }
-  const bodyAt = content.indexOf('\n', headerAt) + 1
+  const digest = sha256(content)
+  if (!digest.equals(bytes.subarray(content.length))) throw new Error(checksumMismatch)
+  const { header, body } = decodeHead(content)
   return {
-    header: JSON.parse(content.toString('utf8', headerAt, bodyAt)),
+    header,
     digest: digest.toString('hex'),
     records: async () => {
-      const body = content.subarray(bodyAt)
       // The last four bytes of gzip data hold the uncompressed size. If the output fits into one chunk, the zlib thread
       // never has to wait for the event loop between chunks.
       const chunkSize = body.readUInt32LE(body.length - 4) + 64
       return [...decodeRecords(await promisify(gunzip)(body, { chunkSize }))]
     },
   }
+}
+
+function decodeHead(content: Buffer): { readonly header: SegmentHeader; readonly body: Buffer } {
+  const headerAt = content.indexOf('\n') + 1
+  const firstLine = content.toString('latin1', 0, Math.min(40, headerAt)).trim()
+  if (!firstLine.startsWith(magic)) throw new Error('is not a segment')
+  if (firstLine !== magic + formatVersion) {
+    throw new UnknownFormat(`has the format ${JSON.stringify(firstLine)}: use a release that supports it`)
+  }
+  const bodyAt = content.indexOf('\n', headerAt) + 1
+  return { header: JSON.parse(content.toString('utf8', headerAt, bodyAt)), body: content.subarray(bodyAt) }
+}
+
+function sha256(bytes: Buffer): Buffer {
+  return createHash('sha256').update(bytes).digest()
 }
 
 function* decodeRecords(bytes: Buffer): Generator<ArchiveRecord> {

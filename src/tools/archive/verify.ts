@@ -1,14 +1,29 @@
 /** Reads a whole archive, and reports what can be restored and what is damaged. */
-import { digestBytes } from '../../client/snapshot.ts'
-import { hashSnapshot } from '../backup/snapshot-store.ts'
 import { showProgress } from '../command-line/progress.ts'
-import { type Archive, ArchiveDamaged, type Generation, parseFileName, segmentName } from './archive.ts'
-import { type GenerationExtent, readChain, withLastRestorablePoint } from './chain.ts'
+import {
+  type Archive,
+  ArchiveDamaged,
+  type Generation,
+  parseFileName,
+  StoreUnavailable,
+  segmentName,
+} from './archive.ts'
+import { verifyBase } from './base-file.ts'
+import { type GenerationExtent, readChain, readHeader, withLastRestorablePoint } from './chain.ts'
 import type { SegmentHeader } from './segment.ts'
 
-export async function verifyArchive(
-  archive: Archive,
-): Promise<{ readonly extents: GenerationExtent[]; readonly damage: ArchiveDamaged[] }> {
+export interface Verification {
+  /** The part of each generation that can be restored. */
+  readonly extents: GenerationExtent[]
+  readonly damage: ArchiveDamaged[]
+}
+
+/**
+ * Encrypted files are checked against their checksums, and segments are also decrypted if the archive has identities.
+ * The archiver may write and delete files meanwhile.
+ * @throws IdentityNeeded if the archive has identities, and none matches
+ */
+export async function verifyArchive(archive: Archive, signal?: AbortSignal): Promise<Verification> {
   const { generations, names } = await archive.list()
   const extents: GenerationExtent[] = []
   const damage = names
@@ -18,25 +33,17 @@ export async function verifyArchive(
     )
   for (const [index, generation] of generations.entries()) {
     const next = generations[index + 1]
-    let first: SegmentHeader | undefined
-    let last: SegmentHeader | undefined
-    try {
-      for await (const { header } of readWithProgress(archive, generation)) {
-        if (first === undefined) await verifyBase(archive, header, names)
-        first ??= header
-        last = header
-      }
-      if (next !== undefined && last?.sealed === false) {
-        throw withLastRestorablePoint(
-          archive.damageError(segmentName(generation.id, last.number + 1), 'is missing'),
-          last,
-        )
-      }
-    } catch (error) {
-      if (!(error instanceof ArchiveDamaged)) throw error
-      damage.push(error)
+    const options = { mustBeSealed: next !== undefined, signal }
+    let result = await verifyGeneration(archive, generation, options)
+    if (result.damage.length > 0) {
+      // The generation may have been deleted since the listing, or sealed during it.
+      const current = (await archive.list()).generations.find(({ id }) => id === generation.id)
+      if (current === undefined) continue
+      if (current.segments.length !== generation.segments.length)
+        result = await verifyGeneration(archive, current, options)
     }
-    if (first !== undefined) extents.push({ generation, first, last })
+    extents.push(...result.extents)
+    damage.push(...result.damage)
     if (next !== undefined && next.id !== generation.id + 1) {
       damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
     }
@@ -44,33 +51,39 @@ export async function verifyArchive(
   return { extents, damage }
 }
 
-async function* readWithProgress(archive: Archive, generation: Generation): ReturnType<typeof readChain> {
-  using progress = showProgress({
-    label: `verifying generation ${generation.id}`,
-    unit: 'segments',
-    total: generation.segments.length,
-  })
-  for await (const link of readChain(archive, generation)) {
-    yield link
+/** Names every damaged file of the generation, not only the first. */
+export async function verifyGeneration(
+  archive: Archive,
+  generation: Generation,
+  { mustBeSealed = false, signal }: { readonly mustBeSealed?: boolean; readonly signal?: AbortSignal | undefined },
+): Promise<Verification> {
+  const { id, segments } = generation
+  using progress = showProgress({ label: `verifying generation ${id}`, unit: 'segments', total: segments.length })
+  const damage: ArchiveDamaged[] = []
+  let first: SegmentHeader | undefined
+  let last: SegmentHeader | undefined
+  let unread = segments
+  try {
+    for await (const { header } of readChain(archive, generation, { allowEncrypted: true })) {
+      signal?.throwIfAborted()
+      if (first === undefined) await verifyBase(archive, header, signal)
+      first ??= header
+      last = header
+      progress.add(1)
+    }
+    unread = []
+    if (mustBeSealed && last?.sealed === false)
+      throw withLastRestorablePoint(archive.damageError(segmentName(id, last.number + 1), 'is missing'), last)
+  } catch (error) {
+    if (!(error instanceof ArchiveDamaged)) throw error
+    damage.push(error)
+  }
+  for (const number of unread.filter((number) => number > (last === undefined ? 0 : last.number + 1))) {
+    signal?.throwIfAborted()
+    if (damage.at(-1) instanceof StoreUnavailable) break
+    const header = await readHeader(archive, generation, number)
+    if (header instanceof ArchiveDamaged) damage.push(header)
     progress.add(1)
   }
-}
-
-/** Checks the base against the digest in segment 0, and against the copy of that digest at the end of the base file. */
-export async function verifyBase(
-  archive: Archive,
-  { base, previous }: SegmentHeader,
-  names: readonly string[],
-  signal?: AbortSignal,
-): Promise<void> {
-  const fail = (problem: string): ArchiveDamaged =>
-    withLastRestorablePoint(archive.damageError(base, problem), undefined)
-  if (!names.includes(base)) throw fail('is missing')
-  const file = await archive.store.open(archive.location + base)
-  try {
-    const { digest, trailer } = await hashSnapshot(file, file.bytes - digestBytes, signal)
-    if (digest !== previous || trailer !== previous) throw fail('is truncated or modified: its checksum does not match')
-  } finally {
-    await file.close()
-  }
+  return { extents: first === undefined || last === undefined ? [] : [{ generation, first, last }], damage }
 }

@@ -1,8 +1,11 @@
 /** All `keelsonctl` commands, in the order shown by help. */
 
 import { alarm } from './alarm.ts'
+import { archiveBase } from './archive/base.ts'
 import { archiveDiff } from './archive/diff.ts'
 import { archiveList, archiveVerify } from './archive/inspect.ts'
+import { archiveLog } from './archive/log.ts'
+import { archivePrune } from './archive/prune.ts'
 import { archiveRestore } from './archive/restore.ts'
 import { archiveRevert } from './archive/revert.ts'
 import { archiveRun } from './archive/run.ts'
@@ -63,7 +66,17 @@ export const program: Program = {
         {
           name: 'archive',
           summary: 'Archives every revision, and recovers to any point in time',
-          commands: [archiveDiff, archiveList, archiveRestore, archiveRevert, archiveRun, archiveVerify],
+          commands: [
+            archiveBase,
+            archiveDiff,
+            archiveList,
+            archiveLog,
+            archivePrune,
+            archiveRestore,
+            archiveRevert,
+            archiveRun,
+            archiveVerify,
+          ],
         },
         clients,
         defrag,

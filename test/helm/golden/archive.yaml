@@ -369,7 +369,7 @@ spec:
         - name: archive
           image: keelson:0.3.0
           imagePullPolicy: IfNotPresent
-          command: ["keelsonctl","archive","run","--to=s3://backups/keelson/keelson-archive","--every=10s","--keep=3","--listen-metrics=:2381","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
+          command: ["keelsonctl","archive","run","--to=s3://backups/keelson/keelson-archive","--every=10s","--keep=3","--listen-metrics=:2381","--base-every=24h","--verify-every=24h","--recipient=age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p","--take-over=cdf818194e3a8c32","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
           ports: [{"containerPort":2381,"name":"metrics"}]
           envFrom:
             - secretRef: { name: keelson-s3 }
@@ -603,6 +603,7 @@ spec:
             - "--peer-skip-client-san-verification=true"
             - "--peer-trusted-ca-file=/tls/peer/ca.crt"
             - "--restore-from=s3://backups/old/keelson-archive"
+            - "--restore-identity-file=/restore/identity"
             - "--restore-to-time=2026-12-17T14:05:00Z"
             - "--termination-grace-period=600s"
           envFrom:
@@ -654,11 +655,15 @@ spec:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
             - { name: peer-tls, mountPath: /tls/peer, readOnly: true }
+            - { name: restore-identity, mountPath: /restore, readOnly: true }
       volumes:
         - name: tmp
           emptyDir: {}
         - name: peer-tls
           secret: { secretName: keelson-peer-tls }
+        # Optional, so that the private key can be deleted once the cluster has been restored.
+        - name: restore-identity
+          secret: { secretName: archive-key, optional: true }
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -1,5 +1,5 @@
 {{- if (.Values.backup.archive).enabled }}
-{{- $archive := merge (deepCopy .Values.backup.archive) (dict "every" "10s" "size" "20Gi") }}
+{{- $archive := merge (deepCopy .Values.backup.archive) (dict "every" "10s" "baseEvery" "24h" "verifyEvery" "24h" "size" "20Gi") }}
 {{- $name := printf "%s-archive" (include "keelson.fullname" .) }}
 {{- $location := printf "file:/backup/%s" $name }}
 {{- if eq .Values.backup.target "s3" }}
@@ -46,6 +46,9 @@ spec:
     spec:
       {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}
       {{- $command := list "keelsonctl" "archive" "run" (printf "--to=%s" $location) (printf "--every=%s" $archive.every) (printf "--keep=%s" $keep) "--listen-metrics=:2381" }}
+      {{- $command = concat $command (list (printf "--base-every=%s" $archive.baseEvery) (printf "--verify-every=%s" $archive.verifyEvery)) }}
+      {{- range $archive.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
+      {{- with $archive.takeOver }}{{ $command = append $command (printf "--take-over=%s" .) }}{{ end }}
       {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}
 ---
 apiVersion: v1

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto'
 import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
+import { formatTime } from '../../../base/human-time.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
 import type { Archive } from '../../archive/archive.ts'
-import type { RestorePoint } from '../../archive/replay.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
+import type { RestorePoint } from '../../archive/choose-generation.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { text } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
-import { archiveHelp, openArchive, parseTimeFlag, timeHelp, withReplay } from './flags.ts'
+import { archiveHelp, describeChoice, openArchive, parsePoint, readFlags, timeHelp, withReplay } from './flags.ts'
 
 export const archiveDiff = command({
   name: 'diff',
@@ -20,7 +20,7 @@ ${timeHelp}
 
 ${archiveHelp}`,
   flags: {
-    ...storeFlags,
+    ...readFlags,
     from: text('the earlier time or revision'),
     to: text('the later time or revision (default: the newest archived state)'),
     prefix: text('compare only the keys with this prefix'),
@@ -43,19 +43,18 @@ ${archiveHelp}`,
       simple: () => [
         changes.map(({ action, key }) => `${action}\t${formatKeyOrValue(session, key)}\n`).join(''),
         `${changes.length} changed from revision ${before.revision} to ${after.revision}\n`,
+        `From ${describeChoice(points[0], before)}\nTo ${describeChoice(points[1], after)}\n`,
       ],
       json: () => ({
         from_revision: before.revision,
         to_revision: after.revision,
+        from_time: formatTime(before.timeMs),
+        to_time: formatTime(after.timeMs),
         changes: changes.map(({ action, key }) => ({ action, key: keyToBytes(key) })),
       }),
     })
   },
 })
-
-function parsePoint(flag: string, value: string): RestorePoint {
-  return /^[1-9]\d*$/.test(value) ? { revision: Number(value) } : { timeMs: parseTimeFlag(flag, value) }
-}
 
 function digestContent({ lease, value }: KeyValue): string {
   return createHash('sha256').update(`${lease} `).update(value).digest('base64')
@@ -71,10 +70,16 @@ export async function readArchivedKeys<T>(
   prefix: string,
   keep: (kv: KeyValue) => T,
   exact = false,
-): Promise<{ readonly keys: Map<string, T>; readonly revision: number; readonly clusterId: string }> {
+): Promise<{
+  readonly keys: Map<string, T>
+  readonly revision: number
+  readonly timeMs: number
+  readonly clusterId: string
+}> {
   const { readKeys } = await import('../../archive/history.ts')
-  return withReplay(archive, point, async (replay) => {
+  return withReplay(archive, { ...point, keysOnly: true }, async (replay) => {
     const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
-    return { keys, revision: replay.reached.revision, clusterId: replay.clusterId }
+    const { revision, timeMs } = replay.reached
+    return { keys, revision, timeMs, clusterId: replay.clusterId }
   })
 }

@@ -1,10 +1,11 @@
 /** Flags and arguments that the `archive` commands share. */
-import { parseTime } from '../../../base/human-time.ts'
+import { formatTime, parseTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../archive/archive.ts'
-import type { Replay, RestorePoint } from '../../archive/replay.ts'
-import type { StoreFlags } from '../../backup/snapshot-store.ts'
+import type { RestorePoint } from '../../archive/choose-generation.ts'
+import type { Replay, ReplayOptions } from '../../archive/replay.ts'
+import { type StoreFlags, storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments, Failure } from '../../command-line/failure.ts'
-import { integer, text } from '../../command-line/flags.ts'
+import { type FlagSpec, integer, text } from '../../command-line/flags.ts'
 import { parseArgument } from '../shared/arguments.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
@@ -12,7 +13,18 @@ import type { Session } from '../shared/session.ts'
 export const archiveHelp = `An archive is s3://BUCKET/PREFIX or file:DIRECTORY. S3 credentials are resolved as in the AWS tools.`
 
 export const timeHelp = `A time is 2026-12-17T14:05:00Z, '2026-12-17 15:05 +01:00' or '10m ago'. It selects the last revision that had reached
-the archiver by then.`
+the archiver by then. The command fails if the archive does not know the state at that time: see 'archive list'.`
+
+const identity: FlagSpec<readonly string[]> = {
+  typeName: 'strings',
+  fallback: [],
+  help: 'file with the age private key of an encrypted archive, or - for stdin; can be repeated',
+  isFile: true,
+  parse: (path, previous = []) => [...previous, path],
+}
+
+/** The flags of the commands that read keys and values. */
+export const readFlags = { ...storeFlags, identity }
 
 export const pointFlags = {
   'to-time': text('the time to go back to'),
@@ -37,15 +49,34 @@ export function parseTimeFlag(flag: string, value: string): number {
   return parseArgument(value, parse, (reason) => `--${flag} ${JSON.stringify(value)} is ${reason}`)
 }
 
+/** Parses a flag that takes either a revision or a time. */
+export function parsePoint(flag: string, value: string): RestorePoint {
+  return /^[1-9]\d*$/.test(value) ? { revision: Number(value) } : { timeMs: parseTimeFlag(flag, value) }
+}
+
+export function parseFlag<T>(name: string, value: string, parse: (value: string) => T): T {
+  return parseArgument(value, parse, (reason) => `--${name} is ${JSON.stringify(value)}: ${reason}`)
+}
+
+/** Names the point that a replay chose, so that a user can repeat it exactly. */
+export function describeChoice({ timeMs }: RestorePoint, reached: Replay['reached']): string {
+  const requested = timeMs === undefined ? '' : ` (the state at ${formatTime(timeMs)})`
+  return `revision ${reached.revision}, archived at ${formatTime(reached.timeMs)}${requested}`
+}
+
 /** The archive's modules are imported lazily, because no other command needs them. */
-export async function openArchive(location: string, flags: StoreFlags, session: Session): Promise<Archive> {
-  return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment)
+export async function openArchive(
+  location: string,
+  flags: StoreFlags & { readonly identity?: readonly string[] },
+  session: Session,
+): Promise<Archive> {
+  return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment, flags.identity)
 }
 
 /** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */
 export async function withReplay<T>(
   archive: Archive,
-  point: RestorePoint,
+  point: ReplayOptions,
   use: (replay: Replay) => Promise<T>,
 ): Promise<T> {
   const { Replay } = await import('../../archive/replay.ts')

@@ -1,26 +1,28 @@
 /** `archive list` and `archive verify`. */
 
 import { formatTime } from '../../../base/human-time.ts'
+import type { Archive } from '../../archive/archive.ts'
 import type { GenerationExtent } from '../../archive/chain.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../command-line/failure.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
-import { formatColumns } from '../shared/table.ts'
-import { archiveHelp, openArchive } from './flags.ts'
+import { formatColumns, formatTable } from '../shared/table.ts'
+import { archiveHelp, openArchive, readFlags } from './flags.ts'
 
 export const archiveList = command({
   name: 'list',
   usage: 'archive list <archive>',
   summary: 'Shows which times and revisions an archive can restore',
-  description: `Prints one line for each base. It reads only the first and last segment of each; 'archive verify' reads everything.
+  description: `Prints one line for each base, and then the periods that cannot be restored by time. The revisions of an outage or a clock
+step can be restored by number, and those of a gap are lost. It reads few segments; 'archive verify' reads everything.
 
 ${archiveHelp}`,
   flags: storeFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('list', session, args), flags, session)
-    await printExtents(session, await (await import('../../archive/chain.ts')).listExtents(archive))
+    await printExtents(session, archive, await (await import('../../archive/chain.ts')).listExtents(archive))
   },
 })
 
@@ -29,17 +31,21 @@ export const archiveVerify = command({
   usage: 'archive verify <archive>',
   summary: 'Checks every file of an archive',
   description: `Checks all checksums, the chain of segments and the sequence of revisions, and prints what can be restored. It names each
-missing, damaged or duplicated file, and then exits with code 1.
+missing, damaged or duplicated file, and then exits with code 1. It needs no key for an encrypted archive. With --identity, it
+also decrypts every segment, which proves that the key works.
 
 ${archiveHelp}`,
-  flags: storeFlags,
+  flags: readFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('verify', session, args), flags, session)
     const result = await (await import('../../archive/verify.ts')).verifyArchive(archive)
     if (result.extents.length + result.damage.length === 0)
       throw new Failure(ExitCode.Error, `${archive.location} holds no archive`)
-    await printExtents(session, result)
-    if (session.format === 'simple') await session.out('The archive is intact.\n')
+    await printExtents(session, archive, result)
+    if (session.format !== 'simple') return
+    await session.out('The archive is intact.\n')
+    if (!archive.hasIdentities && result.extents.some(({ first }) => first.recipients !== undefined))
+      await session.out('It is encrypted, and only its checksums were verified. Add --identity to test a key.\n')
   },
 })
 
@@ -50,24 +56,40 @@ function readLocation(name: string, session: Session, args: readonly string[]): 
 
 async function printExtents(
   session: Session,
+  archive: Archive,
   { extents, damage }: { readonly extents: readonly GenerationExtent[]; readonly damage: readonly Error[] },
 ): Promise<void> {
-  const spans = extents.map(({ generation, first, last }) => ({
+  const spans = extents.map(({ generation, first, last, damage }) => ({
     generation: generation.id,
     cluster_id: first.clusterId,
     from_time: formatTime(first.timeMs),
-    to_time: last === undefined ? 'damaged' : formatTime(last.timeMs),
+    to_time: damage === undefined ? formatTime(last.timeMs) : 'damaged',
     from_revision: first.revision,
-    to_revision: last?.revision ?? 'damaged',
+    to_revision: damage === undefined ? last.revision : 'damaged',
     segments: generation.segments.length,
   }))
-  const headers = ['generation', 'cluster id', 'from', 'to', 'from revision', 'to revision', 'segments']
-  const table = { headers, rows: spans.map((span) => Object.values(span).map(String)) }
-  const problems = damage.map(({ message }) => message)
-  await session.print({
-    simple: () => [formatColumns(table)],
-    table: () => table,
-    json: () => ({ generations: spans, problems }),
-  })
+  const blind = await (await import('../../archive/blind-spots.ts')).listBlindSpots(archive, extents)
+  const outages = blind.spots.map(({ kind, fromMs, toMs, fromRevision, toRevision }) => ({
+    kind,
+    from_time: formatTime(fromMs),
+    to_time: formatTime(toMs),
+    from_revision: fromRevision,
+    to_revision: toRevision,
+  }))
+  const problems = [...damage, ...blind.damage].map(({ message }) => message)
+  if (session.format === 'json') {
+    const generations = spans.map((span, index) => ({ ...span, recipients: extents[index]?.first.recipients ?? [] }))
+    await session.print({ simple: () => [], json: () => ({ generations, outages, problems }) })
+  } else {
+    const format = (headers: readonly string[], rows: readonly object[]): string =>
+      (session.format === 'table' ? formatTable : formatColumns)({
+        headers,
+        rows: rows.map((row) => Object.values(row).map(String)),
+      })
+    const spanHeaders = ['from', 'to', 'from revision', 'to revision']
+    await session.out(format(['generation', 'cluster id', ...spanHeaders, 'segments'], spans))
+    if (outages.length > 0)
+      await session.out('\nThese periods cannot be restored by time:\n', format(['cause', ...spanHeaders], outages))
+  }
   if (problems.length > 0) throw new Failure(ExitCode.Error, `the archive is damaged:\n${problems.join('\n')}`)
 }

@@ -1,9 +1,19 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { defaultStoreFlags, isS3, openSnapshotStore, storeFlags } from '../../backup/snapshot-store.ts'
+import { defaultStoreFlags, isS3, openSnapshotStore } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
+import { bool } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
-import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp, withReplay } from './flags.ts'
+import {
+  archiveHelp,
+  describeChoice,
+  openArchive,
+  pointFlags,
+  readFlags,
+  readPointFlags,
+  timeHelp,
+  withReplay,
+} from './flags.ts'
 
 export const archiveRestore = command({
   name: 'restore',
@@ -16,28 +26,49 @@ Does not need a server, and does not overwrite an existing file.
 ${timeHelp}
 
 ${archiveHelp}`,
-  flags: { ...storeFlags, ...pointFlags },
+  flags: {
+    ...readFlags,
+    ...pointFlags,
+    'allow-stale-users': bool('restore a revision even if users or roles changed at an unknown point of its outage'),
+  },
   async run({ session, flags, args, given }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     const [location, file] = args
     if (location === undefined || !file || args.length > 2)
       throw badArguments('archive restore expects two arguments, the archive and the file to write')
     const point = readPointFlags(flags, given)
+    const keysOnly = flags['allow-stale-users']
+    if (keysOnly && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const flagsFor = (name: string, other: string): typeof defaultStoreFlags =>
       isS3(name) || !isS3(other) ? flags : defaultStoreFlags
-    const archive = await openArchive(location, flagsFor(location, file), session)
+    const archive = await openArchive(location, { ...flagsFor(location, file), identity: flags.identity }, session)
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../archive/restore.ts')
-    const { revision, timeMs } = await withReplay(archive, point, async (replay) => {
-      await store.write(file, buildSnapshot(replay)).catch((cause: unknown) => {
-        throw new Error(`could not write ${file}: ${errorMessage(cause)}`, { cause })
+    const reached = await withReplay(archive, { ...point, keysOnly }, async (replay) => {
+      let readError: unknown
+      async function* chunks(): AsyncGenerator<Buffer> {
+        try {
+          yield* buildSnapshot(replay)
+        } catch (error) {
+          readError = error
+          throw error
+        }
+      }
+      await store.write(file, chunks()).catch((cause: unknown) => {
+        throw readError ?? new Error(`could not write ${file}: ${errorMessage(cause)}`, { cause })
       })
+      if (replay.lastPollMs !== undefined) {
+        session.printStderr(
+          `Warning: the archive ends while the archiver was behind. Changes to users, roles and leases after ${formatTime(replay.lastPollMs)} may be missing.`,
+        )
+      }
       return replay.reached
     })
+    const requested = point.timeMs === undefined ? {} : { requested_time: formatTime(point.timeMs) }
     await session.print({
-      simple: () => [`Snapshot of revision ${revision}, archived at ${formatTime(timeMs)}, saved at ${file}\n`],
-      json: () => ({ file, revision, time: formatTime(timeMs) }),
+      simple: () => [`Snapshot of ${describeChoice(point, reached)}, saved at ${file}\n`],
+      json: () => ({ file, revision: reached.revision, time: formatTime(reached.timeMs), ...requested }),
     })
   },
 })

@@ -1,20 +1,20 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 import { createHash } from 'node:crypto'
 import { hexId, prefixEnd } from '../../../base/bytes.ts'
+import { formatTime } from '../../../base/human-time.ts'
 import type { Client } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
 import { EditResponse } from '../../../generated/keelson/explorer.ts'
 import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import { bool } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
 import { readArchivedKeys } from './diff.ts'
-import { archiveHelp, openArchive, pointFlags, readPointFlags, timeHelp } from './flags.ts'
+import { archiveHelp, describeChoice, openArchive, pointFlags, readFlags, readPointFlags, timeHelp } from './flags.ts'
 
 /** Below the defaults of --max-txn-ops and --max-request-bytes. */
 const txnKeysMax = 128
@@ -32,9 +32,10 @@ ${timeHelp}
 
 ${archiveHelp}`,
   flags: {
-    ...storeFlags,
+    ...readFlags,
     ...revertFlags,
     ...pointFlags,
+    'only-deleted': bool('only recreate the keys that no longer exist; keep later updates and new keys'),
     'other-cluster': bool('allow an archive of another cluster, such as the one that this cluster was restored from'),
   },
   async run({ session, flags, args: [location, ...args], given }) {
@@ -44,7 +45,7 @@ ${archiveHelp}`,
     if (Object.keys(point).length === 0)
       throw badArguments("archive revert needs --to-time or --to-revision: 'archive list' shows what is archived")
     const archive = await openArchive(location, flags, session)
-    const { keys: old, clusterId } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
+    const { keys: old, clusterId, ...reached } = await readArchivedKeys(archive, point, prefix, (kv) => kv, flags.exact)
     const client = await session.client()
     const { header, keys: current } = await readCurrent(client, prefix, flags.exact)
     const targetId = hexId(header?.clusterId ?? 0n)
@@ -53,13 +54,25 @@ ${archiveHelp}`,
         `the archive is of cluster ${clusterId}, but --endpoints is cluster ${targetId}: correct it, or add --other-cluster`,
       )
     }
+    if (flags['only-deleted']) {
+      for (const key of current.keys()) old.delete(key)
+      current.clear()
+    }
+    const print = (edit: EditResponse, dryRun: boolean): Promise<void> => {
+      const report = editReport(session, edit, dryRun)
+      const chosen = { to_revision: reached.revision, to_time: formatTime(reached.timeMs) }
+      return session.print({
+        simple: () => [...report.simple(), `The old keys are those of ${describeChoice(point, reached)}\n`],
+        json: () => Object.assign(chosen, report.json()),
+      })
+    }
     const plans = await planRevert(client, current, old, flags['drop-ended-leases'])
     const preview = summarize(plans, header)
-    if (flags['dry-run']) return session.print(editReport(session, preview, true))
+    if (flags['dry-run']) return print(preview, true)
     if (flags.digest === '') rejectAmbiguousPrefix(session, prefix, preview)
     else if (flags.digest !== preview.digest)
       throw new Failure(ExitCode.Error, 'the changes differ from the dry run: repeat it, and check them again')
-    await session.print(editReport(session, { ...preview, header: (await apply(client, plans)) ?? header }, false))
+    await print({ ...preview, header: (await apply(client, plans)) ?? header }, false)
   },
 })
 

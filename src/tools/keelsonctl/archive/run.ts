@@ -1,18 +1,20 @@
 import { parseTcpAddress } from '../../../base/address.ts'
+import { hexId } from '../../../base/bytes.ts'
+import { RequestError } from '../../../base/errors.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
-import { duration, text } from '../../command-line/flags.ts'
-import { parseArgument } from '../shared/arguments.ts'
+import { duration, list, text } from '../../command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
-import { archiveHelp, openArchive } from './flags.ts'
+import { archiveHelp, openArchive, parseFlag } from './flags.ts'
 
 export const archiveRun = command({
   name: 'run',
   usage: 'archive run --to <archive> [options]',
   summary: 'Archives every revision of a cluster until it is stopped',
   description: `Saves a base snapshot, and then every later change in compressed segments. It resumes where it stopped, and saves a new
-base once a day and after a gap. It works with Keelson and with etcd. With authentication, the user needs the root role.
+base once a day, after a gap, and if the newest files are damaged. It works with Keelson and with etcd. With
+authentication, the user needs the root role. It exits if the archive belongs to another cluster.
 
 ${archiveHelp}`,
   flags: {
@@ -21,14 +23,25 @@ ${archiveHelp}`,
     every: duration('how often the changes are stored; a disaster loses at most about this much', 10_000),
     'base-every': duration('how often a new base is saved, which bounds the time that a restore takes', 86_400_000),
     keep: text('how many bases to keep with their segments, or how long, such as 7d; 0 keeps all', '0'),
+    recipient: list('age public key (age1...) to encrypt the archive to; can be repeated', []),
+    'take-over': text('ID of the cluster that wrote the archive so far, if this cluster replaces it'),
+    'verify-every': duration('how often the whole archive is read and verified; 0 disables this', 0),
     'listen-metrics': text('address on which to serve /metrics, such as :2381'),
   },
-  async run({ session, flags, args }) {
+  async run({ session, flags, args, given }) {
     if (flags.to === '' || args.length > 0)
       throw badArguments('archive run takes no arguments, and needs --to s3://BUCKET/PREFIX or --to file:DIRECTORY')
     for (const name of ['every', 'base-every'] as const) {
       if (flags[name] <= 0) throw badArguments(`--${name} is ${flags[name]}ms: it must be positive, such as 10s`)
     }
+    const verifyIntervalMs = flags['verify-every']
+    if (verifyIntervalMs < 0)
+      throw badArguments(`--verify-every is ${verifyIntervalMs}ms: give a duration such as 24h, or 0`)
+    const takeOver = given.has('take-over') ? parseFlag('take-over', flags['take-over'], parseClusterId) : undefined
+    // An unset variable in a script must not turn encryption off.
+    if (given.has('recipient') && flags.recipient.length === 0)
+      throw badArguments('--recipient is empty: give an age public key, which begins with age1')
+    const recipients = await (await import('../../archive/encryption.ts')).parseRecipients(flags.recipient)
     const { parseRetention } = await import('../../archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =
@@ -42,16 +55,29 @@ ${archiveHelp}`,
     interrupt.signal.addEventListener('abort', () =>
       logger.info('storing the last changes; a second signal exits immediately'),
     )
-    const timing = { segmentIntervalMs: flags.every, baseIntervalMs: flags['base-every'] }
+    const timing = { segmentIntervalMs: flags.every, baseIntervalMs: flags['base-every'], verifyIntervalMs }
     const source = { client, connection: await session.clientOptions() }
-    const archiver = new Archiver({ archive, ...source, ...timing, retention, logger, signal: interrupt.signal })
+    const archiver = new Archiver({
+      archive,
+      ...source,
+      ...timing,
+      retention,
+      recipients,
+      takeOver,
+      logger,
+      signal: interrupt.signal,
+    })
     using _metrics =
       metricsAddress &&
       (await (await import('../../archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))
-    await archiver.run()
+    await archiver.run().catch((cause: unknown) => {
+      if (!(cause instanceof RequestError && cause.reason === 'PermissionDenied')) throw cause
+      throw new Error(`${cause.message}: the archiver needs a user with the root role`, { cause })
+    })
   },
 })
 
-function parseFlag<T>(name: string, value: string, parse: (value: string) => T): T {
-  return parseArgument(value, parse, (reason) => `--${name} is ${JSON.stringify(value)}: ${reason}`)
+function parseClusterId(text: string): string {
+  if (!/^[0-9a-f]{1,16}$/i.test(text)) throw new Error("want a cluster ID in hex, as 'archive list' prints it")
+  return hexId(BigInt(`0x${text}`))
 }

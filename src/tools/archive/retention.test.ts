@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { readdirSync } from 'node:fs'
+import { truncate, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { alterStore, commitBase, openArchive, startArchiver } from '../../../test/support/archive.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { TestServer } from '../../testing/index.ts'
+import type { Archive } from './archive.ts'
+import { saveBase } from './base.ts'
+import { applyRetention } from './retention.ts'
+import type { SegmentHeader } from './segment.ts'
+import { verifyArchive } from './verify.ts'
+
+const server = await TestServer.start()
+after(() => server.stop())
+
+/** Adds a sealed generation, and returns the name of its base. */
+async function addGeneration(archive: Archive, id: number, fields: Partial<SegmentHeader> = {}): Promise<string> {
+  const header = await saveBase({ archive, client: server.client() }, id, AbortSignal.timeout(120_000))
+  await commitBase(archive, { ...header, sealed: true, ...fields })
+  return header.base
+}
+
+test('retention deletes neither the last intact base nor the bases of a cluster that was just replaced', async (t) => {
+  const directory = testDirectory(t)
+  const archive = await openArchive(directory)
+  const keepOne = () => applyRetention(archive, { generations: 1 }, Date.now())
+  await addGeneration(archive, 1, { clusterId: 'other' })
+  await addGeneration(archive, 2)
+  assert.deepEqual(await keepOne(), [])
+  await truncate(join(directory, await addGeneration(archive, 3)), 100)
+  await assert.rejects(keepOne(), /no intact generation would remain.*snap is truncated/)
+  await addGeneration(archive, 4)
+  assert.deepEqual(await applyRetention(archive, { ms: 3_600_000 }, Date.now()), [])
+  assert.deepEqual(await keepOne(), [1, 2, 3])
+})
+
+test('a base from a slow or fast clock neither expires recent generations nor keeps old ones', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  for (const [index, timeMs] of [100, 9999, 200, 950, 5, 990].entries())
+    await addGeneration(archive, index + 1, { timeMs })
+  assert.deepEqual(await applyRetention(archive, { ms: 100 }, 1000), [1, 2])
+})
+
+test('an archiver that starts on a full disk frees space and continues', async (t) => {
+  const directory = testDirectory(t)
+  const archive = await openArchive(directory)
+  for (const id of [1, 2, 3]) await addGeneration(archive, id)
+  await writeFile(join(directory, '00000004-base-ab.snap.part'), 'left by a crash')
+  // The disk rejects every new file, however small, until it has at most four besides the new segments.
+  const requireSpace = (): void => {
+    if (readdirSync(directory).filter((name) => !name.startsWith('00000004-0')).length > 4)
+      throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
+  }
+  const { write, create } = archive.store
+  alterStore(archive, {
+    async write(name, chunks) {
+      requireSpace()
+      await write(name, chunks)
+    },
+    async create(name, bytes) {
+      requireSpace()
+      return create(name, bytes)
+    },
+  })
+  await assert.rejects(startArchiver(archive, server.endpoints).finished, /cannot hold an archive: .* no space left/)
+  await using running = startArchiver(archive, server.endpoints, { retention: { generations: 1 } })
+  await running.until('only the new base remains', () =>
+    readdirSync(directory).every((name) => name.startsWith('00000004-')),
+  )
+  assert.deepEqual((await verifyArchive(archive)).damage, [])
+})

@@ -1,0 +1,45 @@
+import { formatTime } from '../../../base/human-time.ts'
+import { storeFlags } from '../../backup/snapshot-store.ts'
+import { badArguments } from '../../command-line/failure.ts'
+import { bool, text } from '../../command-line/flags.ts'
+import { singleArgument } from '../shared/arguments.ts'
+import { command } from '../shared/command.ts'
+import { archiveHelp, openArchive, parseFlag } from './flags.ts'
+
+export const archivePrune = command({
+  name: 'prune',
+  usage: 'archive prune <archive> --keep <count|duration> [--dry-run]',
+  summary: 'Deletes old bases and their segments',
+  description: `Deletes what 'archive run --keep' would, and prints the oldest point that remains. It works on a full disk and while the
+archiver runs. It never deletes the newest base, and deletes nothing unless an intact base with its segments remains.
+
+${archiveHelp}`,
+  flags: {
+    ...storeFlags,
+    keep: text('how many bases to keep with their segments, or how long, such as 7d'),
+    'dry-run': bool('show what would be deleted'),
+  },
+  async run({ session, flags, args, given }) {
+    session.rejectFormats('fields', 'protobuf', 'table')
+    const location = singleArgument(args, 'archive prune expects one argument, the archive')
+    if (!given.has('keep')) throw badArguments('archive prune needs --keep, such as --keep 7d or --keep 2')
+    const { executeDeletion, parseRetention, planDeletion } = await import('../../archive/retention.ts')
+    const retention = parseFlag('keep', flags.keep, parseRetention)
+    const archive = await openArchive(location, flags, session)
+    if ((await archive.list()).generations.length === 0)
+      throw (await import('../../archive/chain.ts')).noArchiveError(archive)
+    const deletion = await planDeletion(archive, retention, Date.now())
+    if (!flags['dry-run']) await executeDeletion(archive, deletion)
+    const { generations, files, oldestKept } = deletion
+    const oldest = oldestKept && { revision: oldestKept.first.revision, time: formatTime(oldestKept.first.timeMs) }
+    const verb = flags['dry-run'] ? 'Dry run: would delete' : 'Deleted'
+    await session.print({
+      simple: () => [
+        generations.length === 0 ? 'No generation has expired.\n' : `${verb} generation ${generations.join(', ')}.\n`,
+        files.length === 0 ? '' : `Files: ${files.length}\n`,
+        oldest === undefined ? '' : `The oldest point that remains is revision ${oldest.revision}, ${oldest.time}.\n`,
+      ],
+      json: () => ({ dry_run: flags['dry-run'], generations, files: files.length, ...(oldest && { oldest }) }),
+    })
+  },
+})
