@@ -108,7 +108,7 @@ export class Replay {
       }
       case 'snapshot': {
         const fault = validateLocalSnapshot(state, record.mark)
-        if (fault === undefined) state.snapshot = record.mark
+        if (fault === undefined) this.#applyLocalSnapshot(record.mark)
         return fault
       }
       case 'restart': {
@@ -147,6 +147,13 @@ export class Replay {
   #dropCommittedSlots(): void {
     const committed = committedIndex(this.#state)
     for (const index of this.#slots.keys()) if (index <= committed) this.#slots.delete(index)
+  }
+
+  /** Frees the covered entries, because a leader may have retained more of them on disk than fit in memory. */
+  #applyLocalSnapshot(mark: SnapshotMarker): void {
+    this.#state.snapshot = mark
+    const covered = mark.index + 1 - (this.#entries[0]?.index ?? mark.index)
+    if (covered > 0) this.#entries = this.#entries.slice(covered)
   }
 
   #applySlot(slot: LogSlot): void {
