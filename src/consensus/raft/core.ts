@@ -74,6 +74,7 @@ export class Core {
   readonly tracker: ProgressTracker
   readonly fast: FastPath
   readonly readOldEntries: ReadOldEntries | undefined
+  readonly findOldConflict: RaftConfig['findOldConflict']
 
   /**
    * The current term, which never decreases. It is persisted before any message that depends on it is sent (Raft paper
@@ -106,6 +107,7 @@ export class Core {
     this.settings = checkedSettings(config)
     this.id = config.id
     this.readOldEntries = config.readOldEntries
+    this.findOldConflict = config.findOldConflict
     const bytesMax = config.maxCommittedSizePerReady || this.settings.maxSizePerMessage
     this.log = new Log(config.storage, Math.max(1, bytesMax))
     this.tracker = new ProgressTracker({

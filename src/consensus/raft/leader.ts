@@ -1,7 +1,7 @@
 /** The leader's handling of ticks, responses and transport reports (Raft paper figure 2, "Leaders"). */
 import { assert } from '../../base/assert.ts'
 import type { Core, LeaderState } from './core.ts'
-import { type MemberId, noMember } from './entry.ts'
+import { type EntryId, type Index, type MemberId, noMember } from './entry.ts'
 import { type Message, newMessage } from './message.ts'
 import type { Progress } from './progress.ts'
 import { releasePostponedReads, respondToRead } from './reads.ts'
@@ -65,7 +65,7 @@ export function onAppendResponse(core: Core, leading: LeaderState, progress: Pro
  */
 function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm, rejectHint }: Message): void {
   const followerHas = { term: logTerm, index: rejectHint }
-  const hint = logTerm > 0 ? core.log.findConflictByTerm(followerHas).index : rejectHint
+  const hint = logTerm > 0 ? findConflict(core, followerHas) : rejectHint
   const wasProbing = progress.state.at === 'probe'
   if (!progress.reject({ rejected: index, hint })) return
   // See `assertKeepsSharedEntries` for the reason.
@@ -78,6 +78,12 @@ function onAppendRejected(core: Core, progress: Progress, { from, index, logTerm
   core.logEvent('debug', 'decreased the next index', { member: from, rejected: index, next: progress.next })
   if (progress.state.at === 'replicate') progress.becomeProbe()
   sendAppend(core, from, progress)
+}
+
+/** Continues the search on disk if it reaches the start of the log in memory. */
+function findConflict({ log, findOldConflict }: Core, followerHas: EntryId): Index {
+  const { index } = log.findConflictByTerm(followerHas)
+  return index < log.firstIndex - 1 ? (findOldConflict?.({ term: followerHas.term, index }) ?? index) : index
 }
 
 function onAppendAcknowledged(core: Core, leading: LeaderState, progress: Progress, { from, index }: Message): void {

@@ -1,6 +1,6 @@
 /** The public types of the core: the work that it returns as data, its configuration and its status. */
 import type { ConfState } from './conf-state.ts'
-import type { Entry, Index, MemberId, Slot } from './entry.ts'
+import type { Entry, EntryId, Index, MemberId, Slot } from './entry.ts'
 import type { FastPathOptions } from './fast/options.ts'
 import type { Message } from './message.ts'
 import type { HardState, ReadOldEntries, Snapshot, Storage } from './storage.ts'
@@ -98,6 +98,8 @@ export interface RaftConfig {
   readonly heartbeatTicks: number
   readonly storage: Storage
   readonly readOldEntries?: ReadOldEntries | undefined
+  /** Like `Log.findConflictByTerm`, for the entries that `readOldEntries` returns. */
+  readonly findOldConflict?: ((id: EntryId) => Index) | undefined
   /**
    * The index that the application has already applied. Entries up to it count as committed and are not delivered
    * again.

@@ -193,7 +193,12 @@ async function assemble(options: OpenMemberOptions, disk: Disk): Promise<Member>
   const machine = await openMachine(assembly, () => defined(node, 'nothing is applied before the core runs'))
   // Regions read the log in memory to supply their own members.
   const retention = options.openRegions === undefined ? createLogRetention(assembly, machine) : undefined
-  const core = { ...coreConfig(assembly, machine), readOldEntries: retention?.read.bind(retention) }
+  const { history } = disk.log.wal
+  const core: RaftConfig = {
+    ...coreConfig(assembly, machine),
+    readOldEntries: retention?.read.bind(retention),
+    findOldConflict: retention && history.findConflict.bind(history),
+  }
   const regions = await options.openRegions?.({ options, core, machine, peers, running })
   node = regions?.node ?? new RawNode(core)
   const truncator = createLogTruncator(assembly, machine, retention)

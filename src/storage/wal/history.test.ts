@@ -110,3 +110,23 @@ test('a damaged segment is reported, and its entries are never returned', async 
   assert.match(String(failures), new RegExp(`${name}.*corrupt`))
   await wal.close()
 })
+
+test('large flushes are neither read ahead nor cached together', async () => {
+  const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal' })
+  for (const index of [1, 2, 3]) await wal.append({ entries: [entryAt(index, 1, 10_000_000)], mustSync: true })
+  await read(wal, 1)
+  // Reads of memory files need no I/O, so they finish within one iteration of the event loop.
+  await new Promise((resolve) => setImmediate(resolve))
+  assert.ok(wal.history.read(2) === 'unavailable', 'the second flush was read ahead')
+  await read(wal, 2)
+  assert.ok(wal.history.read(1) === 'unavailable', 'the first flush is still cached')
+  await wal.close()
+})
+
+test('the search for a conflict skips all entries of later terms', async () => {
+  const wal = await Wal.create({ ...common, files: new MemoryFiles(), directory: '/wal' })
+  await wal.append({ entries: [1, 1, 3, 3, 4, 4].map((term, i) => entryAt(i + 1, term, 1)), mustSync: true })
+  const found = [1, 2, 3, 4].map((term) => wal.history.findConflict({ index: 5, term }))
+  assert.deepEqual(found, [2, 2, 4, 5])
+  await wal.close()
+})

@@ -17,6 +17,8 @@ const blockBytes = 1024 * 1024
 const blocksReadAhead = 2
 /** Enough for two followers at different positions. */
 const cachedBlocksMax = 8
+/** A block is at least one flush, so it can be much larger than `blockBytes`. The cache always accepts one block. */
+const cachedBytesMax = 16 * 1024 * 1024
 
 interface Block extends Omit<FlushRange, 'end'> {
   readonly firstIndex: number
@@ -55,7 +57,7 @@ export class LogHistory {
 
   /** The size of all blocks. */
   get bytes(): number {
-    return this.#blocks.reduce((sum, { offset, end }) => sum + end - offset, 0)
+    return totalBytes(this.#blocks)
   }
 
   /** Returns the lowest index from which the entries take at most `bytes` on disk, or infinity. */
@@ -82,8 +84,20 @@ export class LogHistory {
     const entries = this.#cache.get(block)?.slice(index - block.firstIndex, end - block.firstIndex)
     // The last block may have grown since it was read.
     if (entries?.length === 0) this.#cache.delete(block)
-    for (const wanted of this.#blocks.slice(at, at + 1 + blocksReadAhead)) this.#load(wanted)
+    const wanted = this.#blocks.slice(at, at + 1 + blocksReadAhead)
+    for (const each of totalBytes(wanted) <= cachedBytesMax / 2 ? wanted : [block]) this.#load(each)
     return entries === undefined || entries.length === 0 ? 'unavailable' : { previousTerm, entries }
+  }
+
+  /** Returns the highest index up to `index` that is not known to have a term above `term`. */
+  findConflict({ index, term }: Pick<LogEntry, 'index' | 'term'>): number {
+    let highest = index
+    for (const start of this.#terms.toReversed()) {
+      if (start.index > highest) continue
+      if (start.term <= term) break
+      highest = start.index - 1
+    }
+    return highest
   }
 
   /** Records the terms of consecutive entries, which replace all entries from their first index on. */
@@ -157,8 +171,10 @@ export class LogHistory {
       const { index } = defined(entries[0], 'a block has an entry')
       this.#cache.delete(block)
       this.#cache.set(block, entries.slice(block.firstIndex - index))
-      const excess = [...this.#cache.keys()].slice(0, -cachedBlocksMax)
-      for (const old of excess) if (this.#cache.get(old) !== undefined) this.#cache.delete(old)
+      for (const [old, cached] of this.#cache) {
+        if (this.#cache.size <= cachedBlocksMax && totalBytes([...this.#cache.keys()]) <= cachedBytesMax) break
+        if (old !== block && cached !== undefined) this.#cache.delete(old)
+      }
     } catch (error) {
       this.#cache.delete(block)
       // A segment may be deleted while it is read.
@@ -167,4 +183,8 @@ export class LogHistory {
       this.listener?.onReadFailed(error)
     }
   }
+}
+
+function totalBytes(blocks: readonly Block[]): number {
+  return blocks.reduce((sum, { offset, end }) => sum + end - offset, 0)
 }
