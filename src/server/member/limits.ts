@@ -78,6 +78,12 @@ export const limits = {
     whenFull: 'wait',
     why: 'entries in the appends in flight to one follower',
   },
+  heldAppends: {
+    bound: 128 * MiB,
+    unit: 'bytes',
+    whenFull: 'drop',
+    why: 'appends that a follower holds while it applies the entries that it had missed; the leader resends dropped ones',
+  },
   applyBytes: {
     bound: 2 * MiB,
     unit: 'bytes',
@@ -94,7 +100,7 @@ export const limits = {
     bound: poolSizes.log.bytesMax,
     unit: 'bytes',
     whenFull: 'fallBack',
-    why: 'entries kept for slow followers; a follower that needs older entries gets a snapshot',
+    why: 'entries kept for slow followers; a follower that needs older entries gets them from disk, or a snapshot',
   },
   peerControl: {
     bound: 4 * MiB,

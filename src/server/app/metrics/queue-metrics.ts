@@ -38,12 +38,13 @@ export function refreshQueueMetrics(metrics: Metrics, owners: QueueOwners): void
     metrics.queueDepth.with(toQueueLabel(queue)).value = depth
     metrics.queueLimit.with(toQueueLabel(queue)).value = byFlags[queue] ?? limits[queue].bound
   }
-  const { proposer, deferred } = host.member.consensus
+  const { proposer, deferred, catchUp } = host.member.consensus
   for (const [queue, times] of Object.entries({
     ...proposer.refused,
     waitingWrites: host.member.writes.rejected,
     requests: memory.rejectedRequests,
     deferredProposals: deferred.dropped,
+    heldAppends: catchUp.dropped,
   })) {
     metrics.queueFull.with(toQueueLabel(queue)).value = times
   }
@@ -64,6 +65,7 @@ export function queueDepths({ host, services, passwords }: Omit<QueueOwners, 'co
     deferredProposals: consensus.deferred.bytes,
     inflightMessages: maxDepth(followers, 'inflightMessages'),
     inflightBytes: maxDepth(followers, 'inflightBytes'),
+    heldAppends: consensus.catchUp.heldBytes,
     applyBytes: status.applyingBytes,
     writeBehind: machine.pendingBytes,
     logInMemory: machine.appliedBytes,

@@ -342,3 +342,25 @@ test('a membership change is applied only once its commit index is durable, but 
   await settled()
   assert.deepEqual(applied, ['normal', 'confChangeV2'])
 })
+
+test('a follower that is catching up accepts committed entries no faster than it applies them', async () => {
+  let resume = (): void => {}
+  const paused = new Promise<void>((resolve) => {
+    resume = resolve
+  })
+  const { consensus, sent, settled } = member(() => paused)
+  const data = Buffer.alloc(2 ** 20)
+  const fromLeader = { from: 2n, to: 1n, term: 1 }
+  for (let index = 1; index < 60; index++) {
+    const entries = [{ term: 1, index: index + 1, type: 'normal' as const, data }]
+    consensus.step(newMessage({ type: 'MsgApp', ...fromLeader, index, logTerm: 1, entries, commit: 1_000 }))
+  }
+  consensus.step(newMessage({ type: 'MsgHeartbeat', ...fromLeader }))
+  await settled()
+  assert.equal(consensus.status().lastIndex, 33)
+  assert.ok(sent.some(({ type }) => type === 'MsgHeartbeatResp'))
+  resume()
+  await settled()
+  assert.equal(consensus.status().applied, 60)
+  assert.ok(!sent.some(({ reject }) => reject))
+})

@@ -26,6 +26,7 @@ import type { Caller } from '../../../state/auth/auth-store.ts'
 import type { CommandRequest } from '../member-port.ts'
 import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'
 import type { TracedMessage } from '../tracing/traced-message.ts'
+import { CatchUpAppends } from './catch-up-appends.ts'
 import { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import { DeferredProposals } from './deferred-proposals.ts'
@@ -47,6 +48,7 @@ export class Consensus {
   readonly #node: RawNode
   readonly proposer: Proposer
   readonly deferred = new DeferredProposals()
+  readonly catchUp = new CatchUpAppends()
   readonly disk: DiskStallDetector
   readonly #commitTimes: CommitTimes
   readonly #work: StorageWork
@@ -220,6 +222,7 @@ export class Consensus {
       if (this.#early.length < maxEarlyMessages) this.#early.push(message)
       return
     }
+    if (message.type === 'MsgApp' && this.catchUp.hold(message)) return
     this.#stepMessage(message)
     this.#schedule()
   }
@@ -246,6 +249,7 @@ export class Consensus {
   #onStepped(message: TracedMessage): void {
     const { spans, onHeartbeatResponse } = this.#options
     if (message.type === 'MsgHeartbeatResp') onHeartbeatResponse?.(message)
+    else if (message.type === 'MsgApp') this.catchUp.onStepped(message, this.#node.basicStatus().commit)
     else if (message.type === 'MsgFastProp') {
       // The core ignores a fast proposal from another term.
       if (message.term !== this.term) return
@@ -366,6 +370,7 @@ export class Consensus {
     this.#runOrFail(() => {
       if (this.isBlockedByDisk) this.#failPendingRequests()
       if (!this.deferred.isEmpty) this.#stepDeferred()
+      for (let held = this.catchUp.take(); held !== undefined; held = this.catchUp.take()) this.#stepMessage(held)
       this.proposer.submitToCore()
       this.#requestReadIndex()
       this.#drain()
@@ -403,6 +408,8 @@ export class Consensus {
     }
     const { commit, applied } = this.#node.basicStatus()
     this.applyBacklog = commit - applied
+    this.catchUp.onApplied(applied)
+    if (this.catchUp.canTake) this.#schedule()
     this.#options.reads.release(applied)
   }
 
