@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
 import { listenToSignals } from '../../platform/process/early-signals.ts'
 import { canReexec } from './can-reexec.ts'
 
@@ -23,4 +27,15 @@ test('a start is not repeatable while a signal waits to be handled', async () =>
   assert.equal(await canReexec({}, []), false)
   listenToSignals(() => undefined)
   assert.equal(await canReexec({}, []), true)
+})
+
+const lacksFlock = process.platform !== 'linux' || spawnSync('flock', ['--version']).status !== 0
+
+test('a start is not repeatable while a descriptor holds a file lock', { skip: lacksFlock }, async () => {
+  await using directory = await temporaryDirectory()
+  const descriptor = openSync(join(directory.path, 'lock'), 'w')
+  assert.equal(await canReexec({}, []), true)
+  spawnSync('flock', ['3'], { stdio: ['ignore', 'ignore', 'inherit', descriptor] })
+  assert.equal(await canReexec({}, []), false)
+  closeSync(descriptor)
 })
