@@ -58,7 +58,8 @@ export async function saveBase(options: BaseOptions, generation: number, signal:
     ...{ generation, number: 0, history: generation, sealed: false, base },
     previous: digest ?? defined(snapshot.digest, 'a complete snapshot has a digest').toString('hex'),
     ...{ clusterId: status.clusterId, ...content, authVersion, timeMs },
-    confirmed: { timeMs: startMs, revision: status.revision },
+    // No time before `timeMs` is restored from this generation, so the base's revision is the lowest to offer.
+    confirmed: { timeMs: startMs, revision: content.revision },
     recipients: isEncrypted ? recipients : undefined,
     clockOffsetMs: clock.offsetMs || undefined,
   }
