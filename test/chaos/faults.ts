@@ -31,7 +31,7 @@ export const memberArgs = [
   '--strict-reconfig-check=false',
 ]
 /** Preloads the fault injector that `tell` controls. */
-export const memberNodeArgs = [`--import=${fileURLToPath(new URL('hardship.mjs', import.meta.url))}`]
+export const memberNodeArgs = [`--import=${fileURLToPath(new URL('../support/preload/hardship.mjs', import.meta.url))}`]
 
 /** Enough writes to show that the cluster makes progress. */
 const progressWrites = 30

@@ -5,15 +5,16 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import { Client } from '../../src/client/index.ts'
-import { memberNodeArgs } from '../chaos/faults.ts'
+import { fileURLToPath } from 'node:url'
+import { Client, op } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { methods } from '../support/client.ts'
 import { startCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
-import { runStep } from './steps/step.ts'
+import { runStep, stored } from './steps/step.ts'
 
+const faultInjector = fileURLToPath(new URL('../support/preload/hardship.mjs', import.meta.url))
 const oddName = "m3\u202e'\x07"
 const oddNameShown = "m3\\xe2\\x80\\xae'\\x07"
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
@@ -51,7 +52,7 @@ test('an operator finishes five incident tasks in the console', {
 }, async (t) => {
   await using cluster = await startCluster({
     args,
-    nodeArgs: memberNodeArgs,
+    nodeArgs: ['--import', faultInjector],
     prepare: ({ members }) => {
       for (const member of members) member.args = member.args.map((arg) => arg.replace(',m3=', `,${oddName}=`))
       for (const member of members.slice(2)) member.args = [...member.args, `--name=${oddName}`]
@@ -84,6 +85,7 @@ test('an operator finishes five incident tasks in the console', {
       assert.doesNotMatch((await page.locator('body').textContent()) ?? '', /(?!\n)\p{C}/u)
     await leadWithFirst()
     const lost = cluster.member(2)
+    await eventually('a write goes through the member', () => lost.client.call(methods.put, { key: '/forgotten' }))
     await lost.kill()
     await tab.sees(`keelsonctl member remove ${lost.idHex}`, findings)
     await tab.sees(/Keelson \d\S+ etcd API 3/, tab.row(first.idHex))
@@ -104,6 +106,8 @@ test('an operator finishes five incident tasks in the console', {
     await follow('Cluster')
     await tab.sees('follower', tab.row(lost.idHex).filter({ hasText: oddNameShown }))
     await tab.sees('3 of 3')
+    await follow('Changes')
+    await tab.sees('no longer known', tab.row('/forgotten'))
   })
 
   await task("latency is high: the leader's slow disk is found, and leadership moves away", async () => {
@@ -127,5 +131,132 @@ test('an operator finishes five incident tasks in the console', {
     await tab.click(/^Make .* the leader$/)
     await tab.finish('Transfer leadership')
     assert.notEqual(await cluster.leader(), first)
+  })
+
+  // Users tell the clients apart, because all of them have the same address.
+  {
+    await using anonymous = new Client({ endpoints, ...timeouts })
+    await anonymous.auth.addRole('writer')
+    await anonymous.auth.grantPermission('writer', 'readwrite', '/', { prefix: true })
+    for (const [user, role] of Object.entries({
+      root: 'root',
+      cleanup: 'writer',
+      metrics: 'writer',
+      batch: 'writer',
+    })) {
+      await anonymous.auth.addUser(user, 'secret')
+      await anonymous.auth.grantRole(user, role)
+    }
+    await anonymous.auth.enable()
+  }
+  // These clients use another member than the console does.
+  const logIn = (name: string) =>
+    new Client({
+      endpoints: [cluster.member(1).endpoint],
+      ...timeouts,
+      credentials: { user: name, password: 'secret' },
+    })
+  await using root = logIn('root')
+  await page.reload()
+  await tab.finish('Log in', { User: 'root', Password: 'secret' })
+
+  await task('a prefix was deleted: the deletion and its author are found, and 400 pods are restored', async () => {
+    await using cleanup = logIn('cleanup')
+    await eventually('a key has a short lease', async () =>
+      root.kv.put('/session', '', { leaseId: (await root.leases.grant(1)).id }),
+    )
+    for (let from = 0; from < 400; from += 100) {
+      const puts = Array.from({ length: 100 }, (_, i) =>
+        op.put(`/pods/shop/web-${from + i}`, `pod ${from + i}`.padEnd(5000)),
+      )
+      await root.kv.txn({ success: puts })
+    }
+    const pods = await stored(root, '/pods/shop/')
+    const { revision } = (await cleanup.kv.delete('/pods/shop/', { prefix: true })).header
+    await root.kv.put('/pods/shop/later', 'kept')
+    await follow('Changes')
+    await tab.sees('/pods/shop/later')
+    await page.getByLabel('Only deletes').check()
+    await tab.row('/pods/shop/later').waitFor({ state: 'detached' })
+    const upTo = async (time: string) => {
+      await page.getByLabel('Up to').fill(time)
+      await page.keyboard.press('Enter')
+    }
+    await upTo('teatime')
+    await tab.sees('"teatime" is not a time')
+    await upTo('2 days ago')
+    await tab.sees('Nothing was deleted in this period')
+    await eventually('the lease has expired', async () => (await root.kv.get('/session')).kvs.length === 0 || undefined)
+    await upTo('')
+    const deletion = tab.row('400 keys under /pods/shop/')
+    await tab.sees('user:cleanup', deletion)
+    await tab.sees('lease expiry', tab.row('/session'))
+    await tab.inspect('task-deleted-changes')
+    await follow('/pods/shop/web-0', deletion)
+    await tab.sees('user:cleanup', page.locator('.facts', { hasText: `Author of revision ${revision}` }))
+    await tab.sees('user:root', page.getByRole('navigation', { name: 'Revisions' }))
+    await tab.inspect('task-deleted-history')
+    await page.goBack()
+    await tab.click('Undo', deletion)
+    await tab.sees('is applied as 2, one after another')
+    // The connection is lost between the two transactions.
+    await page.route('**/explorer/apply', (route) =>
+      route.request().postDataJSON().revert.from ? route.abort() : route.continue(),
+    )
+    await page.route('**/explorer/preview', (route) => route.abort())
+    await Promise.all([
+      page.waitForEvent('requestfailed', (request) => request.url().endsWith('/preview')),
+      tab.click('Apply 400 changes'),
+    ])
+    await tab.sees(/1 of 2 transactions were applied.*To resume/s)
+    await tab.inspect('task-deleted-interrupted')
+    await page.unrouteAll()
+    await page.reload()
+    await tab.click('Undo', deletion)
+    await tab.sees('This is one transaction')
+    await tab.click(/^Apply \d+ changes$/)
+    await tab.dialog.waitFor({ state: 'detached' })
+    assert.deepEqual(await stored(root, '/pods/shop/'), { ...pods, later: 'kept' })
+  })
+
+  await task('one client overloads the cluster: it is found, stopped, and later allowed back', async () => {
+    await using batch = logIn('batch')
+    await using flood = repeat(() => Promise.all(Array.from({ length: 8 }, (_, i) => batch.kv.put(`/jobs/${i}`, 'x'))))
+    await follow('Load by client')
+    const heaviest = page.locator('tbody tr').first().filter({ hasText: 'user:batch' })
+    await tab.sees('/jobs/', heaviest.locator('[data-column=Writes]'))
+    await tab.sees(/\d to m2/, heaviest)
+    await tab.inspect('task-overload-clients')
+    await tab.click('Disconnect', tab.row('user:batch'))
+    await tab.inspect('task-overload-disconnect')
+    await tab.confirm('Disconnect', 'user:batch')
+    await tab.sees(/blocked for \d+ min/, tab.row('user:batch'))
+    await eventually('the client is rejected', () => flood.failures.find(({ message }) => /blocked/.test(message)))
+    await root.kv.put('/others', 'are served')
+    await tab.click('Unblock', tab.row('user:batch'))
+    await tab.finish('Unblock')
+    await eventually('the client is served again', () => batch.kv.put('/jobs/0', 'x'))
+    // An operator who blocks themselves is not locked out.
+    await tab.click('Disconnect', tab.row('user:root'))
+    await tab.confirm('Disconnect', 'user:root')
+    await page.reload()
+    await tab.click('Unblock', tab.row('user:root'))
+    await tab.finish('Unblock')
+  })
+
+  await task('the database nears its quota: the warning leads to the prefix and its writer', async () => {
+    await using metrics = logIn('metrics')
+    // One key, which is smaller than the pods, but has a long history.
+    for (let i = 0; i < 40; i++) await metrics.kv.put('/metrics/latest', Buffer.alloc(256 * 1024, i))
+    await tab.sees(/uses 1\d(\.\d)? MiB of its quota of 16 MiB/, findings)
+    await tab.inspect('task-quota-symptom')
+    await follow('Find the largest prefixes and their writers')
+    const largest = page.locator('tbody tr').first().filter({ hasText: '/metrics/' })
+    await tab.sees('256 KiB', largest)
+    await tab.sees('user:metrics 40 of the last 40 changes', largest)
+    await tab.inspect('task-quota-weight')
+    await follow('user:metrics', largest)
+    await tab.sees('Disconnect', tab.row('user:metrics'))
+    assert.equal(await page.locator('tbody tr').count(), 1)
   })
 })

@@ -46,6 +46,10 @@ export const routes = {
   preview: 'api/v3/explorer/preview',
   /** POST `EditRequest` with the preview's `digest`: `EditResponse`. Fails with code 10 if the preview is stale. */
   apply: 'api/v3/explorer/apply',
+  // The following routes need the root role. Their messages are defined in proto/keelson/clients.proto.
+  clientList: 'api/v3/clients/list',
+  clientDisconnect: 'api/v3/clients/disconnect',
+  authors: 'api/v3/clients/authors',
 } as const
 
 /** `code` is a gRPC status code. */

@@ -51,12 +51,14 @@ export const accessSteps: Steps = {
     assert.equal(await tab.page.locator('main button').count(), 0)
     const texts = {
       cluster: '3 of 3',
+      clients: 'Only users with the root role',
       'keys//': 'shop/',
       'search/?q=web-1': '/shop/till/',
       'history//shop/motd': 'Open until six',
       'history//edit/a': 'permission denied',
       'changes/': '/shop/motd',
       'weight/': '/shop/',
+      quotas: 'No prefix that you may read has a quota',
       [`watch//shop/?rev=${motdRevision}`]: 'Open until six',
       'watch/': 'what your roles allow',
       'leases/': 'what your roles allow',
@@ -68,7 +70,7 @@ export const accessSteps: Steps = {
       await tab.loaded()
       assert.doesNotMatch(
         await tab.page.locator('main').innerText(),
-        /private|registry|colour|rpc error|etcdserver/,
+        /private|registry|colour|rpc error|etcdserver|Author|Writers|address:/,
         screen,
       )
     })
@@ -95,11 +97,13 @@ export const accessSteps: Steps = {
   async 'root sees everything on every screen, also on a phone'({ tab }) {
     const texts = {
       cluster: '3 of 3',
+      clients: 'user:root',
       'keys//registry/': 'services/',
       'search/?q=web-1': '/private/job/',
       'history//shop/motd': 'Closed today',
       'changes/': '/private/job/',
       'weight/': '/private/',
+      quotas: 'Set a quota',
       [`watch/?rev=${motdRevision}`]: 'Closed today',
       'leases/': '/edit/a',
       'locks/': '/private/job',

@@ -9,6 +9,19 @@ const key = `/odd/=${markup}\xe2\x80\xae\xff\r\n\0?#%41`
 const value = `${markup}\xe2\x80\xae\r\n\\x41${everyByte}`
 
 export const hostileSteps: Steps = {
+  async "a client's user agent stays text in the author of a change"({ tab }) {
+    const response = await fetch(`http://${tab.endpoint}/v3/kv/put`, {
+      method: 'POST',
+      headers: { 'user-agent': `${markup}\x9b` },
+      body: JSON.stringify({ key: btoa('/agent') }),
+    })
+    assert.ok(response.ok, await response.text())
+    await tab.go('changes//agent')
+    await tab.sees('<script>alert(1)', tab.page.locator('[data-column=Author]'))
+    assert.equal(await tab.page.locator('main script, main img').count(), 0)
+    assert.doesNotMatch((await tab.page.locator('main').textContent()) ?? '', /\p{Cc}/u)
+  },
+
   async 'markup, bidirectional marks and control characters stay text on every screen'({ tab, client }) {
     const { header } = await client.kv.put(Buffer.from(key, 'latin1'), Buffer.from(value, 'latin1'))
     const addresses = [

@@ -1,5 +1,5 @@
 /** Dialogs that work on either a key or a prefix: restore, copy, rename and delete. */
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
@@ -65,8 +65,11 @@ export function RestorePreview({
   const title = undo ? `Undo revision ${revision + 1}` : `Restore revision ${revision}`
   const revert = { key: btoa(prefix), prefix: true, revision: String(revision), batched: true, undo }
   const load = useLoad(() => preview({ title, name: prefix, edits: [{ revert }] }), revert)
+  // If the member went down during the restore, the reload fails too. The old preview then stays, with its advice.
+  const latest = useRef(load.value)
+  latest.current = load.value ?? latest.current
   return (
-    load.value ?? (
+    latest.current ?? (
       <Dialog wide title={title}>
         <Loaded load={load}>{() => null}</Loaded>
       </Dialog>

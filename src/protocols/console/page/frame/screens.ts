@@ -6,6 +6,7 @@ import {
   Gauge,
   History,
   Lock,
+  Plug,
   Radio,
   Search,
   Timer,
@@ -15,6 +16,7 @@ import {
 } from 'lucide-preact'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { ChangesScreen } from '../screens/changes.tsx'
+import { ClientsScreen } from '../screens/clients.tsx'
 import { ClusterScreen } from '../screens/cluster.tsx'
 import { HistoryScreen } from '../screens/history.tsx'
 import { KeysScreen } from '../screens/keys.tsx'
@@ -32,6 +34,7 @@ import { Store } from '../ui/store.ts'
 
 export const screens = [
   { name: 'cluster', title: 'Cluster', letter: 'c', Icon: Activity, Screen: ClusterScreen },
+  { name: 'clients', title: 'Clients', letter: 'i', Icon: Plug, Screen: ClientsScreen },
   { name: 'keys', title: 'Keys', letter: 'k', Icon: FolderTree, Screen: KeysScreen },
   { name: 'search', title: 'Search', letter: 's', Icon: Search, Screen: SearchScreen },
   { name: 'changes', title: 'Changes', letter: 'a', Icon: FileClock, Screen: ChangesScreen },

@@ -8,8 +8,9 @@ import { describeTime } from '../formats/revision-times.ts'
 import { formatTimeInput, parseTimeInput } from '../formats/time-input.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
-import { call } from '../server/requests.ts'
+import { call, session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
+import { AuthorOf, useAuthors } from '../ui/author.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
 import { Checkbox, Field, type FormValues, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
@@ -60,6 +61,7 @@ function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folde
 
 function Revisions({ path, query, response }: { path: Bytes; query: Query; response: ChangesResponse }) {
   const { revisions = [], more, compact_revision: compacted } = response
+  const authors = useAuthors(revisions.map(({ revision }) => revision))
   const columns = {
     Time: ({ time_ms, revision }: ChangedRevision) => (
       <>
@@ -67,6 +69,9 @@ function Revisions({ path, query, response }: { path: Bytes; query: Query; respo
       </>
     ),
     Keys: (change: ChangedRevision) => <ChangedKeys change={change} folder={findFolder(change, path)} query={query} />,
+    ...(session().admin && {
+      Author: ({ revision }: ChangedRevision) => <AuthorOf revision={revision} load={authors} />,
+    }),
     Actions: (change: ChangedRevision) => {
       const revision = int64ToNumber(change.revision) - 1
       return (

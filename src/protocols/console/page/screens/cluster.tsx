@@ -113,7 +113,7 @@ function findTones({ members, alarms }: ClusterUpdate) {
   const hasQuorum = voters.filter(({ status }) => status).length > voters.length / 2
   const quotaUsed = Math.max(
     0,
-    ...members.map(({ status }) => (status?.dbSizeQuota ? status.dbSize / status.dbSizeQuota : 0)),
+    ...members.map(({ status }) => (status?.dbSizeQuota ? status.dbSizeInUse / status.dbSizeQuota : 0)),
   )
   return {
     'Members responding': members.every(({ status }) => status) ? undefined : hasQuorum ? 'warn' : 'bad',

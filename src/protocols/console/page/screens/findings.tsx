@@ -2,6 +2,7 @@
 import type { ClusterFinding, ClusterMember, ClusterUpdate } from '../../messages.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
+import { session } from '../server/requests.ts'
 import { Notice, type Tone } from '../ui/parts.tsx'
 
 function sentenceOf({ member, finding }: ClusterFinding): string {
@@ -12,7 +13,7 @@ function sentenceOf({ member, finding }: ClusterFinding): string {
 function NextStep({ check, finding }: ClusterFinding) {
   if (check === 'quota' || check === 'memory' || finding.startsWith('NOSPACE'))
     return <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
-  return null
+  return check === 'cpu' && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
 }
 
 /** Groups findings with the same advice into one notice. */

@@ -6,13 +6,15 @@ import { type HistoryResponse, type KeyRevision, routes } from '../../messages.t
 import { Restore } from '../dialogs/selection.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatTimestamp } from '../formats/units.ts'
+import type { Authors } from '../server/clients.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
-import { call } from '../server/requests.ts'
+import { call, session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
+import { AuthorOf, useAuthors } from '../ui/author.tsx'
 import { Comparison, type ComparisonSide } from '../ui/comparison.tsx'
 import { Field, NavigationForm } from '../ui/form.tsx'
-import { Loaded, useLoad } from '../ui/load.tsx'
-import { Button, Card, Empty, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
+import { type Load, Loaded, useLoad } from '../ui/load.tsx'
+import { Button, Card, Empty, Facts, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
 import { Value } from '../ui/value.tsx'
 
 /** Returns the key's last change at or before `revision`, or its latest change if `revision` is undefined. */
@@ -25,7 +27,17 @@ async function changeAt(
   return (await call<HistoryResponse>(routes.history, request, signal)).revisions?.[0]
 }
 
-function Entry({ path, change, shown }: { path: Bytes; change: KeyRevision; shown: string | undefined }) {
+function Entry({
+  path,
+  change,
+  shown,
+  authors,
+}: {
+  path: Bytes
+  change: KeyRevision
+  shown: string | undefined
+  authors: Load<Authors>
+}) {
   const revision = change.mod_revision
   const compare = () => location.assign(buildPageUrl('history', path, { rev: shown, base: revision }))
   return (
@@ -33,6 +45,11 @@ function Entry({ path, change, shown }: { path: Bytes; change: KeyRevision; show
       <a href={buildPageUrl('history', path, { rev: revision })} aria-current={revision === shown}>
         <b>{revision}</b> <WriteBadge version={int64ToNumber(change.version)} />
         <small>{change.time_ms && `≈ ${formatTimestamp(int64ToNumber(change.time_ms))}`}</small>
+        {session().admin && (
+          <small class="author">
+            <AuthorOf brief revision={revision} load={authors} />
+          </small>
+        )}
       </a>
       <Button kind="quiet" icon={GitCompareArrows} label={`Compare with revision ${revision}`} onClick={compare} />
     </li>
@@ -42,13 +59,15 @@ function Entry({ path, change, shown }: { path: Bytes; change: KeyRevision; show
 function Revisions({ path, shown, before }: { path: Bytes; shown: string | undefined; before?: string | undefined }) {
   const [older, setOlder] = useState(false)
   const request = { key: btoa(path), before, limit: 50 }
+  const load = useLoad((signal) => call<HistoryResponse>(routes.history, request, signal), request)
+  const authors = useAuthors(load.value?.revisions?.map(({ mod_revision }) => mod_revision) ?? [])
   return (
-    <Loaded load={useLoad((signal) => call<HistoryResponse>(routes.history, request, signal), request)}>
+    <Loaded load={load}>
       {({ revisions = [], more, compact_revision: compacted }) => (
         <>
           <ul>
             {revisions.map((change) => (
-              <Entry key={change.mod_revision} path={path} change={change} shown={shown} />
+              <Entry key={change.mod_revision} path={path} change={change} shown={shown} authors={authors} />
             ))}
           </ul>
           {more && older && <Revisions path={path} shown={shown} before={revisions.at(-1)?.mod_revision} />}
@@ -91,12 +110,14 @@ async function loadChanges({ path, query }: PageLocation, signal: AbortSignal) {
 function KeyHistory(address: PageLocation) {
   const { path, query } = address
   const load = useLoad((signal) => loadChanges(address, signal), [path, String(query)])
+  const revision = load.value?.shown?.mod_revision
+  const authors = useAuthors(revision === undefined ? [] : [revision])
   const restore = (change: KeyRevision | undefined) => {
     if (change === undefined || change.deleted || change.mod_revision === load.value?.newest?.mod_revision) return null
     // The oldest value that survived a compaction is readable only at the compaction revision.
-    const revision = Math.max(int64ToNumber(change.mod_revision), load.value?.compacted ?? 0)
+    const readable = Math.max(int64ToNumber(change.mod_revision), load.value?.compacted ?? 0)
     return (
-      <DialogButton icon={RotateCcw} opens={<Restore selection={{ key: path, prefix: false }} revision={revision} />}>
+      <DialogButton icon={RotateCcw} opens={<Restore selection={{ key: path, prefix: false }} revision={readable} />}>
         Restore revision {change.mod_revision}
       </DialogButton>
     )
@@ -107,6 +128,9 @@ function KeyHistory(address: PageLocation) {
         <Revisions key={path} path={path} shown={load.value?.shown?.mod_revision} />
       </nav>
       <Card title={<KeyLink bytes={path} />} actions={[load.value?.base, load.value?.shown].map(restore)}>
+        {session().admin && revision !== undefined && (
+          <Facts facts={{ [`Author of revision ${revision}`]: <AuthorOf revision={revision} load={authors} /> }} />
+        )}
         <Loaded load={load}>
           {({ shown, base }) => {
             if (shown === undefined)

@@ -5,6 +5,7 @@ import { slowMs } from '../formats/diagnosis.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatMs, formatPercent, formatSize } from '../formats/units.ts'
 import { memberName } from '../server/cluster.ts'
+import { session } from '../server/requests.ts'
 import { Badge, Card } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
@@ -33,7 +34,15 @@ export const loadFigures: Readonly<Record<string, (member: ClusterMember) => Com
 export function Load({ members }: ClusterUpdate) {
   const link = (member: ClusterMember) => <a href={buildPageUrl('cluster', member.id)}>{memberName(member)}</a>
   return (
-    <Card title="Latency and load" actions={<span class="muted">The last minute</span>}>
+    <Card
+      title="Latency and load"
+      actions={
+        <>
+          <span class="muted">The last minute</span>
+          {session().admin && <a href={buildPageUrl('clients')}>Load by client</a>}
+        </>
+      }
+    >
       <Table
         label="Latency and load"
         rows={members}

@@ -1,16 +1,17 @@
 /** Bytes, keys and writes by prefix. */
 
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
-import { routes, type WeighResponse, type Weight } from '../../messages.ts'
+import { type Base64, routes, type WeighResponse, type Weight } from '../../messages.ts'
 import { buildPageUrl, type PageLocation, type Query } from '../formats/page-url.ts'
 import { formatCount, formatSize, formatTimestamp } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
-import { call } from '../server/requests.ts'
+import { call, session } from '../server/requests.ts'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
 import { Field, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Bar, Card, Facts, Heading, KeyText, ToggleGroup } from '../ui/parts.tsx'
+import { Card, Facts, Failure, Heading, KeyText, Share, ToggleGroup } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
+import { useWriters, WriterList } from './writers.tsx'
 
 const measures = {
   Total: ({ bytes, history_bytes }: Weight) => int64ToNumber(bytes) + int64ToNumber(history_bytes),
@@ -29,13 +30,9 @@ const figures: Record<Order, (weight: Weight) => string> = {
   Writes: (weight) => formatCount(measures.Writes(weight)),
 }
 
-function Share({ part, whole }: { part: number; whole: number }) {
-  return (
-    <div class="share">
-      <Bar part={part} whole={whole} />
-      <small>{((100 * part) / Math.max(1, whole)).toFixed(1)}%</small>
-    </div>
-  )
+/** False for a row that covers only the keys directly under its prefix, while other rows cover the folders there. */
+function isWholeFolder(prefix: Base64, all: readonly Base64[]): boolean {
+  return !all.some((other) => other !== prefix && decodeBase64(other).startsWith(decodeBase64(prefix)))
 }
 
 function Totals({ total, since_ms, since_revision }: WeighResponse) {
@@ -43,7 +40,7 @@ function Totals({ total, since_ms, since_revision }: WeighResponse) {
   const facts = {
     Total: figures.Total(total),
     'Current keys and values': figures.Bytes(total),
-    'History that compaction would free': figures.History(total),
+    'History, until compaction': figures.History(total),
     Keys: figures.Keys(total),
     [`Writes since ${since}`]: figures.Writes(total),
   }
@@ -58,6 +55,8 @@ export function WeightScreen({ path, query }: PageLocation) {
   const load = useLoad((signal) => call<WeighResponse>(routes.weigh, request, signal), request)
   const to = (prefix: Bytes, changed: Query = {}) =>
     buildPageUrl('weight', prefix, { ...Object.fromEntries(query), ...changed })
+  const prefixes = load.value?.weights?.map(({ prefix = '' }) => prefix) ?? []
+  const writers = useWriters(prefixes.filter((prefix) => isWholeFolder(prefix, prefixes)))
   const columns = {
     Prefix: ({ prefix }: Weight) =>
       decodeBase64(prefix) === path ? (
@@ -71,6 +70,9 @@ export function WeightScreen({ path, query }: PageLocation) {
       <Share part={measures[order](weight)} whole={measures[order](load.value?.total ?? {})} />
     ),
     ...figures,
+    ...(session().admin && {
+      Writers: ({ prefix = '' }: Weight) => <WriterList writers={writers.value?.get(prefix)} />,
+    }),
     Actions: ({ prefix }: Weight) => (
       <>
         <a href={buildPageUrl('changes', decodeBase64(prefix), { period: 'all' })}>Changes</a> ·{' '}
@@ -107,6 +109,7 @@ export function WeightScreen({ path, query }: PageLocation) {
             <Table label="Prefixes" rows={weights} empty="There are no keys here." columns={columns} figures={orders} />
           )}
         </Loaded>
+        <Failure error={writers.error} />
         {load.value?.more && <p class="more muted">Only the {request.limit} heaviest are shown.</p>}
       </Card>
     </>

@@ -147,6 +147,15 @@ export function Bar({ part, whole }: { part: number; whole: number }) {
   )
 }
 
+export function Share({ part, whole }: { part: number; whole: number }) {
+  return (
+    <div class="share">
+      <Bar part={part} whole={whole} />
+      <small>{((100 * part) / Math.max(1, whole)).toFixed(1)}%</small>
+    </div>
+  )
+}
+
 export function KeyText({ bytes }: { bytes: Bytes }) {
   return (
     <code dir="ltr">

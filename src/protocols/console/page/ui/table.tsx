@@ -32,9 +32,11 @@ interface TableProps<T> {
   /** Numeric columns, which are right-aligned. */
   readonly figures?: readonly string[]
   readonly empty: string
+  /** For rows that change their order, so that the focus and a click stay with their row. */
+  readonly rowKey?: (row: T) => string
 }
 
-export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>) {
+export function Table<T>({ label, rows, columns, figures, empty, rowKey }: TableProps<T>) {
   const [shown, more] = useShowMore(rows, 200)
   const classOf = (name: string) => (figures?.includes(name) ? 'figure' : undefined)
   if (rows.length === 0) return <Empty>{empty}</Empty>
@@ -52,7 +54,7 @@ export function Table<T>({ label, rows, columns, figures, empty }: TableProps<T>
         </thead>
         <tbody>
           {shown.map((row, i) => (
-            <tr key={i}>
+            <tr key={rowKey?.(row) ?? i}>
               {Object.entries(columns).map(([name, cell]) => (
                 <td key={name} class={classOf(name)} data-column={name}>
                   {cell(row)}

@@ -1,0 +1,135 @@
+/** The clients of the whole cluster, the heaviest first. The URL may select one client by its ID. */
+import { ShieldOff } from 'lucide-preact'
+import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
+import { Disconnect, Unblock } from '../dialogs/clients.tsx'
+import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
+import { formatCount, formatMs, formatQuantity, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'
+import { type ClientInfo, type ClientList, listClients, type Traffic } from '../server/clients.ts'
+import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
+import { session } from '../server/requests.ts'
+import { DialogButton } from '../ui/action.tsx'
+import { ClientDetail, listMissing } from '../ui/author.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Badge, Card, Empty, Heading, KeyText, Notice, Share } from '../ui/parts.tsx'
+import { Table } from '../ui/table.tsx'
+
+const pollMs = 2000
+const clientsListed = 100
+/** The most that a member returns. */
+const clientsSearched = 1000
+
+function Identity({ id, addresses = [], certificate_names = [], user_agents = [], blocked_seconds }: ClientInfo) {
+  const lines = [addresses, certificate_names.map((name) => `certificate ${name}`), user_agents]
+  return (
+    <div>
+      <b>{escapeName(id)}</b>{' '}
+      {blocked_seconds !== undefined && <Badge tone="bad">blocked for {formatSeconds(blocked_seconds)}</Badge>}
+      {lines.map((line, i) => line.length > 0 && <ClientDetail key={i} text={line.join(', ')} />)}
+    </div>
+  )
+}
+
+/** Each prefix links to `screen`. */
+function Rates({ traffic = {}, seconds, screen }: { traffic: Traffic | undefined; seconds: number; screen: string }) {
+  const [requests, bytes] = [int64ToNumber(traffic.requests), int64ToNumber(traffic.bytes)]
+  if (requests === 0 && bytes === 0) return <>–</>
+  return (
+    <div>
+      {formatRounded(requests / seconds)}/s, {formatSize(bytes / seconds)}/s
+      {traffic.prefixes?.map(({ prefix }) => (
+        <small key={prefix}>
+          <a href={buildPageUrl(screen, decodeBase64(prefix))}>
+            {prefix ? <KeyText bytes={decodeBase64(prefix)} /> : 'no prefix'}
+          </a>
+        </small>
+      ))}
+    </div>
+  )
+}
+
+function Waiting({ client: { reads, writes }, seconds }: { client: ClientInfo; seconds: number }) {
+  const requests = int64ToNumber(reads?.requests) + int64ToNumber(writes?.requests)
+  const waitMs = int64ToNumber(reads?.wait_ms) + int64ToNumber(writes?.wait_ms)
+  if (requests === 0) return <>–</>
+  return (
+    <div>
+      {formatMs(waitMs / seconds)}/s <small>{formatMs(waitMs / requests)} per request</small>
+    </div>
+  )
+}
+
+function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
+  const { clients = [], more, missing_members: missing = [], window_seconds: seconds } = list
+  const totalLoad = clients.reduce((sum, { load }) => sum + int64ToNumber(load), 0)
+  const rows = clients.filter(({ id }) => path === '' || encodeText(id) === path)
+  const empty =
+    path === ''
+      ? 'No client is connected.'
+      : `${escapeBytes(path)} is not ${more ? `among the ${formatCount(clientsSearched)} heaviest clients` : 'connected now'}.`
+  return (
+    <>
+      {missing.map((member, i) => (
+        <Notice key={i} tone="warn">
+          The clients of {listMissing([member])} are not listed: {escapeName(member.error ?? 'no response')}
+        </Notice>
+      ))}
+      <Table
+        label="Clients"
+        rows={rows}
+        rowKey={({ id }) => id}
+        empty={empty}
+        columns={{
+          Client: (client) => <Identity {...client} />,
+          Load: ({ load }) => <Share part={int64ToNumber(load)} whole={totalLoad} />,
+          Writes: ({ writes }) => <Rates traffic={writes} seconds={seconds} screen="changes" />,
+          Reads: ({ reads }) => <Rates traffic={reads} seconds={seconds} screen="keys" />,
+          Waiting: (client) => <Waiting client={client} seconds={seconds} />,
+          Connections: ({ connections = 0, watchers = 0, members = [] }) => (
+            <div>
+              {formatCount(connections)} {members.length > 0 && `to ${escapeName(members.join(', '))}`}
+              <small>{formatQuantity(watchers, 'watcher')}</small>
+            </div>
+          ),
+          Actions: ({ id, blocked_seconds }) =>
+            blocked_seconds === undefined ? (
+              <DialogButton admin kind="danger" opens={<Disconnect id={id} />}>
+                Disconnect
+              </DialogButton>
+            ) : (
+              <DialogButton admin opens={<Unblock id={id} />}>
+                Unblock
+              </DialogButton>
+            ),
+        }}
+      />
+      {more && path === '' && <p class="more muted">Only the {clientsListed} heaviest are shown.</p>}
+    </>
+  )
+}
+
+function Clients({ path }: { path: Bytes }) {
+  const limit = path === '' ? clientsListed : clientsSearched
+  const load = useLoad((signal) => listClients(limit, signal), limit, pollMs)
+  const title = load.value ? `The last ${load.value.window_seconds} seconds` : 'Now'
+  return (
+    <Card title={title} actions={path !== '' && <a href={buildPageUrl('clients')}>All clients</a>}>
+      <Loaded load={load}>{(list) => <ClientTable list={list} path={path} />}</Loaded>
+    </Card>
+  )
+}
+
+export function ClientsScreen({ path }: PageLocation) {
+  return (
+    <>
+      <Heading
+        title="Clients"
+        about="Who uses the cluster, the heaviest first. A client is a user, or else a certificate name, or else an address."
+      />
+      {session().admin ? (
+        <Clients path={path} />
+      ) : (
+        <Empty icon={ShieldOff}>Only users with the root role can see clients.</Empty>
+      )}
+    </>
+  )
+}
