@@ -77,6 +77,7 @@ const groups: Readonly<Record<string, Group>> = {
     commands: {
       cluster: ['test/chaos/main.ts', 'inject faults into a real cluster under load'],
       regions: ['test/chaos/regions.ts', 'inject faults into three regions under load'],
+      standby: ['test/chaos/standby.ts', 'follow etcd over a long link that is cut, then lose etcd and promote'],
     },
   },
   fuzz: {

@@ -197,6 +197,14 @@ export const errorTable = {
     code: Code.Unavailable,
     text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status' and this member's log",
   },
+  ReplicaDiverged: {
+    code: Code.FailedPrecondition,
+    text: "keelson: this replica has diverged, so its own copy is outdated: use the source, and see 'keelsonctl replica status'",
+  },
+  CompactionHeld: {
+    code: Code.FailedPrecondition,
+    text: "keelson: compaction is held back until the target of the feed has caught up: see 'keelsonctl replica status'",
+  },
   SourceUsersChanged: {
     code: Code.FailedPrecondition,
     text: "keelson: this replica has diverged, and its source's users have changed since: use the source, and rebuild this replica",

@@ -14,9 +14,9 @@ export function getRemoteRole({ phase, guarding }: ReplicaStatus): RemoteRole | 
   return phase === ReplicaPhase.FEEDING || phase === ReplicaPhase.DEMOTING ? 'target' : 'source'
 }
 
-/** False for an ordinary cluster, which has no remote cluster and no failed feed to report. */
+/** False for an ordinary cluster, which has no remote cluster, no failed feed and no fence to report. */
 export function hasReplicaState(status: ReplicaStatus): boolean {
-  return getRemoteRole(status) !== undefined || status.stopReason !== ''
+  return getRemoteRole(status) !== undefined || status.stopReason !== '' || status.fenced
 }
 
 /** True if a feed has been started, but has not accepted its target yet. */

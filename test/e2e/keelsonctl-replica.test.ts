@@ -109,7 +109,8 @@ test('a promotion without the source reports the loss, also when the source retu
   }
   await until('replica status', 0, /^Last contact: .*^WARNING: revisions are not being copied/ms)
   assert.match(await scrape(replica.endpoint), /^keelson_replica_remote_up_count\{remote="source"\} 0$/m)
-  await expect('replica promote --source-lost', 0, /was at \d{4}-.*Z\.\nLater writes to the source are lost/)
+  await expect('replica promote --source-lost', 0, /complete at \d{4}-.*Z\.\nLater writes to the source are lost/)
+  await expect('replica forget', 1, /has not been fenced.*--force/)
 
   await using _returned = await startEtcd(`${data.path}/source`, sourceUrl)
   await until('replica status', 1, /CRITICAL: the former source has 1 revision after revision 1 /)

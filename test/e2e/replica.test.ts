@@ -235,9 +235,13 @@ test('a standby is promoted after its source is lost, and fences it when it retu
   assert.equal((await eventually('a read', () => client.kv.get('kept'))).header.revision, revision + 1e9 + 1)
   assert.equal((await client.leases.timeToLive(id)).grantedTtlSeconds, 600)
 
+  await assert.rejects(
+    eventually('a leader', () => calls.status()).then(() => calls.forget()),
+    /has not been fenced/,
+  )
   await etcd.start()
   await eventually('the old site is fenced', async () => (await alarm(etcd.client, AlarmAction.GET)).alarms[0])
-  assert.deepEqual((await calls.forget()).endpoints, [])
+  assert.deepEqual((await eventually('the fence is recorded', () => calls.forget())).endpoints, [])
   await replica.member(0).stop()
   await replica.member(0).start()
 })

@@ -1,6 +1,7 @@
 /** A cluster of real etcd members of any supported release, on loopback. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { EtcdProcess, etcdMissing } from './etcd-process.ts'
@@ -90,20 +91,29 @@ export class EtcdCluster implements AsyncDisposable {
     )
   }
 
-  /** Starts all members and waits until they serve clients. */
-  async start(): Promise<void> {
+  /**
+   * Starts all members and waits until they serve clients.
+   * @param advertised the client URL that each member advertises, such as that of a proxy in front of it
+   */
+  async start(advertised: readonly string[] = this.urls): Promise<void> {
     const { release, args } = this.#options
     const startMember = async (member: EtcdMember, i: number): Promise<void> => {
       const flags = [
         ...this.#identityFlags(member),
         `--listen-peer-urls=${member.listenPeerUrl}`,
         `--listen-client-urls=${this.urls[i]}`,
-        `--advertise-client-urls=${this.urls[i]}`,
+        `--advertise-client-urls=${advertised[i]}`,
         ...args,
       ]
       this.#processes[i] = await EtcdProcess.start(this.#directory.path, flags, releaseProgram(release, 'etcd'))
     }
     await Promise.all(this.members.map(startMember))
+  }
+
+  /** Kills all members and deletes their data. */
+  async wipe(): Promise<void> {
+    await this.kill()
+    for (const { name } of this.members) await rm(join(this.#directory.path, name), { recursive: true })
   }
 
   async kill(): Promise<void> {

@@ -53,7 +53,7 @@ export function replicaCalls(client: Client) {
       client.call(methods.promote, { timeoutMs: 60_000, ...request }, withoutTimeout),
     feed: (endpoints: readonly string[]) => client.call(methods.feed, { endpoints }, withoutTimeout),
     demote: () => client.call(methods.demote, { timeoutMs: 60_000 }, withoutTimeout),
-    forget: () => client.call(methods.forget, {}, withoutTimeout),
+    forget: (force = false) => client.call(methods.forget, { force }, withoutTimeout),
   }
 }
 

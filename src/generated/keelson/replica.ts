@@ -549,8 +549,15 @@ export function fromJsonReplicaDemoteRequest(json: unknown, depth = 0): ReplicaD
   }
 }
 
-export type ReplicaForgetRequest = Readonly<Record<string, never>>
-export type ReplicaForgetRequestInit = ReplicaForgetRequest
+export interface ReplicaForgetRequest {
+  /** Forgets a lost source although it has not been fenced, and would accept writes if it returned. */
+  readonly force: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface ReplicaForgetRequestInit {
+  readonly force?: boolean | undefined
+}
 
 export const ReplicaForgetRequest: Codec<ReplicaForgetRequest, ReplicaForgetRequestInit> = {
   typeName: 'keelson.replica.ReplicaForgetRequest',
@@ -582,30 +589,62 @@ export const ReplicaForgetRequest: Codec<ReplicaForgetRequest, ReplicaForgetRequ
   fromJson: (json) => fromJsonReplicaForgetRequest(json),
 }
 
-export function sizeReplicaForgetRequest(_: ReplicaForgetRequestInit): number {
-  return 0
+export function sizeReplicaForgetRequest(m: ReplicaForgetRequestInit): number {
+  let bytes = 0
+  if (m.force !== undefined && m.force) {
+    bytes += 1 + 1
+  }
+  return bytes
 }
 
-export function writeReplicaForgetRequest(_: ReplicaForgetRequestInit, _buffer: Buffer, at: number): number {
+export function writeReplicaForgetRequest(m: ReplicaForgetRequestInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.force !== undefined && m.force) {
+    buffer[at++] = 8
+    at = writeBool(buffer, at, m.force)
+  }
   return at
 }
 
-export function readReplicaForgetRequest(r: Reader, _earlier?: ReplicaForgetRequest): ReplicaForgetRequest {
-  while (r.position < r.end) r.skip(r.tag(), 'keelson.replica.ReplicaForgetRequest', {})
-  return {}
+const fieldsOfReplicaForgetRequest: FieldNames = { 1: 'force' }
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readReplicaForgetRequest(r: Reader, earlier?: ReplicaForgetRequest): ReplicaForgetRequest {
+  let force: boolean = false
+  if (earlier !== undefined) {
+    force = earlier.force
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        force = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.replica.ReplicaForgetRequest', fieldsOfReplicaForgetRequest)
+    }
+  }
+  return { force }
 }
 
-export function createReplicaForgetRequest(_?: ReplicaForgetRequestInit): ReplicaForgetRequest {
-  return {}
+export function createReplicaForgetRequest(init?: ReplicaForgetRequestInit): ReplicaForgetRequest {
+  return {
+    force: init?.force ?? false,
+  }
 }
 
-export function toJsonReplicaForgetRequest(_: ReplicaForgetRequestInit, _lists?: ListsToJson): JsonObject {
-  return {}
+export function toJsonReplicaForgetRequest(m: ReplicaForgetRequestInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.force !== undefined && m.force) json['force'] = m.force
+  return json
 }
 
 export function fromJsonReplicaForgetRequest(json: unknown, depth = 0): ReplicaForgetRequest {
-  fromObject(json, 'keelson.replica.ReplicaForgetRequest', depth)
-  return {}
+  const from = fromObject(json, 'keelson.replica.ReplicaForgetRequest', depth)
+
+  return {
+    force: fromBool(pick(from, 'force', 'force'), 'keelson.replica.ReplicaForgetRequest.force'),
+  }
 }
 
 /** The remote cluster is the source or the target, depending on the phase. */
@@ -638,6 +677,16 @@ export interface ReplicaStatus {
   readonly pauseMs: number
   /** The source's alarms other than this cluster's fence, such as NOSPACE. */
   readonly remoteAlarms: readonly string[]
+  /** Every write that the source had committed at this time has been copied. In milliseconds since the Unix epoch, or 0. */
+  readonly copiedTimeMs: number
+  /** True if a replica of this cluster has fenced it, and may be the primary now. */
+  readonly fenced: boolean
+  /** True from a promotion without the source until that source has been fenced. */
+  readonly sourceUnfenced: boolean
+  /** What the operator must know after a promotion. Set only in its response. */
+  readonly warnings: readonly string[]
+  /** While a feed holds back compaction: the latest time at which it stops doing so. Otherwise 0. */
+  readonly compactionHeldUntilMs: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -657,6 +706,11 @@ export interface ReplicaStatusInit {
   readonly promotedRevision?: number | undefined
   readonly pauseMs?: number | undefined
   readonly remoteAlarms?: readonly string[] | undefined
+  readonly copiedTimeMs?: number | undefined
+  readonly fenced?: boolean | undefined
+  readonly sourceUnfenced?: boolean | undefined
+  readonly warnings?: readonly string[] | undefined
+  readonly compactionHeldUntilMs?: number | undefined
 }
 
 export const ReplicaStatus: Codec<ReplicaStatus, ReplicaStatusInit> = {
@@ -740,6 +794,23 @@ export function sizeReplicaStatus(m: ReplicaStatusInit): number {
       bytes += 1 + sizeUtf8(item)
     }
   }
+  if (m.copiedTimeMs !== undefined && m.copiedTimeMs !== 0) {
+    bytes += 2 + sizeNumber(m.copiedTimeMs)
+  }
+  if (m.fenced !== undefined && m.fenced) {
+    bytes += 2 + 1
+  }
+  if (m.sourceUnfenced !== undefined && m.sourceUnfenced) {
+    bytes += 2 + 1
+  }
+  if (m.warnings !== undefined) {
+    for (const item of m.warnings) {
+      bytes += 2 + sizeUtf8(item)
+    }
+  }
+  if (m.compactionHeldUntilMs !== undefined && m.compactionHeldUntilMs !== 0) {
+    bytes += 2 + sizeNumber(m.compactionHeldUntilMs)
+  }
   return bytes
 }
 
@@ -811,6 +882,33 @@ export function writeReplicaStatus(m: ReplicaStatusInit, buffer: Buffer, start: 
       at = writeUtf8(buffer, at, item)
     }
   }
+  if (m.copiedTimeMs !== undefined && m.copiedTimeMs !== 0) {
+    buffer[at++] = 128
+    buffer[at++] = 1
+    at = writeNumber(buffer, at, m.copiedTimeMs)
+  }
+  if (m.fenced !== undefined && m.fenced) {
+    buffer[at++] = 136
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.fenced)
+  }
+  if (m.sourceUnfenced !== undefined && m.sourceUnfenced) {
+    buffer[at++] = 144
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.sourceUnfenced)
+  }
+  if (m.warnings !== undefined) {
+    for (const item of m.warnings) {
+      buffer[at++] = 154
+      buffer[at++] = 1
+      at = writeUtf8(buffer, at, item)
+    }
+  }
+  if (m.compactionHeldUntilMs !== undefined && m.compactionHeldUntilMs !== 0) {
+    buffer[at++] = 160
+    buffer[at++] = 1
+    at = writeNumber(buffer, at, m.compactionHeldUntilMs)
+  }
   return at
 }
 
@@ -830,6 +928,11 @@ const fieldsOfReplicaStatus: FieldNames = {
   13: 'promoted_revision',
   14: 'pause_ms',
   15: 'remote_alarms',
+  16: 'copied_time_ms',
+  17: 'fenced',
+  18: 'source_unfenced',
+  19: 'warnings',
+  20: 'compaction_held_until_ms',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -849,6 +952,11 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
   let promotedRevision: number = 0
   let pauseMs: number = 0
   const remoteAlarms: string[] = earlier === undefined ? [] : (earlier.remoteAlarms as string[])
+  let copiedTimeMs: number = 0
+  let fenced: boolean = false
+  let sourceUnfenced: boolean = false
+  const warnings: string[] = earlier === undefined ? [] : (earlier.warnings as string[])
+  let compactionHeldUntilMs: number = 0
   if (earlier !== undefined) {
     phase = earlier.phase
     remoteClusterId = earlier.remoteClusterId
@@ -863,6 +971,10 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
     guarding = earlier.guarding
     promotedRevision = earlier.promotedRevision
     pauseMs = earlier.pauseMs
+    copiedTimeMs = earlier.copiedTimeMs
+    fenced = earlier.fenced
+    sourceUnfenced = earlier.sourceUnfenced
+    compactionHeldUntilMs = earlier.compactionHeldUntilMs
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -918,6 +1030,21 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
       case 122:
         remoteAlarms.push(r.utf8())
         break
+      case 128:
+        copiedTimeMs = r.int64Number()
+        break
+      case 136:
+        fenced = r.bool()
+        break
+      case 144:
+        sourceUnfenced = r.bool()
+        break
+      case 154:
+        warnings.push(r.utf8())
+        break
+      case 160:
+        compactionHeldUntilMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaStatus', fieldsOfReplicaStatus)
     }
@@ -938,6 +1065,11 @@ export function readReplicaStatus(r: Reader, earlier?: ReplicaStatus): ReplicaSt
     promotedRevision,
     pauseMs,
     remoteAlarms,
+    copiedTimeMs,
+    fenced,
+    sourceUnfenced,
+    warnings,
+    compactionHeldUntilMs,
   }
 }
 
@@ -958,6 +1090,11 @@ export function createReplicaStatus(init?: ReplicaStatusInit): ReplicaStatus {
     promotedRevision: init?.promotedRevision ?? 0,
     pauseMs: init?.pauseMs ?? 0,
     remoteAlarms: [...(init?.remoteAlarms ?? [])],
+    copiedTimeMs: init?.copiedTimeMs ?? 0,
+    fenced: init?.fenced ?? false,
+    sourceUnfenced: init?.sourceUnfenced ?? false,
+    warnings: [...(init?.warnings ?? [])],
+    compactionHeldUntilMs: init?.compactionHeldUntilMs ?? 0,
   }
 }
 
@@ -980,6 +1117,12 @@ export function toJsonReplicaStatus(m: ReplicaStatusInit, lists: ListsToJson = e
   if (m.pauseMs !== undefined && m.pauseMs !== 0) json['pause_ms'] = m.pauseMs
   if (m.remoteAlarms !== undefined && m.remoteAlarms.length > 0)
     json['remote_alarms'] = m.remoteAlarms.map((item) => item)
+  if (m.copiedTimeMs !== undefined && m.copiedTimeMs !== 0) json['copied_time_ms'] = String(m.copiedTimeMs)
+  if (m.fenced !== undefined && m.fenced) json['fenced'] = m.fenced
+  if (m.sourceUnfenced !== undefined && m.sourceUnfenced) json['source_unfenced'] = m.sourceUnfenced
+  if (m.warnings !== undefined && m.warnings.length > 0) json['warnings'] = m.warnings.map((item) => item)
+  if (m.compactionHeldUntilMs !== undefined && m.compactionHeldUntilMs !== 0)
+    json['compaction_held_until_ms'] = String(m.compactionHeldUntilMs)
   return json
 }
 
@@ -1017,6 +1160,20 @@ export function fromJsonReplicaStatus(json: unknown, depth = 0): ReplicaStatus {
       pick(from, 'remote_alarms', 'remoteAlarms'),
       'keelson.replica.ReplicaStatus.remote_alarms',
       fromText,
+    ),
+    copiedTimeMs: fromInt64Number(
+      pick(from, 'copied_time_ms', 'copiedTimeMs'),
+      'keelson.replica.ReplicaStatus.copied_time_ms',
+    ),
+    fenced: fromBool(pick(from, 'fenced', 'fenced'), 'keelson.replica.ReplicaStatus.fenced'),
+    sourceUnfenced: fromBool(
+      pick(from, 'source_unfenced', 'sourceUnfenced'),
+      'keelson.replica.ReplicaStatus.source_unfenced',
+    ),
+    warnings: fromList(pick(from, 'warnings', 'warnings'), 'keelson.replica.ReplicaStatus.warnings', fromText),
+    compactionHeldUntilMs: fromInt64Number(
+      pick(from, 'compaction_held_until_ms', 'compactionHeldUntilMs'),
+      'keelson.replica.ReplicaStatus.compaction_held_until_ms',
     ),
   }
 }
@@ -1700,12 +1857,18 @@ export interface ReplicaState {
   readonly stopReason: string
   /** True if the source was given by --follow, and so that flag may update its endpoints. */
   readonly fromFlag: boolean
-  /** A lower bound on the time of the last contact with the source. */
+  /** A time up to which all writes of the source have been copied. It is also a lower bound on the last contact. */
   readonly contactTimeMs: number
-  /** True if the cluster was promoted without a fence. */
+  /** True from a promotion without a fence until the former source has been fenced. */
   readonly isSourceLost: boolean
   /** A working URL for each member of the source. They are used if none of the endpoints responds. */
   readonly memberUrls: readonly string[]
+  /**
+   * While a feed's target has not caught up: the highest revision that may be compacted, and when that limit expires.
+   * Members check these when they propose a compaction, so a member of an earlier release may ignore them.
+   */
+  readonly holdRevision: number
+  readonly holdUntilMs: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -1721,6 +1884,8 @@ export interface ReplicaStateInit {
   readonly contactTimeMs?: number | undefined
   readonly isSourceLost?: boolean | undefined
   readonly memberUrls?: readonly string[] | undefined
+  readonly holdRevision?: number | undefined
+  readonly holdUntilMs?: number | undefined
 }
 
 export const ReplicaState: Codec<ReplicaState, ReplicaStateInit> = {
@@ -1792,6 +1957,12 @@ export function sizeReplicaState(m: ReplicaStateInit): number {
       bytes += 1 + sizeUtf8(item)
     }
   }
+  if (m.holdRevision !== undefined && m.holdRevision !== 0) {
+    bytes += 1 + sizeNumber(m.holdRevision)
+  }
+  if (m.holdUntilMs !== undefined && m.holdUntilMs !== 0) {
+    bytes += 1 + sizeNumber(m.holdUntilMs)
+  }
   return bytes
 }
 
@@ -1845,6 +2016,14 @@ export function writeReplicaState(m: ReplicaStateInit, buffer: Buffer, start: nu
       at = writeUtf8(buffer, at, item)
     }
   }
+  if (m.holdRevision !== undefined && m.holdRevision !== 0) {
+    buffer[at++] = 96
+    at = writeNumber(buffer, at, m.holdRevision)
+  }
+  if (m.holdUntilMs !== undefined && m.holdUntilMs !== 0) {
+    buffer[at++] = 104
+    at = writeNumber(buffer, at, m.holdUntilMs)
+  }
   return at
 }
 
@@ -1860,6 +2039,8 @@ const fieldsOfReplicaState: FieldNames = {
   9: 'contact_time_ms',
   10: 'is_source_lost',
   11: 'member_urls',
+  12: 'hold_revision',
+  13: 'hold_until_ms',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -1875,6 +2056,8 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
   let contactTimeMs: number = 0
   let isSourceLost: boolean = false
   const memberUrls: string[] = earlier === undefined ? [] : (earlier.memberUrls as string[])
+  let holdRevision: number = 0
+  let holdUntilMs: number = 0
   if (earlier !== undefined) {
     version = earlier.version
     phase = earlier.phase
@@ -1885,6 +2068,8 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
     fromFlag = earlier.fromFlag
     contactTimeMs = earlier.contactTimeMs
     isSourceLost = earlier.isSourceLost
+    holdRevision = earlier.holdRevision
+    holdUntilMs = earlier.holdUntilMs
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1922,6 +2107,12 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
       case 90:
         memberUrls.push(r.utf8())
         break
+      case 96:
+        holdRevision = r.int64Number()
+        break
+      case 104:
+        holdUntilMs = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.replica.ReplicaState', fieldsOfReplicaState)
     }
@@ -1938,6 +2129,8 @@ export function readReplicaState(r: Reader, earlier?: ReplicaState): ReplicaStat
     contactTimeMs,
     isSourceLost,
     memberUrls,
+    holdRevision,
+    holdUntilMs,
   }
 }
 
@@ -1954,6 +2147,8 @@ export function createReplicaState(init?: ReplicaStateInit): ReplicaState {
     contactTimeMs: init?.contactTimeMs ?? 0,
     isSourceLost: init?.isSourceLost ?? false,
     memberUrls: [...(init?.memberUrls ?? [])],
+    holdRevision: init?.holdRevision ?? 0,
+    holdUntilMs: init?.holdUntilMs ?? 0,
   }
 }
 
@@ -1971,6 +2166,8 @@ export function toJsonReplicaState(m: ReplicaStateInit, _lists?: ListsToJson): J
   if (m.contactTimeMs !== undefined && m.contactTimeMs !== 0) json['contact_time_ms'] = String(m.contactTimeMs)
   if (m.isSourceLost !== undefined && m.isSourceLost) json['is_source_lost'] = m.isSourceLost
   if (m.memberUrls !== undefined && m.memberUrls.length > 0) json['member_urls'] = m.memberUrls.map((item) => item)
+  if (m.holdRevision !== undefined && m.holdRevision !== 0) json['hold_revision'] = String(m.holdRevision)
+  if (m.holdUntilMs !== undefined && m.holdUntilMs !== 0) json['hold_until_ms'] = String(m.holdUntilMs)
   return json
 }
 
@@ -1998,6 +2195,14 @@ export function fromJsonReplicaState(json: unknown, depth = 0): ReplicaState {
     ),
     isSourceLost: fromBool(pick(from, 'is_source_lost', 'isSourceLost'), 'keelson.replica.ReplicaState.is_source_lost'),
     memberUrls: fromList(pick(from, 'member_urls', 'memberUrls'), 'keelson.replica.ReplicaState.member_urls', fromText),
+    holdRevision: fromInt64Number(
+      pick(from, 'hold_revision', 'holdRevision'),
+      'keelson.replica.ReplicaState.hold_revision',
+    ),
+    holdUntilMs: fromInt64Number(
+      pick(from, 'hold_until_ms', 'holdUntilMs'),
+      'keelson.replica.ReplicaState.hold_until_ms',
+    ),
   }
 }
 
@@ -2135,7 +2340,7 @@ export interface SourceChanges {
   /** Leases to remove, unless keys are attached to them. */
   readonly revokedLeases: readonly bigint[]
   readonly compactRevision: number
-  /** Replaces all users and roles. A diverged replica applies only this part. */
+  /** Replaces all users and roles. A diverged replica applies only this part, which only earlier releases propose. */
   readonly auth: SourceAuth | undefined
   /** If set, these replace the fields of the state. */
   readonly contactTimeMs: number

@@ -20,6 +20,7 @@ export function replicaOptions(
   callbacks: Pick<ReplicaOptions, 'interruptStreams' | 'onFatal'>,
 ): Pick<HostOptions, 'openReplica' | 'backup'> {
   const { follow } = config
+  const hasAutoCompaction = config.autoCompaction.mode !== 'off'
   const logger = parentLogger.child('server/replica/replica.ts')
   const common = { network: lazyNetwork(config), clock: realClock, entropy: realEntropy, logger }
   const loadSourceSnapshot = async (endpoints: readonly string[]) => {
@@ -32,7 +33,7 @@ export function replicaOptions(
     return openSourceSnapshot({ ...common, endpoints, ownClusterId })
   }
   return {
-    openReplica: (member) => new Replica(member, { ...common, ...callbacks, follow }),
+    openReplica: (member) => new Replica(member, { ...common, ...callbacks, follow, hasAutoCompaction }),
     backup: follow && (() => loadSourceSnapshot(follow)),
   }
 }

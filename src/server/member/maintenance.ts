@@ -1,5 +1,6 @@
 import { RequestError } from '../../base/errors.ts'
 import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
+import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
@@ -26,6 +27,10 @@ export class Maintenance implements MaintenancePort {
     return machine.membership.member(memberId)?.isLearner ?? false
   }
 
+  get #isDiverged(): boolean {
+    return this.#parts.machine.membership.replica.phase === ReplicaPhase.DIVERGED
+  }
+
   alarms(): readonly Alarm[] {
     return this.#parts.machine.alarms.list()
   }
@@ -41,6 +46,7 @@ export class Maintenance implements MaintenancePort {
     }
     if (consensus.failure !== undefined) errors.push(new RequestError('DiskFailed').message)
     else if (consensus.disk.isStalled) errors.push(new RequestError('DiskStalled').message)
+    if (this.#isDiverged) errors.push(new RequestError('ReplicaDiverged').message)
     this.#background.refreshSizes()
     const { sizes } = this.#background
     return {
@@ -65,11 +71,14 @@ export class Maintenance implements MaintenancePort {
     return fastPathStatus(consensus.fastStatus(), machine.appliedProposals.idsEnabled)
   }
 
-  hash(): Promise<number> {
+  async hash(): Promise<number> {
+    if (this.#isDiverged) throw new RequestError('ReplicaDiverged')
     return this.#background.fullScans.hash()
   }
 
-  hashKv(revision: number): Promise<HashKv> {
+  /** A diverged replica hashes only a revision that the caller names, because it does not have the current one. */
+  async hashKv(revision: number): Promise<HashKv> {
+    if (this.#isDiverged && revision === 0) throw new RequestError('ReplicaDiverged')
     return this.#background.fullScans.hashKv(revision)
   }
 
@@ -78,7 +87,9 @@ export class Maintenance implements MaintenancePort {
     this.#background.refreshSizes()
   }
 
-  snapshot(): ReturnType<MaintenancePort['snapshot']> {
+  /** A diverged replica has no snapshot, because a backup job would store its outdated copy as a current backup. */
+  async snapshot(): ReturnType<MaintenancePort['snapshot']> {
+    if (this.#isDiverged) throw new RequestError('ReplicaDiverged')
     return this.#background.fullScans.snapshot(this.storageVersion() ?? '')
   }
 

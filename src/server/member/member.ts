@@ -373,20 +373,27 @@ export class Member implements MemberPort {
     const tooLarge = this.background.memory.checkCommand(request)
     if (tooLarge !== undefined) setImmediate(() => finish(tooLarge, undefined))
     else if (this.machine.auth.enabled) this.auth.propose(request, call, finish, span)
-    else this.submit(request, finish, undefined, span)
+    else this.submit(request, finish, undefined, span, call)
   }
 
   /**
    * Sends an authorized command to the log, or to the replica module if another cluster is or may become the primary.
+   * @param call the client's call, which the replica module does not forward once it is abandoned
    */
-  submit(request: CommandRequest, finish: Finish, caller: Caller | undefined, span: Span | undefined): void {
+  submit(
+    request: CommandRequest,
+    finish: Finish,
+    caller: Caller | undefined,
+    span: Span | undefined,
+    call?: Call,
+  ): void {
     const state = this.machine.membership.replica
     // On a replica, the source's quotas decide.
     const admitted = acceptsWrites(state) ? this.quotas.admit(request, finish) : finish
     if (admitted === undefined) return
     if ((acceptsWrites(state) && !isSendingToTarget(state)) || this.replica === undefined || !isDataWrite(request)) {
       this.consensus.propose(request, admitted, caller, span)
-    } else this.#finishWith(this.replica.write(request, caller, span), admitted)
+    } else this.#finishWith(this.replica.write(request, { caller, span, call }), admitted)
   }
 
   linearize(call: Call, done: Done<void>, scope: ReadScope = 'keys'): void {

@@ -520,7 +520,7 @@ function createAccess(parts: MemberParts, running: () => Member): Access {
     clock,
     logger,
     appliedIndex: () => machine.appliedIndex,
-    propose: (request, finish, caller, parent) => running().submit(request, finish, caller, parent),
+    propose: (request, finish, caller, parent, call) => running().submit(request, finish, caller, parent, call),
     linearize: (finish) => consensus.linearize(finish),
     isTooLarge: (request, caller) => consensus.proposer.isTooLarge(request, caller),
   })

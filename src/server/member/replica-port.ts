@@ -5,8 +5,14 @@
 import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
-import type { KeysPort, LeasesPort } from './member-port.ts'
+import type { Call, KeysPort, LeasesPort } from './member-port.ts'
 import type { DataWrite } from './state/command-table.ts'
+
+export interface WriteOrigin {
+  readonly caller: Caller | undefined
+  readonly span: Span | undefined
+  readonly call: Call | undefined
+}
 
 export interface ReplicaPort {
   /** Set while reads and watches are proxied to the source. */
@@ -17,7 +23,7 @@ export interface ReplicaPort {
   onCopied(): void
   stop(): void
   /** Performs a write on whichever cluster is the primary. Resolves with the same result as applying it here. */
-  write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown>
+  write(request: DataWrite, origin: WriteOrigin): Promise<unknown>
   /** Resolves once reads see everything that the source had committed at the time of the call. */
   catchUpWithSource(): Promise<void>
   /**
@@ -27,6 +33,8 @@ export interface ReplicaPort {
   renew(id: bigint): Promise<number>
   /** Like `renew`, for a TTL query. */
   timeToLive(id: bigint, withKeys: boolean): ReturnType<LeasesPort['timeToLive']>
+  /** The source's leases on a diverged replica, whose own list is outdated. Otherwise undefined. */
+  listLeases(): Promise<readonly bigint[]> | undefined
   /** The status as this member knows it. Only the leader's status includes the remote cluster's progress. */
   status(): ReplicaStatus
   /** Performs a call of the Replica service on the leader, forwarding it if necessary. */

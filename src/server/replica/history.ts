@@ -79,7 +79,7 @@ export async function compareHashes(
     if (other === undefined) throw new ReplicaError(`${member.endpoint} does not support HashKV`)
     const { revision, compactRevision } = other
     await align(revision, compactRevision)
-    const hash = await readOwnHash(local, revision, compactRevision)
+    const hash = await local.hashAsCompacted(revision, compactRevision)
     // A mismatch stops copying permanently, so it is reported only when it is seen a second time.
     if (hash === other.hash || (hash !== undefined && ++mismatches === 2)) {
       return { revision, hash, remoteHash: other.hash }
@@ -87,18 +87,6 @@ export async function compareHashes(
     await local.sleep(hashRetryMs, signal)
   }
   throw new ReplicaError('cannot compare hashes, because the clusters kept compacting at different times: try again')
-}
-
-/** Returns undefined if this cluster has another compact revision, because the hashes are then not comparable. */
-async function readOwnHash(local: LocalCluster, revision: number, compactRevision: number) {
-  try {
-    // For a revision that was compacted, HashKV returns the hash from before that compaction.
-    const own = await local.member.maintenance.hashKv(revision === compactRevision ? 0 : revision)
-    return own.hashRevision === revision && Math.max(0, own.compactRevision) === compactRevision ? own.hash : undefined
-  } catch (error) {
-    if (hasReason(error, 'Compacted')) return undefined
-    throw error
-  }
 }
 
 export function describeHashMismatch({ revision, hash, remoteHash }: HashComparison): string {

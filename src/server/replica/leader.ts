@@ -5,6 +5,7 @@
  * Every decision is a change of the replicated state, and every change names the version that it is based on. A deposed
  * leader may keep running for a while, but it cannot change the state.
  */
+
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import { getPhaseName } from '../../base/replica-status.ts'
@@ -32,10 +33,11 @@ import { HistoryMismatch, NotSent } from '../../tools/follower/errors.ts'
 import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
 import { checkEndpoints } from './check-remote.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
-import { checkNewTarget, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'
+import { checkNewTarget, compactionHoldMs, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'
 import { runWhileDiverged } from './follow/diverged.ts'
-import { guardFence } from './follow/fence.ts'
+import { guardFence, requireNoFence } from './follow/fence.ts'
 import { Following } from './follow/following.ts'
+import { collectPromotionWarnings } from './follow/promotion-warnings.ts'
 import { promoteWithoutSource } from './follow/source-lost.ts'
 import type { LeaderContext } from './leader-context.ts'
 import type { LocalCluster } from './local-cluster.ts'
@@ -51,6 +53,7 @@ export interface LeaderOptions {
   readonly remote: () => RemoteCluster
   /** Opens a remote cluster that the replica state does not name yet. The caller disposes of it. */
   readonly openRemote: (endpoints: readonly string[]) => RemoteCluster
+  readonly hasAutoCompaction: boolean
   readonly logger: Logger
   readonly entropy: Entropy
   readonly onFatal: (error: unknown) => void
@@ -108,7 +111,9 @@ export class ReplicaLeader implements Disposable {
     const contactTimeMs = Math.max(context.progress.contactTimeMs, context.local.state.contactTimeMs)
     const isCopyExpected = kind === 'follow' || (kind === 'feed' && context.local.state.remoteClusterId !== 0n)
     const clients = following.clients.latest
-    return { remoteRevision, lagMs: isCopyExpected ? lagMs : 0, contactTimeMs, error, remoteAlarms, clients }
+    const { copiedTimeMs } = context.progress
+    const copied = kind === 'follow' && copiedTimeMs > 0 ? { copiedTimeMs } : {}
+    return { remoteRevision, lagMs: isCopyExpected ? lagMs : 0, contactTimeMs, error, remoteAlarms, clients, ...copied }
   }
 
   /** Returns the results that belong in the response, in addition to the status. */
@@ -147,6 +152,7 @@ export class ReplicaLeader implements Disposable {
           throw wrongPhase('promote', state, 'only a replica can be promoted')
         return this.#promote(task, request.value)
       case 'feed':
+        requireNoFence(local.member, 'feed')
         if (state.phase !== ReplicaPhase.PRIMARY) {
           throw wrongPhase(
             'feed',
@@ -156,7 +162,7 @@ export class ReplicaLeader implements Disposable {
         }
         if (isGuardingFormerSource(state) && state.isSourceLost) {
           throw new ReplicaError(
-            "a feed would end the guard that fences the lost source when it returns: make sure that it stays down, and run 'keelsonctl replica forget' first",
+            "a feed would end the guard that fences the lost source when it returns: make sure that it stays down, and run 'keelsonctl replica forget --force' first",
           )
         }
         await this.#startFeed(state, request.value.endpoints)
@@ -171,6 +177,11 @@ export class ReplicaLeader implements Disposable {
         return task.feeder.demote(request.value, this.#pauses, this.#term.signal)
       case 'forget':
         if (hasSource(state)) throw wrongPhase('forget', state, 'a replica needs its source until it is promoted')
+        if (isGuardingFormerSource(state) && state.isSourceLost && !request.value.force) {
+          throw new ReplicaError(
+            "the lost source has not been fenced, so it would accept writes if it returned: wait until it is fenced, or make sure that it can never start again and run 'keelsonctl replica forget --force'",
+          )
+        }
         if (hasRemote(state) || state.stopReason !== '')
           await local.changeState(state, { ...detachRemoteChange, stopReason: '' })
         return {}
@@ -178,13 +189,18 @@ export class ReplicaLeader implements Disposable {
   }
 
   async #promote({ kind, context, following }: Task, request: ReplicaPromoteRequest): Promise<ReplicaStatusInit> {
-    const { signal } = this.#term
-    if (request.sourceLost) {
-      await promoteWithoutSource(context, signal)
-      return {}
-    }
-    if (kind === 'follow') return following.promote(request, this.#pauses, signal)
-    throw wrongPhase('promote', context.local.state, 'rebuild it from empty data directories')
+    const { local, logger, hasAutoCompaction } = this.#options
+    if (!request.sourceLost && kind !== 'follow')
+      throw wrongPhase('promote', local.state, 'rebuild it from empty data directories')
+    using scope = new AbortScope(this.#term.signal)
+    // The warnings are collected alongside, so that they do not delay the promotion.
+    const collecting = collectPromotionWarnings(local, hasAutoCompaction, scope.signal)
+    let results: ReplicaStatusInit = {}
+    if (request.sourceLost) await promoteWithoutSource(context, this.#term.signal)
+    else results = await following.promote(request, this.#pauses, this.#term.signal)
+    const warnings = await collecting
+    for (const warning of warnings) logger.warn('check this cluster after its promotion', { warning })
+    return { ...results, warnings }
   }
 
   /** The target is normally created later. If it already responds, it is checked before the state changes. */
@@ -209,6 +225,8 @@ export class ReplicaLeader implements Disposable {
       phase: ReplicaPhase.FEEDING,
       endpoints,
       fromFlag: false,
+      holdRevision: local.revision,
+      holdUntilMs: local.clock.wallMs() + compactionHoldMs,
       stopReason: '',
     })
   }

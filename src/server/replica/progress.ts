@@ -28,6 +28,8 @@ export class Progress {
   #lastDelayMs = 0
   remoteRevision = 0
   contactTimeMs = 0
+  /** The wall time up to which all of the primary's revisions have been copied, or 0 before the first sample. */
+  copiedTimeMs = 0
   /** The current failure, or '' if there is none. */
   error = ''
   remoteAlarms: readonly string[] = []
@@ -55,5 +57,6 @@ export class Progress {
   onReached(sampleMs: number): void {
     this.#reachedSampleMs = sampleMs
     this.#lastDelayMs = this.#clock.monotonicMs() - sampleMs
+    this.copiedTimeMs = Math.floor(this.#clock.wallMs() - this.#lastDelayMs)
   }
 }

@@ -17,8 +17,6 @@ import {
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { Span } from '../../platform/telemetry/tracing.ts'
-import type { Caller } from '../../state/auth/auth-store.ts'
 import {
   acceptsWrites,
   hasRemote,
@@ -31,9 +29,10 @@ import { hasReason } from '../../tools/follower/errors.ts'
 import { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
 import type { Member } from '../member/member.ts'
 import type { KeysPort } from '../member/member-port.ts'
-import type { ReplicaPort } from '../member/replica-port.ts'
+import type { ReplicaPort, WriteOrigin } from '../member/replica-port.ts'
 import type { DataWrite } from '../member/state/command-table.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
+import { isFenced } from './follow/fence.ts'
 import { ProxiedKeys } from './follow/proxied-keys.ts'
 import { SourceLeases } from './follow/source-leases.ts'
 import { SourceReads } from './follow/source-reads.ts'
@@ -45,6 +44,7 @@ import { WriteRouter } from './write-router.ts'
 export interface ReplicaOptions {
   /** The value of `--follow`, if it is given. */
   readonly follow: readonly string[] | undefined
+  readonly hasAutoCompaction: boolean
   readonly network: Network
   readonly clock: Clock
   readonly entropy: Entropy
@@ -114,8 +114,8 @@ export class Replica implements ReplicaPort {
     if (this.keys !== undefined) this.#options.interruptStreams()
   }
 
-  write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown> {
-    return this.#writes.write(request, caller, span)
+  write(request: DataWrite, origin: WriteOrigin): Promise<unknown> {
+    return this.#writes.write(request, origin)
   }
 
   catchUpWithSource(): Promise<void> {
@@ -130,9 +130,20 @@ export class Replica implements ReplicaPort {
     return this.#leases.timeToLive(id, withKeys)
   }
 
+  listLeases(): Promise<readonly bigint[]> | undefined {
+    return this.keys && this.#proxiedKeys.listLeases()
+  }
+
   status(results: ReplicaStatusInit = {}): ReplicaStatus {
-    const { state, revision } = this.#local
-    const own = { ...state, endpoints: this.#endpoints(), revision, guarding: isGuardingFormerSource(state) }
+    const { state, revision, member } = this.#local
+    const guarding = isGuardingFormerSource(state)
+    const own = {
+      ...{ ...state, endpoints: this.#endpoints(), revision, guarding },
+      fenced: isFenced(member),
+      sourceUnfenced: guarding && state.isSourceLost,
+      copiedTimeMs: hasSource(state) || guarding ? state.contactTimeMs : 0,
+      compactionHeldUntilMs: Number.isFinite(member.background.compactionLimit) ? state.holdUntilMs : 0,
+    }
     return ReplicaStatus.create({ ...own, ...this.#leader?.tasks.status(), ...results })
   }
 
@@ -190,14 +201,14 @@ export class Replica implements ReplicaPort {
   }
 
   #getLeader(): ReplicaLeader {
-    const { logger, entropy, onFatal } = this.#options
+    const { logger, entropy, onFatal, hasAutoCompaction } = this.#options
     const local = this.#local
     const remote = (): RemoteCluster => this.#getRemote()
     const openRemote = (endpoints: readonly string[]): RemoteCluster =>
       this.#openRemote(endpoints, () => standaloneState)
     this.#leader ??= {
       term: local.member.raftTerm,
-      tasks: new ReplicaLeader({ local, remote, openRemote, logger, entropy, onFatal }),
+      tasks: new ReplicaLeader({ local, remote, openRemote, logger, entropy, onFatal, hasAutoCompaction }),
     }
     return this.#leader.tasks
   }

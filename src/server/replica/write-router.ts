@@ -7,9 +7,11 @@
  *  2. A write goes to the source only after a ReadIndex has shown that this cluster is still a replica. A member that
  *     missed the promotion therefore cannot write to a source whose fence is missing.
  *  3. A forwarded write is acknowledged only once its revision has been copied.
+ *  4. A write that has waited is dropped if its client has gone, because it could overwrite that client's later writes.
  */
 
 import { RequestError } from '../../base/errors.ts'
+import { isWaitingForTarget } from '../../base/replica-status.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {
@@ -18,7 +20,6 @@ import {
   SourceChanges,
   type SourceChangesInit,
 } from '../../generated/keelson/replica.ts'
-import type { Span } from '../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
 import { hasReason, NotSent } from '../../tools/follower/errors.ts'
@@ -26,6 +27,7 @@ import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../tools/follower/remote-member.ts'
 import { limits } from '../member/limits.ts'
 import type { CommandResults } from '../member/member-port.ts'
+import type { WriteOrigin } from '../member/replica-port.ts'
 import { checkCommandPermission, type DataWrite } from '../member/state/command-table.ts'
 import { describeOtherAlarms, isSameReplica } from './follow/fence.ts'
 import { revisionOf, toDeleteRangeResult, toPutResult, toTxnResult } from './follow/results.ts'
@@ -52,13 +54,13 @@ export class WriteRouter {
   }
 
   /** @throws RequestError */
-  async write(request: DataWrite, caller: Caller | undefined, span: Span | undefined): Promise<unknown> {
+  async write(request: DataWrite, origin: WriteOrigin): Promise<unknown> {
     if (this.#inFlight >= limits.proposals.bound) throw new RequestError('TooManyRequests')
     this.#inFlight++
     try {
       const deadlineMs = this.#local.newDeadlineMs()
       for (;;) {
-        const result = await this.#attempt(request, { caller, span, deadlineMs })
+        const result = await this.#attempt(request, origin, deadlineMs)
         if (result !== undefined) return result
       }
     } finally {
@@ -67,12 +69,12 @@ export class WriteRouter {
   }
 
   /** Returns undefined if the write had no effect and should be attempted again. */
-  async #attempt(
-    request: DataWrite,
-    { caller, span, deadlineMs }: { caller: Caller | undefined; span: Span | undefined; deadlineMs: number },
-  ): Promise<unknown> {
+  async #attempt(request: DataWrite, origin: WriteOrigin, deadlineMs: number): Promise<unknown> {
     const local = this.#local
+    const { caller, span } = origin
+    if (request.case === 'compaction') await this.#waitForCompactionHold(request.value.revision, deadlineMs)
     await local.waitWithDeadline(deadlineMs, () => !isPaused(local.state))
+    this.#checkNotAbandoned(origin)
     if (acceptsWrites(local.state)) {
       try {
         return await local.propose(request, caller, span)
@@ -87,10 +89,24 @@ export class WriteRouter {
     this.#checkAllowed(request, caller)
     if (state.phase === ReplicaPhase.DIVERGED) await this.#users.requireUnchanged()
     if (request.case === 'leaseRevoke') await this.#checkRevoke(request.value.id, caller)
-    const forwarded = await this.#forward(request, state, deadlineMs)
+    const forwarded = await this.#forward(request, origin, state, deadlineMs)
     if (forwarded === undefined) return undefined
     await this.#waitForCopy(forwarded, state)
     return forwarded.result
+  }
+
+  #checkNotAbandoned({ call }: WriteOrigin): void {
+    if (call?.canceled) throw new RequestError('Canceled')
+    if (this.#local.clock.monotonicMs() >= (call?.deadlineMs ?? Number.POSITIVE_INFINITY))
+      throw new RequestError('Timeout')
+  }
+
+  /** A target that is being fed may catch up within the request's time. A target that is still awaited does not. */
+  async #waitForCompactionHold(revision: number, deadlineMs: number): Promise<void> {
+    const local = this.#local
+    const isAllowed = (): boolean => revision <= local.member.background.compactionLimit || revision > local.revision
+    const timeoutMs = isWaitingForTarget(local.state) ? 0 : Math.max(0, deadlineMs - local.clock.monotonicMs())
+    if (!(await local.waitUntil(isAllowed, { timeoutMs }))) throw new RequestError('CompactionHeld')
   }
 
   /**
@@ -121,12 +137,18 @@ export class WriteRouter {
     }
   }
 
-  async #forward(request: DataWrite, state: ReplicaState, deadlineMs: number): Promise<ForwardedWrite | undefined> {
+  async #forward(
+    request: DataWrite,
+    origin: WriteOrigin,
+    state: ReplicaState,
+    deadlineMs: number,
+  ): Promise<ForwardedWrite | undefined> {
     const local = this.#local
     const isUnchanged = (now: ReplicaState): boolean => now.version === state.version
     try {
       const source = await local.whileState(isUnchanged, this.#remote().member())
       if (source === undefined) return undefined
+      this.#checkNotAbandoned(origin)
       const forwarded = await local.whileState((now) => !isLostAfter(state, now), send(source, request))
       if (forwarded === undefined) throw new RequestError('Timeout')
       return forwarded

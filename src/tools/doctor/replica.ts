@@ -14,7 +14,7 @@ const lagWarningMs = 5_000
 
 /** Returns no findings for a cluster that neither follows, feeds nor guards another cluster. */
 export function assessReplica(status: ReplicaStatus): Finding[] {
-  return [assessPhase, assessLastFailure, assessRemoteAlarms, assessClients, assessHashes].flatMap(
+  return [assessOwnFence, assessPhase, assessLastFailure, assessRemoteAlarms, assessClients, assessHashes].flatMap(
     (assess) => assess(status) ?? [],
   )
 }
@@ -35,6 +35,15 @@ function hasClients({ watchStreams, keepAliveStreams, ranges }: SourceClients): 
   return watchStreams + keepAliveStreams + ranges > 0
 }
 
+function assessOwnFence({ fenced }: ReplicaStatus): Finding | undefined {
+  if (!fenced) return undefined
+  return report(
+    'critical',
+    'a replica has fenced this cluster, so it rejects writes and its data may be outdated',
+    'if that replica is the primary, move the clients to it and stop this cluster; do not disarm the CORRUPT alarm',
+  )
+}
+
 function assessPhase(status: ReplicaStatus): Finding | undefined {
   const role = getRemoteRole(status)
   if (role === undefined) return undefined
@@ -43,7 +52,7 @@ function assessPhase(status: ReplicaStatus): Finding | undefined {
     return report(
       'critical',
       `the replica diverged from its source at revision ${status.revision}: ${status.stopReason}`,
-      'move the clients back to the source, delete the data of all members, and start the replica again',
+      "if the source's data is right, move the clients back to it and rebuild the replica; if the source was wiped, stop it and run keelsonctl replica promote --source-lost",
     )
   }
   if (status.phase === ReplicaPhase.FENCING || status.phase === ReplicaPhase.DEMOTING) {
@@ -90,6 +99,13 @@ function assessFence(status: ReplicaStatus): Finding {
       'critical',
       `the former source has ${quantity(lost, 'revision')} after revision ${status.promotedRevision} that this cluster lacks`,
       'move its clients to this cluster, copy any writes that you need, stop it, and run keelsonctl replica forget',
+    )
+  }
+  if (status.sourceUnfenced) {
+    return report(
+      'warning',
+      `the lost source is not fenced, so it accepts writes if it returns${errorSuffix(status)}`,
+      'this cluster fences it on contact; if it can never start again, run keelsonctl replica forget --force',
     )
   }
   if (isRemoteReachable(status))

@@ -5,7 +5,9 @@
  * No client deletes a key that has no lease. The feed's guard cannot tell such a key from one that was never created, so a
  * transaction that is delayed beyond the demotion would create it again.
  */
+
 import { type WatchResponse, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
+import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
 import { acceptsWrites } from '../../../src/state/cluster/replica-state.ts'
 import { allKeys, CallFailed, Client, catchCallFailed, kv, lease } from '../cluster/clients/client.ts'
 import { checkSuccessor } from '../cluster/clients/leases.ts'
@@ -134,7 +136,7 @@ export class Clients {
     if (!this.#isWatching) return 'enough'
     if (compactRevision > 0) {
       // No client compacts, so only a promotion without the source does.
-      if (stateOf(this.#replica)?.isSourceLost === false) fail(`is canceled by a compaction at ${compactRevision}`)
+      if (compactRevision < defaultRevisionBump) fail(`is canceled by a compaction at ${compactRevision}`)
       this.watchedRevision = compactRevision
     }
     for (const revision of new Set(events.map((event) => event.kv?.modRevision ?? 0))) {

@@ -23,6 +23,8 @@ export interface ConnectionOptions {
   /** Called for each request, including those on streams. Returns the fault that it suffers. */
   readonly onRequest: (method: MethodDefinition, request: unknown) => CallFault | undefined
   readonly readSnapshot: () => Promise<BackupState>
+  /** The connection's bandwidth for responses. */
+  readonly bytesPerMs: () => number
 }
 
 const streamTimeoutMs = 3_600_000
@@ -31,7 +33,8 @@ const keepAliveMs = 16_000
 
 export class SimulatedConnection implements Connection {
   isReady = true
-  bytesReceived = 0
+  /** Set once the connection is monitored: true if the replica knows another member to move to. */
+  hasAlternative: (() => boolean) | undefined
   readonly readSnapshot: () => Promise<BackupState>
   readonly #options: ConnectionOptions
   readonly #serverInbox: Inbox
@@ -39,6 +42,12 @@ export class SimulatedConnection implements Connection {
   /** The functions that fail the open calls and streams. */
   readonly #calls = new Set<(error: Error) => void>()
   readonly #streams = new Set<(error: Error) => void>()
+  /** The bytes of all responses so far, and the time at which the last of them has arrived. */
+  #sentBytes = 0
+  #busyUntilMs = 0
+  #bytesPerMs = 0
+  /** Responses that wait for bandwidth. */
+  readonly #queued: (() => void)[] = []
 
   constructor(options: ConnectionOptions) {
     this.#options = options
@@ -46,6 +55,11 @@ export class SimulatedConnection implements Connection {
     this.#serverInbox = new Inbox(options.server)
     this.#ownerInbox = new Inbox(options.owner)
     options.server.connections.add(() => this.#toOwner(() => this.#reset()))
+  }
+
+  get bytesReceived(): number {
+    const pendingMs = this.#busyUntilMs - this.#options.world.nowMs
+    return this.#sentBytes - (pendingMs > 0 ? pendingMs * this.#bytesPerMs : 0)
   }
 
   async call<M extends MethodDefinition>(
@@ -122,15 +136,18 @@ export class SimulatedConnection implements Connection {
           })
         }
       },
-      [Symbol.dispose]: () => fail(new RequestError('Canceled')),
+      [Symbol.dispose]: () => fail(toCallError('the stream was closed')),
     }
   }
 
-  monitor(): void {}
+  /** The simulation has no health probes. `Sites.stall` resets the connection when they would. */
+  monitor(alternatives: () => readonly string[]): void {
+    this.hasAlternative = () => alternatives().length > 0
+  }
 
   close(): void {
     this.isReady = false
-    for (const fail of this.#streams) fail(new RequestError('Canceled'))
+    for (const fail of this.#streams) fail(toCallError('the stream was closed'))
   }
 
   #newCall<M extends MethodDefinition>(
@@ -144,12 +161,36 @@ export class SimulatedConnection implements Connection {
       timeoutMs,
       token: undefined,
       requireLeader: true,
-      onMessage: (response) => this.#toOwner(() => onResponse(response as ResponseOf<M>)),
+      onMessage: (response) => {
+        const bytes = method.response.encode(response as never).length
+        this.#toOwner(() => this.#receive(bytes, () => onResponse(response as ResponseOf<M>)))
+      },
       onEnd: (message) => {
         if (message !== undefined || method.responseStream)
-          this.#toOwner(() => fail(toCallError(message ?? 'the stream was closed')))
+          this.#toOwner(() => this.#receive(0, () => fail(toCallError(message ?? 'the stream was closed'))))
       },
     })
+  }
+
+  /** Delivers a response once it and all earlier ones have passed the link. */
+  #receive(bytes: number, deliver: () => void): void {
+    const { world, owner, bytesPerMs } = this.#options
+    const rate = bytesPerMs()
+    this.#sentBytes += bytes
+    if (this.#queued.length === 0 && !Number.isFinite(rate)) {
+      deliver()
+      return
+    }
+    if (Number.isFinite(rate)) this.#bytesPerMs = rate
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, world.nowMs) + bytes / rate
+    this.#queued.push(deliver)
+    owner.after(this.#busyUntilMs - world.nowMs, () => this.#queued.shift()?.())
+  }
+
+  /** Breaks the connection from outside its owner. */
+  break(): void {
+    this.isReady = false
+    this.#options.owner.soon(() => this.#reset())
   }
 
   #reset(): void {

@@ -23,6 +23,11 @@ export class Faults {
     this.#planned = planned
   }
 
+  /** True if the run has no faults other than those of its scenario. */
+  get isCalm(): boolean {
+    return this.#planned.length === 0
+  }
+
   /** Steps count only while `commands` runs. Resolves once every fault has healed. */
   async injectDuring<T>(commands: () => Promise<T>): Promise<T> {
     this.#sites.onStep = (step, remote) => this.#onStep(step, remote)

@@ -27,6 +27,47 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     scenario: 'restore',
     violates: /a replica holds one history/,
   },
+  // Hashes are compared too, because a restored source may repeat the last write.
+  'resume-without-hash': {
+    patches: [patch('server/replica/follow/copier.ts', 'await checkSameHash(', 'if (!BROKEN) await checkSameHash(')],
+    scenario: 'restore-unnoticed',
+    violates: /a replica holds one history/,
+  },
+  'bytes-are-no-progress': {
+    patches: [patch('tools/follower/remote-member.ts', 'return 4 * ms', 'return BROKEN ? Infinity : 4 * ms')],
+    scenario: 'backlog',
+    violates: /a replica catches up on a slow link/,
+  },
+  'stalled-member-kept': {
+    patches: [
+      patch(
+        'tools/follower/remote-cluster.ts',
+        'member.connection.monitor(',
+        'if (!BROKEN) member.connection.monitor(',
+      ),
+    ],
+    scenario: 'stall',
+    violates: /a stall costs no lease/,
+  },
+  'abandoned-write-sent': {
+    patches: [
+      patch('server/replica/write-router.ts', 'if (call?.canceled)', 'if (BROKEN) return; if (call?.canceled)'),
+    ],
+    scenario: 'abandon',
+    violates: /nothing acknowledged is lost/,
+  },
+  'fenced-cluster-demoted': {
+    patches: [patch('server/replica/follow/fence.ts', 'if (!isFenced(member))', 'if (BROKEN || !isFenced(member))')],
+    scenario: 'fenced-feed',
+    violates: twoWriters,
+  },
+  'compaction-not-held': {
+    patches: [
+      patch('server/replica/leader.ts', 'holdRevision: local.revision', 'holdRevision: BROKEN ? 0 : local.revision'),
+    ],
+    scenario: 'fenced-feed',
+    violates: /a feed outlasts a compaction/,
+  },
   // A linearizable read waits for the source's current revision.
   'read-without-source': {
     patches: [

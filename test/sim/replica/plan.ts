@@ -11,6 +11,12 @@ export const scenarioNames = [
   'lost-while-fencing',
   'demote',
   'restore',
+  'restore-unnoticed',
+  'wipe',
+  'backlog',
+  'stall',
+  'abandon',
+  'fenced-feed',
 ] as const
 export type ScenarioName = (typeof scenarioNames)[number]
 

@@ -1,11 +1,10 @@
 /** What the operator does in each scenario, and what must be true afterwards. */
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, ReplicaPhaseName, ReplicaService } from '../../../src/generated/keelson/replica.ts'
-import type { MethodDefinition, RequestInitOf } from '../../../src/generated/runtime/service.ts'
 import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
 import { isSameReplica } from '../../../src/server/replica/follow/fence.ts'
 import { within } from '../cluster/checks/recovery.ts'
-import { CallFailed, Client, catchCallFailed, kv, maintenance } from '../cluster/clients/client.ts'
+import { Client, kv, maintenance } from '../cluster/clients/client.ts'
 import type { World } from '../cluster/world.ts'
 import {
   awaitStableState,
@@ -16,19 +15,19 @@ import {
   checkWritable,
   recoveryMs,
 } from './checks.ts'
-import type { Clients } from './clients.ts'
-import type { Faults } from './faults.ts'
+import {
+  abandonWrite,
+  catchUpOnSlowLink,
+  fenceWhileFeeding,
+  restoreWithSameLastWrite,
+  stallSourceMember,
+  wipeSource,
+} from './disasters.ts'
+import { moveReaders, repeatUntil, runCommand, type Scene } from './operator.ts'
 import type { ScenarioName } from './plan.ts'
-import { listFences, patienceMs, type Sites, stateOf, takeSnapshot } from './sites.ts'
+import { listFences, patienceMs, stateOf, takeSnapshot } from './sites.ts'
 
-export interface Scene {
-  readonly sites: Sites
-  readonly replica: World
-  readonly clients: Clients
-  readonly faults: Faults
-}
-
-const { promote, feed, demote } = ReplicaService.methods
+const { promote, feed, demote, forget } = ReplicaService.methods
 const { PRIMARY, FOLLOWING, FEEDING, DIVERGED } = ReplicaPhase
 /** The simulated clusters have no metrics from which to count clients. */
 const unchecked = { ignoreClients: true }
@@ -42,6 +41,12 @@ export const scenarios: Readonly<Record<ScenarioName, (scene: Scene) => Promise<
   'lost-while-fencing': loseSourceWhileFencing,
   demote: feedAndDemote,
   restore: restoreSource,
+  'restore-unnoticed': restoreWithSameLastWrite,
+  wipe: wipeSource,
+  backlog: catchUpOnSlowLink,
+  stall: stallSourceMember,
+  abandon: abandonWrite,
+  'fenced-feed': fenceWhileFeeding,
 }
 
 /** One attempt, with any outcome. */
@@ -156,6 +161,8 @@ async function loseSource(scene: Scene): Promise<void> {
   await moveReaders(scene)
   await faults.injectDuring(async () => {
     await repeatUntil(replica, PRIMARY, () => runCommand(replica, promote, { sourceLost: true }))
+    if ((await runCommand(replica, forget, {})) === undefined)
+      replica.runLog.fail('there is one writer', 'a lost source was forgotten before it was fenced')
     for (const start of powerOn) start()
     await replica.outside.sleep(2_000)
   })
@@ -239,33 +246,5 @@ async function restoreSource({ sites, replica, clients, faults }: Scene): Promis
       await client.call(kv.range, { key: 'proxied' }),
     ]
     return responses.every(({ kvs }) => kvs.length === 1)
-  })
-}
-
-/** Moves the source's readers to the replica, and waits for their last reads. */
-async function moveReaders({ replica, clients }: Scene): Promise<void> {
-  clients.readsAt = undefined
-  await replica.outside.sleep(100)
-}
-
-/** Returns the error message, or undefined on success. */
-async function runCommand<M extends MethodDefinition>(
-  world: World,
-  method: M,
-  request: RequestInitOf<M>,
-): Promise<string | undefined> {
-  const client = new Client(world, 'operator')
-  // Like a person, the operator tries another member if one does not respond.
-  const result = await catchCallFailed(client.call(method, request, { deadlineMs: client.random.pick([1_500, 8_000]) }))
-  const error = result instanceof CallFailed ? result.message : undefined
-  world.runLog.note(`${method.name} at the cluster of ${world.machines[0]?.name}: ${error ?? 'succeeded'}`)
-  world.runLog.count(`${method.name} ${error === undefined ? 'succeeded' : 'failed'}`)
-  return error
-}
-
-function repeatUntil(world: World, phase: ReplicaPhase, attempt: () => Promise<unknown>): Promise<void> {
-  return within(world, patienceMs, `the cluster becomes ${ReplicaPhaseName[phase]}`, async () => {
-    if (stateOf(world)?.phase !== phase) await attempt()
-    return stateOf(world)?.phase === phase
   })
 }

@@ -31,6 +31,8 @@ import { drawProfile, type Step } from './plan.ts'
 /** The limit for each step that must succeed eventually. It allows for several faults in sequence. */
 export const patienceMs = 90_000
 const connectTimeoutMs = 2_000
+/** How long `link-monitor.ts` takes at most to give up a stalled member. */
+const stallDetectionMs = 2_000
 const siteNumbers = { source: 0, replica: 1, rival: 2, target: 3 } as const
 const addressesPerSite = 50
 
@@ -41,6 +43,12 @@ export class Sites {
   target: World | undefined
   /** Called at each step of the replica. `remote` is the machine that is called. */
   onStep: (step: Step, remote?: Machine) => CallFault | undefined = () => undefined
+  /** The bandwidth of each connection from a remote cluster to a replica. */
+  bytesPerMs = Number.POSITIVE_INFINITY
+  /** The remote machine that received the latest lease renewal. */
+  renewsAt: Machine | undefined
+  readonly #connections = new Map<SimulatedConnection, Machine>()
+  #isDisconnected = false
 
   constructor(seed: number, verbose: boolean) {
     this.source = new World({ seed, profile: drawProfile(seed) }, verbose, { site: { number: siteNumbers.source } })
@@ -72,7 +80,14 @@ export class Sites {
     const openReplica: Site['openReplica'] = (member, owner, callbacks) => {
       reportStateChanges(member, onStep)
       const network = this.#networkOf(owner, onStep)
-      return new Replica(member, { ...callbacks, network, follow: undefined, clock: owner, entropy: owner.entropy })
+      return new Replica(member, {
+        ...callbacks,
+        network,
+        follow: undefined,
+        hasAutoCompaction: false,
+        clock: owner,
+        entropy: owner.entropy,
+      })
     }
     const world = this.#start(
       { number: siteNumbers[name], backup: async () => base, openReplica },
@@ -82,11 +97,35 @@ export class Sites {
     return world
   }
 
-  /** Replaces a cluster with one that has the same ID and addresses. As in etcd, the revision is not bumped. */
-  async restore(name: 'source' | 'target', snapshot: BackupState): Promise<World> {
+  /** Breaks the replicas' connections, and refuses new ones until the returned function is called. */
+  disconnect(): () => void {
+    this.#isDisconnected = true
+    for (const connection of this.#connections.keys()) connection.break()
+    return () => {
+      this.#isDisconnected = false
+    }
+  }
+
+  /** Freezes a remote machine. The connections that can move to another member do so after the monitor's delay. */
+  stall({ process }: Machine, forMs: number): void {
+    const { outside } = this.source
+    process?.pause()
+    outside.after(forMs, () => process?.resume())
+    outside.after(stallDetectionMs, () => {
+      for (const [connection, machine] of this.#connections) {
+        if (machine.process === process && connection.hasAlternative?.()) connection.break()
+      }
+    })
+  }
+
+  /**
+   * Replaces a cluster with one that has the same ID and addresses. As in etcd, the revision is not bumped.
+   * @param snapshot undefined for an empty cluster
+   */
+  async restore(name: 'source' | 'target', snapshot: BackupState | undefined): Promise<World> {
     for (const machine of this[name]?.machines ?? []) machine.scrap()
-    const backup = async () => ({ ...snapshot, replica: standaloneState })
-    const world = this.#start({ number: siteNumbers[name], backup }, this.source.profile.members)
+    const backup = snapshot && { backup: async () => ({ ...snapshot, replica: standaloneState }) }
+    const world = this.#start({ number: siteNumbers[name], ...backup }, this.source.profile.members)
     this[name] = world
     await awaitServing(world)
     return world
@@ -118,18 +157,22 @@ export class Sites {
       link.pass(() => owner.after(network.delayMs(link), resolve))
     })
     const server = machine.process
-    if (server?.methods === undefined) throw new NotSent(`${endpoint} refused the connection`)
-    return new SimulatedConnection({
+    if (server?.methods === undefined || this.#isDisconnected) throw new NotSent(`${endpoint} refused the connection`)
+    const connection = new SimulatedConnection({
+      bytesPerMs: () => this.bytesPerMs,
       world,
       owner,
       server,
       onRequest: (method, request) => {
         const name = describeCall(method, request)
         world.runLog.trace(() => `${owner.address} calls ${machine.name}: ${name}`)
+        if (name === 'LeaseKeepAlive') this.renewsAt = machine
         return onStep({ name, isCall: true }, machine)
       },
       readSnapshot: () => takeSnapshot(world),
     })
+    this.#connections.set(connection, machine)
+    return connection
   }
 }
 

@@ -55,7 +55,13 @@ export interface AccessOptions extends AccessConfig {
   readonly logger: Logger
   readonly clients: Pick<Clients, 'identify'>
   readonly appliedIndex: () => number
-  readonly propose: (request: CommandRequest, finish: Finish, caller: Caller | undefined, parent?: Span) => void
+  readonly propose: (
+    request: CommandRequest,
+    finish: Finish,
+    caller: Caller | undefined,
+    parent?: Span,
+    call?: Call,
+  ) => void
   readonly linearize: (finish: Finish) => void
   /** True if the command exceeds the request size limit. */
   readonly isTooLarge: (request: CommandRequest, caller: Caller | undefined) => boolean
@@ -170,12 +176,12 @@ export class Access implements AuthPort {
    */
   propose(request: CommandRequest, call: Call, done: Done<unknown>, parent?: Span): void {
     const first = this.#isTokenAhead(call) ? 'TokenAhead' : this.#checkCommand(request, call)
-    if (typeof first === 'object') this.#options.propose(request, done, first.caller, parent)
+    if (typeof first === 'object') this.#options.propose(request, done, first.caller, parent, call)
     else {
       this.#options.linearize((error) => {
         if (error !== undefined) return done(error, undefined)
         const verdict = this.#checkCommand(request, call)
-        if (typeof verdict === 'object') this.#options.propose(request, done, verdict.caller, parent)
+        if (typeof verdict === 'object') this.#options.propose(request, done, verdict.caller, parent, call)
         else done(new RequestError(verdict), undefined)
       })
     }

@@ -8,11 +8,12 @@ import { type AutoCompaction, AutoCompactor } from './auto-compactor.ts'
 const minuteMs = 60_000
 
 /** Creates a compactor on the leader, for a store that writes one revision per minute. */
-function setUp(policy: AutoCompaction, answer?: RequestError) {
+function setUp(policy: AutoCompaction, answer?: RequestError, limit = () => Number.POSITIVE_INFINITY) {
   const clock = new SimulatedClock()
   const asked: { readonly minute: number; readonly revision: number }[] = []
   const compactor = new AutoCompactor({
     policy,
+    limit,
     clock,
     logger: silentLogger,
     revision: () => 1 + Math.floor(clock.monotonicMs() / minuteMs),
@@ -50,6 +51,18 @@ test('a period of many hours is still compacted every hour', () => {
     [300, 360, 420, 480],
   )
   for (const { minute, revision } of asked.slice(1)) assert.equal(minute - (revision - 1), 306)
+})
+
+test('compaction stops at the limit, and continues once the limit is lifted', () => {
+  let limit = 20
+  const { clock, asked } = setUp({ mode: 'periodic', periodMs: 60 * minuteMs }, undefined, () => limit)
+  clock.advance(200 * minuteMs)
+  limit = Number.POSITIVE_INFINITY
+  clock.advance(6 * minuteMs)
+  assert.deepEqual(
+    asked.map(({ revision }) => revision),
+    [1, 20, 139],
+  )
 })
 
 test('a failed compaction is retried at the next sample', () => {

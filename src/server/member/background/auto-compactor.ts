@@ -23,6 +23,8 @@ export interface CompactorOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly revision: () => number
+  /** The highest revision that may be compacted at the moment. Unlimited by default. */
+  readonly limit?: () => number
   readonly compact: (revision: number, finish: (error: RequestError | undefined) => void) => void
 }
 
@@ -82,7 +84,8 @@ export class AutoCompactor {
     if (this.#samples.length > maxSamples) this.#samples.shift()
   }
 
-  #compactTo(revision: number): void {
+  #compactTo(wanted: number): void {
+    const revision = Math.min(wanted, this.#options.limit?.() ?? wanted)
     if (this.#running || revision <= 0 || revision === this.#lastRevision) return
     const { logger, clock, policy, compact } = this.#options
     const logFields = { revision, ...retentionLogFields(policy) }

@@ -1,5 +1,6 @@
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
+import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import { AutoCompactor } from './auto-compactor.ts'
@@ -11,6 +12,8 @@ import { SpaceReclaimer } from './space-reclaimer.ts'
 
 /** The memory limit is read again after this many ticks, which is two seconds. */
 const memoryLimitTicks = 20
+/** A feed holds back compaction only while the data takes less than this share of the quota. */
+const holdQuotaShare = 0.8
 
 /** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {
@@ -31,7 +34,7 @@ export class BackgroundTasks {
     this.memory = new MemoryGuard(parts.memoryBudget, parts.machine)
     this.space = createSpaceQuota(parts, isLeader, this.memory)
     this.#reclaimer = new SpaceReclaimer(parts)
-    this.#compactor = createCompactor(parts)
+    this.#compactor = createCompactor(parts, () => this.compactionLimit)
     this.corruption = createCorruptionCheck(parts, isLeader, this.fullScans)
   }
 
@@ -54,6 +57,23 @@ export class BackgroundTasks {
 
   onLeader(isLeader: boolean): void {
     this.#compactor.onLeader(isLeader)
+  }
+
+  /**
+   * The highest revision that may be compacted. A feed limits it while its target is being restored, but only for a
+   * limited time, and not when this cluster runs short of space.
+   */
+  get compactionLimit(): number {
+    const { machine, clock } = this.#parts
+    const { replica } = machine.membership
+    const isHeld = isSendingToTarget(replica) && replica.holdRevision > 0 && clock.wallMs() < replica.holdUntilMs
+    return isHeld && !this.#isShortOfSpace() ? replica.holdRevision : Number.POSITIVE_INFINITY
+  }
+
+  #isShortOfSpace(): boolean {
+    const { machine, config } = this.#parts
+    if (machine.alarms.list().some(({ alarm }) => alarm === AlarmType.NOSPACE)) return true
+    return config.quotaBackendBytes > 0 && machine.logicalBytes > holdQuotaShare * config.quotaBackendBytes
   }
 
   tick(): void {
@@ -126,12 +146,16 @@ function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: M
   })
 }
 
-function createCompactor({ config, clock, machine, consensus, logger }: MemberParts): AutoCompactor {
+function createCompactor(
+  { config, clock, machine, consensus, logger }: MemberParts,
+  limit: () => number,
+): AutoCompactor {
   return new AutoCompactor({
     policy: config.autoCompaction,
     clock,
     logger,
     revision: () => machine.store.revision,
+    limit,
     compact: (revision, finish) =>
       consensus.propose({ case: 'compaction', value: { revision, physical: false } }, finish),
   })

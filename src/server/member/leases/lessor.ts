@@ -22,7 +22,7 @@ import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 
 /** Returns the port that forwards lease calls to a replica's source, or undefined if this cluster owns its leases. */
-export type LeaseSource = () => Pick<ReplicaPort, 'renew' | 'timeToLive'> | undefined
+export type LeaseSource = () => Pick<ReplicaPort, 'renew' | 'timeToLive' | 'listLeases'> | undefined
 
 export interface LessorOptions {
   readonly clock: Clock

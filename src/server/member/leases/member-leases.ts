@@ -118,7 +118,7 @@ export class MemberLeases implements LeasesPort {
 
   async ids(call: Call): Promise<readonly bigint[]> {
     await this.#catchUpAsNewLeader()
-    const ids = this.lessor.listByExpiry()
+    const ids = (await this.#source()?.listLeases()) ?? this.lessor.listByExpiry()
     if (this.#auth.enabled) this.#auth.checkLeases(call, ids)
     return ids
   }

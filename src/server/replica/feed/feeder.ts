@@ -1,4 +1,5 @@
 /** The leader's work while the cluster feeds a target: accepting the target, sending, and the demotion. */
+
 import { AbortScope } from '../../../client/background.ts'
 import {
   type HashComparison,
@@ -9,9 +10,10 @@ import {
 import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import { HistoryMismatch } from '../../../tools/follower/errors.ts'
 import { isSameAuth, type RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { runUntilFailure } from '../../../tools/follower/tasks.ts'
 import { checkEndpoints, requirePrimary } from '../check-remote.ts'
 import { ReplicaError } from '../errors.ts'
-import { describeAlarm, newFenceId } from '../follow/fence.ts'
+import { describeAlarm, newFenceId, requireNoFence } from '../follow/fence.ts'
 import { checkSameHistory, compareHashes, describeHashMismatch } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import type { LocalCluster } from '../local-cluster.ts'
@@ -25,7 +27,12 @@ export const detachRemoteChange = {
   endpoints: [],
   memberUrls: [],
   remoteClusterId: 0n,
+  holdRevision: 0,
+  holdUntilMs: 0,
 } as const
+
+/** A feed holds back compaction for at most this long, while its target is restored and catches up. */
+export const compactionHoldMs = 60 * 60_000
 
 export const restoreAdvice =
   "run 'keelsonctl replica feed', then restore a new etcd from a new snapshot of this cluster"
@@ -85,16 +92,33 @@ export class Feeder {
       if (isNew) await checkEndpoints(remote, local.member.clusterId, logger)
       const sender = new Sender(this.#context, target, await (isNew ? checkNewTarget : checkTarget)(local, target))
       if (isNew) await this.#accept(sender, signal)
-      await sender.run(signal, () => {
+      const onStarted = (): void => {
         this.#sender = sender
         local.notify()
-      })
+      }
+      await runUntilFailure(signal, [
+        (scope) => sender.run(scope, onStarted),
+        (scope) => this.#releaseCompaction(sender, scope),
+      ])
     } catch (error) {
       signal.throwIfAborted()
       if (!(error instanceof HistoryMismatch)) throw error
       await this.#stop(error.message)
     } finally {
       this.#sender = undefined
+    }
+  }
+
+  /** Ends the hold on compaction once the target has caught up. */
+  async #releaseCompaction(sender: Sender, signal: AbortSignal): Promise<never> {
+    const { local } = this.#context
+    for (;;) {
+      await local.waitUntil(() => local.state.holdRevision > 0 && local.state.phase === ReplicaPhase.FEEDING, {
+        signal,
+      })
+      const { revision, state } = local
+      const hasCaughtUp = await local.waitUntil(() => sender.revision >= revision, { signal, timeoutMs: pauseLagMs })
+      if (hasCaughtUp) await local.changeState(state, { holdRevision: 0, holdUntilMs: 0 })
     }
   }
 
@@ -108,9 +132,11 @@ export class Feeder {
 
   async demote({ timeoutMs }: ReplicaDemoteRequest, pauses: PauseRunner, signal: AbortSignal) {
     const { local } = this.#context
+    requireNoFence(local.member, 'demote')
     const hashes = await this.verify(signal)
     if (hashes.hash !== hashes.remoteHash) throw new ReplicaError(local.state.stopReason)
     const sender = await this.#getSender(signal)
+    await waitForCopy(local, () => local.state.holdRevision === 0, { signal, timeoutMs: connectMs })
     const { revision } = local
     await waitForCopy(local, () => sender.revision >= revision, { signal, timeoutMs: pauseLagMs })
     const from = local.state
@@ -133,8 +159,10 @@ export class Feeder {
     if (alarm !== undefined) throw new ReplicaError(`the target has the alarm ${describeAlarm(alarm)}`)
     if (revision !== local.revision)
       throw new ReplicaError(`the target is at revision ${revision} instead of ${local.revision}`)
+    // A replica that fences this cluster after this check sees the demotion under its fence, and aborts its promotion.
+    requireNoFence(local.member, 'demote')
     const source = { fenceId: newFenceId(entropy), fromFlag: false, isSourceLost: false, promotedRevision: 0 }
-    return { phase: ReplicaPhase.FOLLOWING, ...source }
+    return { phase: ReplicaPhase.FOLLOWING, ...source, contactTimeMs: local.clock.wallMs() }
   }
 
   /**

@@ -18,6 +18,8 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { isCopying, isGuardingFormerSource } from '../../../state/cluster/replica-state.ts'
 import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
+import type { Member } from '../../member/member.ts'
+import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
 const attemptBits = 24n
@@ -38,6 +40,21 @@ export function isSameReplica(a: bigint, b: bigint): boolean {
 
 export function isOwnFence({ alarm, memberId }: AlarmMember, state: ReplicaState): boolean {
   return alarm === AlarmType.CORRUPT && isSameReplica(memberId, state.fenceId)
+}
+
+/** True if a replica of this member's cluster has fenced it. A real CORRUPT alarm names a member, or none. */
+export function isFenced({ machine }: Member): boolean {
+  const isFence = ({ alarm, memberId }: { readonly alarm: number; readonly memberId: bigint }): boolean =>
+    alarm === AlarmType.CORRUPT && memberId !== 0n && machine.membership.member(memberId) === undefined && !machine.membership.isRemoved(memberId)
+  return machine.alarms.list().some(isFence)
+}
+
+/** @throws ReplicaError, because the target would become a second primary with outdated data */
+export function requireNoFence(member: Member, command: 'feed' | 'demote'): void {
+  if (!isFenced(member)) return
+  throw new ReplicaError(
+    `cannot ${command}, because a replica has fenced this cluster and may be the primary now: run 'keelsonctl replica status' at that replica`,
+  )
 }
 
 /** Describes the alarms other than this replica's fences. */
@@ -84,6 +101,7 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
       if (isGuardingFormerSource(local.state)) await source.setFence(fenceId, true)
       logger.warn('the former source had no fence; raised it', { endpoint: source.endpoint })
     }
+    if (local.state.isSourceLost) await recordFence(context, source, fenceId)
     const revision = await source.readRevision()
     if (revision > Math.max(promotedRevision, progress.remoteRevision)) {
       logger.error('the former source has revisions that this cluster does not have', {
@@ -95,4 +113,11 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
     context.onHealthy()
     await local.sleep(remotePollIntervalMs, signal)
   }
+}
+
+/** Records that a lost source has returned and is fenced, so that `forget` needs no `--force`. */
+async function recordFence({ local }: LeaderContext, source: RemoteMember, fenceId: bigint): Promise<void> {
+  const { state } = local
+  const isRaised = (await source.listAlarms()).some(({ memberId }) => memberId === fenceId)
+  if (isRaised && isGuardingFormerSource(state)) await local.changeState(state, { isSourceLost: false })
 }

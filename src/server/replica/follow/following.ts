@@ -30,8 +30,8 @@ import { hasClients, SourceClientCounter } from './source-clients.ts'
 /** How long a command waits for a connection to the source. */
 const connectMs = 5_000
 const fenceRetryMs = 20
-/** How often the time of the last contact is stored, for a later leader to report. */
-const contactIntervalMs = 10_000
+/** How often the time up to which the copy is complete is stored, for a later leader to report. */
+const copiedTimeIntervalMs = 10_000
 
 export class Following {
   readonly clients: SourceClientCounter
@@ -63,13 +63,13 @@ export class Following {
     }
   }
 
-  /** Lifts stale fences, and stores the time of the last contact. */
+  /** Lifts stale fences, and stores the time up to which the copy is complete. */
   async #pollAlarms(source: RemoteMember, signal: AbortSignal): Promise<never> {
-    const { local, onHealthy } = this.#context
+    const { local, progress, onHealthy } = this.#context
     for (;;) {
       await source.outlastBacklog(() => liftAbortedFences(this.#context, source))
-      const contactTimeMs = local.clock.wallMs()
-      if (Math.abs(contactTimeMs - local.state.contactTimeMs) > contactIntervalMs) {
+      const contactTimeMs = progress.copiedTimeMs
+      if (contactTimeMs > 0 && Math.abs(contactTimeMs - local.state.contactTimeMs) > copiedTimeIntervalMs) {
         await local.commitChanges({ contactTimeMs })
       }
       onHealthy()
@@ -124,7 +124,8 @@ export class Following {
     for (;;) {
       const session = await this.#getSession(signal)
       try {
-        return { phase: ReplicaPhase.PRIMARY, promotedRevision: await this.#fenceAndDrain(session, paused, signal) }
+        const promotedRevision = await this.#fenceAndDrain(session, paused, signal)
+        return { phase: ReplicaPhase.PRIMARY, promotedRevision, contactTimeMs: local.clock.wallMs() }
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof SourceNotReady || error instanceof BrokenInvariant) throw error
@@ -148,7 +149,8 @@ export class Following {
     await local.waitUntil(() => local.revision >= revision, scope)
     await Promise.all([poller.copyLeases(scope.signal), poller.copyCompaction(scope.signal)])
     // Checked again under the fence. Of two replicas that fence one source, at least one sees the other's alarm here.
-    const alarms = await this.#checkSource(source)
+    // Likewise, a source that is being demoted either sees the fence, or is seen here.
+    const [alarms] = await Promise.all([this.#checkSource(source), requirePrimary(source)])
     const isFenced = alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)
     if (!isFenced || (await source.readRevision()) !== revision || local.revision !== revision) {
       throw new SourceNotReady(
@@ -211,8 +213,10 @@ export class Following {
   }
 
   async #diverge(stopReason: string): Promise<void> {
-    const { local } = this.#context
-    if (isCopying(local.state)) await local.changeState(local.state, { phase: ReplicaPhase.DIVERGED, stopReason })
+    const { local, progress } = this.#context
+    const { state } = local
+    const contactTimeMs = progress.copiedTimeMs || state.contactTimeMs
+    if (isCopying(state)) await local.changeState(state, { phase: ReplicaPhase.DIVERGED, stopReason, contactTimeMs })
   }
 }
 

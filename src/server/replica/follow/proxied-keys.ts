@@ -3,6 +3,7 @@
  * replica keep working. Permissions are still checked here.
  */
 
+import { RequestError } from '../../../base/errors.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
@@ -55,9 +56,16 @@ export class ProxiedKeys implements KeysPort {
     yield await this.range(request, call)
   }
 
-  /** The console explores the local copy, which helps to find out how it differs from the source. */
-  openKeyspaceReader(call: Call, throwIfCancelled: () => void): KeyspaceReader {
-    return this.#local.member.keys.openKeyspaceReader(call, throwIfCancelled)
+  /** The source cannot be explored through its public API, and the local copy is outdated. */
+  openKeyspaceReader(): KeyspaceReader {
+    throw new RequestError('ReplicaDiverged')
+  }
+
+  listLeases(): Promise<bigint[]> {
+    return this.#read(async (member) => {
+      await member.readRevision()
+      return member.listLeases()
+    })
   }
 
   openWatch(sink: WatchSink): WatchStream {

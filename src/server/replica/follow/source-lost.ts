@@ -34,7 +34,7 @@ export async function promoteWithoutSource(
   signal.throwIfAborted()
   const { state } = local
   if (!hasSource(state)) throw new ReplicaError('another command has promoted this cluster in the meantime')
-  const contactTimeMs = Math.max(state.contactTimeMs, progress.contactTimeMs)
+  const contactTimeMs = progress.copiedTimeMs || state.contactTimeMs
   const change = {
     phase: ReplicaPhase.PRIMARY,
     fenceId: nextFenceId(state),

@@ -55,6 +55,7 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
     'source-cluster-id': hexId(source.clusterId),
   })
   const logProgress = createProgressLogger(options)
+  const contactTimeMs = clock.wallMs()
   let totalBytes = 0
   const snapshot = await source.connection.readSnapshot({
     onProgress: (bytes, total) => {
@@ -69,7 +70,7 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
     remoteClusterId: source.clusterId,
     fenceId: newFenceId(entropy),
     fromFlag: true,
-    contactTimeMs: clock.wallMs(),
+    contactTimeMs,
   })
   return {
     replica,

@@ -36,7 +36,8 @@ cluster follows, it also counts the other clients of the source, which takes a s
 --verify compares the hashes of both clusters, and needs the root role. One member of the remote cluster, a follower if
 there is one, pauses its writes while it reads its whole database.
 
-Exits with 1 if the hashes differ, the replica has diverged, or the former source has revisions that this cluster lacks.`,
+Exits with 1 if the hashes differ, the replica has diverged, this cluster is fenced, or the former source has revisions
+that this cluster lacks.`,
   flags: { verify: bool('compare the data of both clusters (reads both databases)') },
   async run(invocation) {
     const { session, flags, args } = invocation
@@ -66,6 +67,8 @@ Move all clients first: a fenced source rejects writes, but still serves outdate
 --source-lost promotes without a fence after a disaster, and is rejected while the source has a quorum. Writes that
 were not copied are lost. The revision rises by one billion, so watchers relist.
 
+The command warns if automatic compaction is off, or if the source has accepted requests above this cluster's limits.
+
 Comparing hashes can take minutes, so --command-timeout applies only if you set it. Interrupting the command does not
 cancel the promotion.`,
   flags: {
@@ -92,7 +95,8 @@ const feed = command({
 a snapshot of this cluster, and start it at the given URLs without any clients. A former source cannot be the target.
 
 The members connect to the target with their --follow-cacert, --follow-cert, --follow-key and --follow-user settings.
-Users and roles cannot be changed during the feed.`,
+Users and roles cannot be changed during the feed. Compaction is held back until the target has caught up, for at most
+an hour.`,
   async run(invocation) {
     const { session, args } = invocation
     checkUsage(session, 'feed', [])
@@ -127,14 +131,22 @@ cancel the demotion.`,
 
 const forget = command({
   name: 'forget',
-  usage: 'replica forget',
+  usage: 'replica forget [--force]',
   summary: 'Stops feeding the target, or stops guarding the former source',
   description: `Makes this primary stop contacting the remote cluster. The fence on a former source stays, but is not raised again if it
-is disarmed, so stop the former source first. To feed again, you need a target that is restored from a new snapshot.`,
+is disarmed, so stop the former source first. To feed again, you need a target that is restored from a new snapshot.
+
+After promote --source-lost, the command is rejected until the source has returned and has been fenced.`,
+  flags: { force: bool('forget a lost source that was never fenced, and accepts writes if it ever starts again') },
   async run(invocation) {
-    const { session, args } = invocation
+    const { session, flags, args } = invocation
     checkUsage(session, 'forget', args)
-    const response = await requestChange(invocation, methods.forget, {}, 'forgetting the remote cluster')
+    const response = await requestChange(
+      invocation,
+      methods.forget,
+      { force: flags.force },
+      'forgetting the remote cluster',
+    )
     await print(session, response, ['This cluster is the primary, and does not contact any other cluster.'])
   },
 })

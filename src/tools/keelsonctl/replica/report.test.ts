@@ -17,7 +17,12 @@ test('the status of a disconnected replica shows the last contact', () => {
   assert.ok(describeStatus(replicaStatuses.disconnected).includes('Last contact:   2026-01-01T12:00:00.000Z'))
 })
 
-test('a promotion without the source reports the last contact and the loss', () => {
-  const text = describePromotion(replicaStatuses.formerSourceStopped, { sourceLost: true }).join('\n')
-  assert.match(text, /at 2026-01-01T12:00:00\.000Z\.\nLater writes to the source are lost: .* is 90\./)
+test('a promotion without the source reports the age of the copy, and the warnings', () => {
+  const status = { ...replicaStatuses.sourceUnfenced, warnings: ['it had diverged'] }
+  const text = describePromotion(status, { sourceLost: true }).join('\n')
+  assert.match(
+    text,
+    /copied is 90\. The copy was last complete at 2026-01-01T11:00:00\.000Z\.\nLater writes .* are lost/,
+  )
+  assert.match(text, /^WARNING: it had diverged$/m)
 })

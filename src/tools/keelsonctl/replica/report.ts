@@ -32,13 +32,17 @@ function describeFacts(status: ReplicaStatus): string[] {
   const { endpoints, remoteClusterId, remoteRevision, contactTimeMs, clients, hashes } = status
   const role = getRemoteRole(status)
   const lag = getLag(status)
+  const { copiedTimeMs, compactionHeldUntilMs } = status
+  const isOutdated = role === 'source' && (status.phase === ReplicaPhase.DIVERGED || !isRemoteReachable(status))
   const clusterId = remoteClusterId === 0n ? '' : ` (cluster ${hexId(remoteClusterId)})`
   const facts = {
-    Phase: getPhaseName(status),
+    Phase: getPhaseName(status) + (status.fenced ? ' (fenced)' : ''),
     ...(role && { [roleTitles[role]]: `${endpoints.join(',')}${clusterId}` }),
     Revision: `${status.revision}${role && remoteRevision > 0 ? ` here, ${remoteRevision} at the ${role}` : ''}`,
     ...(lag && { Lag: describeLag(lag) }),
     ...(role && !isRemoteReachable(status) && contactTimeMs > 0 && { 'Last contact': formatTime(contactTimeMs) }),
+    ...(isOutdated && copiedTimeMs > 0 && { 'Copied until': formatTime(copiedTimeMs) }),
+    ...(compactionHeldUntilMs > 0 && { Compaction: `held back until ${formatTime(compactionHeldUntilMs)} at most` }),
     ...(clients && { 'Source clients': isRemoteReachable(status) ? describeClients(clients) : 'unknown' }),
     ...(hashes && { Hashes: describeHashes(hashes) }),
   }
@@ -63,25 +67,28 @@ function describeNextStep({ phase, promotedRevision }: ReplicaStatus): string {
 }
 
 export function describePromotion(status: ReplicaStatus, { sourceLost }: { readonly sourceLost: boolean }): string[] {
-  const { promotedRevision, revision, contactTimeMs, pauseMs, hashes } = status
+  const { promotedRevision, revision, copiedTimeMs, pauseMs, hashes } = status
+  const warnings = status.warnings.map((warning) => `WARNING: ${warning}`)
   if (!sourceLost) {
     return [
       `Promoted at revision ${promotedRevision}. This cluster is the primary. Writes waited for ${pauseMs} ms.`,
       ...(hashes ? [`The hashes were ${describeHashes(hashes)}.`] : []),
       'The former source is fenced. Do not disarm its CORRUPT alarm.',
       'Stop the former source, then run: keelsonctl replica forget',
+      ...warnings,
     ]
   }
   return [
     `Promoted without the source. This cluster is the primary, at revision ${revision}.`,
-    `The last contact with the source was ${contactTimeMs > 0 ? `at ${formatTime(contactTimeMs)}` : 'at an unknown time'}.`,
-    `Later writes to the source are lost: the last revision copied is ${promotedRevision}. Watchers must relist.`,
+    `The last revision copied is ${promotedRevision}. The copy was last complete at ${copiedTimeMs > 0 ? formatTime(copiedTimeMs) : 'an unknown time'}.`,
+    'Later writes to the source are lost. Watchers must relist.',
     'Move all clients here. If the source returns, it accepts writes until this cluster reaches it and fences it.',
-    'When the source is permanently stopped, run: keelsonctl replica forget',
+    'Once it is fenced, stop it and run: keelsonctl replica forget (with --force if it can never start again)',
+    ...warnings,
   ]
 }
 
-export function describeFeed({ endpoints }: ReplicaStatus): string[] {
+export function describeFeed({ endpoints, compactionHeldUntilMs }: ReplicaStatus): string[] {
   return [
     `The feed is waiting for its target at ${endpoints.join(',')}. Next:`,
     '  1. Save a snapshot of this cluster: keelsonctl snapshot save FILE',
@@ -89,6 +96,9 @@ export function describeFeed({ endpoints }: ReplicaStatus): string[] {
     '  3. Start the target, and keep all clients away from it.',
     '  4. Wait until the target has caught up: keelsonctl replica status',
     '  5. Make the target the primary: keelsonctl replica demote',
+    compactionHeldUntilMs > 0
+      ? `Compaction is held back until step 4 is complete, but not beyond ${formatTime(compactionHeldUntilMs)}.`
+      : "WARNING: compaction is not held back, so step 4 must be complete before this cluster compacts the snapshot's revision.",
   ]
 }
 
@@ -114,6 +124,8 @@ export function statusJson(status: ReplicaStatus): Json {
     remote_revision: status.remoteRevision,
     lag: lag && { ms: lag.ms, revisions: lag.revisions },
     last_contact: contactTimeMs > 0 ? formatTime(contactTimeMs) : undefined,
+    copied_until: status.copiedTimeMs > 0 ? formatTime(status.copiedTimeMs) : undefined,
+    compaction_held_until: status.compactionHeldUntilMs > 0 ? formatTime(status.compactionHeldUntilMs) : undefined,
     clients: clients && {
       watch_streams: clients.watchStreams,
       keep_alive_streams: clients.keepAliveStreams,
@@ -127,6 +139,9 @@ export function statusJson(status: ReplicaStatus): Json {
       equal: hashes.hash === hashes.remoteHash,
     },
     guarding: status.guarding,
+    fenced: status.fenced,
+    source_unfenced: status.sourceUnfenced,
+    warnings: status.warnings,
     promoted_revision: status.promotedRevision,
     ...omitZeroValues({ pause_ms: status.pauseMs, error: status.error, stop_reason: status.stopReason }),
     findings: assessReplica(status).map((finding) => omitZeroValues({ ...finding })),

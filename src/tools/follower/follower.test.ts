@@ -1,0 +1,102 @@
+/** The follower against real members, with a copy that only records what it receives. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startEtcdCluster } from '../../../test/support/etcd-cluster.ts'
+import { etcdMissing } from '../../../test/support/etcd-process.ts'
+import { eventually } from '../../../test/support/eventually.ts'
+import { LongLink } from '../../../test/support/long-link.ts'
+import { Client, op } from '../../client/index.ts'
+import { realClock } from '../../platform/io/clock.ts'
+import { TestServer } from '../../testing/test-server.ts'
+import type { Copy, FollowState } from './copy.ts'
+import { HistoryMismatch } from './errors.ts'
+import { Follower } from './follower.ts'
+import { GrpcNetwork } from './grpc-network.ts'
+import { RemoteCluster } from './remote-cluster.ts'
+import { RevisionStream } from './revision-stream.ts'
+
+const openRemote = (endpoints: readonly string[]) => {
+  const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 60_000 }) })
+  return new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock: realClock })
+}
+
+function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) {
+  const copy: Copy & { changes: number } = {
+    ...{ revision: 1, compactRevision: 0, checkHistory, changes: 0 },
+    append: async (events) => void Object.assign(copy, { revision: events.at(-1)?.kv?.modRevision }),
+    listLeases: () => [],
+    getLeaseTtl: () => undefined,
+    updateLeases: async () => void copy.changes++,
+    compact: async () => void copy.changes++,
+    hasAuth: () => false,
+    copyAuth: async () => void copy.changes++,
+  }
+  return copy
+}
+
+test('a backlog above the message limit arrives in complete revisions', { skip: etcdMissing() }, async () => {
+  await using etcd = await startEtcdCluster({ members: 1, args: ['--unsafe-no-fsync'] })
+  await using client = new Client({ endpoints: etcd.urls, requestTimeoutMs: 60_000 })
+  // etcd's fragments have 2 MiB, so most of them end within a revision.
+  const success = ['a', 'b', 'c'].map((key) => op.put(key, Buffer.alloc(300_000)))
+  for (let i = 0; i < 10; i++) await client.kv.txn({ success })
+  using remote = openRemote(etcd.urls)
+  using source = await remote.openDedicated(3 << 20)
+  using stream = new RevisionStream(source, { after: 1 })
+  const batches = [await stream.read()]
+  assert.ok(stream.isFragmented)
+  while (batches.flat().length < 10) batches.push(await stream.read())
+  assert.deepEqual(
+    batches.flat().map(({ revision, events }) => [revision, events.length]),
+    Array.from({ length: 10 }, (_, i) => [i + 2, 3]),
+  )
+  assert.ok(!stream.isFragmented)
+  await client.kv.put('a', 'later')
+  assert.equal((await stream.read())[0]?.revision, 12)
+})
+
+test('a member that hangs is left for one that has a quorum, and a renewal on it fails as an outage', async () => {
+  await using server = await TestServer.start({ members: 3 })
+  const { id } = await server.client({ requestTimeoutMs: 60_000 }).leases.grant(3600)
+  await using link = await LongLink.start(server.endpoints.map((url) => Number(new URL(url).port)))
+  using remote = openRemote(link.urls)
+  const first = await eventually('a member is chosen', () => remote.member())
+  link.proxies[link.urls.indexOf(first.endpoint)]?.hold('both')
+  // Without the monitor, the renewal would fail with `Timeout`.
+  await assert.rejects(first.renew(id), { name: 'RpcError', code: 14 })
+  const renew = async () => (await remote.member()).renew(id)
+  assert.equal(await eventually('another member renews the lease', renew), 3600)
+})
+
+test('the follower reports when it is up to date, and when it is not', async () => {
+  await using server = await TestServer.start()
+  const { revision } = (await server.client({ requestTimeoutMs: 60_000 }).kv.put('key', 'value')).header
+  await using link = await LongLink.start([Number(new URL(server.endpoint).port)])
+  using remote = openRemote(link.urls)
+  const copy = createCopy()
+  const states: FollowState[] = []
+  const follower = new Follower({
+    remote,
+    copy,
+    observer: { onState: (state) => states.push(state) },
+    clock: realClock,
+  })
+  const failed = assert.rejects(follower.run(new AbortController().signal))
+  await eventually('the copy is current', () => follower.state === 'current' || undefined)
+  assert.deepEqual([states[0], copy.revision], ['behind', revision])
+  link.hold()
+  await eventually('the stall is noticed', () => follower.state !== 'current' || undefined)
+  link.cut()
+  await failed
+  assert.equal(states.at(-1), 'disconnected')
+})
+
+test('nothing is copied from a source with another history', async () => {
+  await using server = await TestServer.start()
+  await server.client({ requestTimeoutMs: 60_000 }).kv.put('key', 'value')
+  using remote = openRemote(server.endpoints)
+  const copy = createCopy(() => Promise.reject(new HistoryMismatch('another history')))
+  const follower = new Follower({ remote, copy, observer: {}, clock: realClock })
+  await assert.rejects(follower.run(new AbortController().signal), HistoryMismatch)
+  assert.deepEqual([copy.revision, copy.changes], [1, 0])
+})
