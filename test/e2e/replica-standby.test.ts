@@ -69,7 +69,9 @@ test('a replica and an archiver detect a restored source that has repeated their
   await running.until('the archiver starts a new history', () => running.archiver.totals.gaps === 1)
 })
 
-test('a standby of a wiped source keeps its users, is promoted with warnings, and feeds a new etcd', { skip }, async (t) => {
+test('a standby of a wiped source keeps its users, is promoted with warnings, and feeds a new etcd', {
+  skip,
+}, async (t) => {
   await using source = await startSource(['--max-txn-ops=200'])
   const { client, link } = source
   await client.auth.addUser('alice', undefined)
@@ -111,6 +113,9 @@ test('a standby of a wiped source keeps its users, is promoted with warnings, an
   await assert.rejects(atReplica.kv.compact(revision), { reason: 'CompactionHeld' })
   await target.restore(snapshot)
   await target.start()
-  await calls.waitFor('the target has caught up', (status) => status.remoteRevision === revision && status.compactionHeldUntilMs === 0)
+  await calls.waitFor(
+    'the target has caught up',
+    (status) => status.remoteRevision === revision && status.compactionHeldUntilMs === 0,
+  )
   await atReplica.kv.compact(revision)
 })

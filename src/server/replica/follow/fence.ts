@@ -45,7 +45,10 @@ export function isOwnFence({ alarm, memberId }: AlarmMember, state: ReplicaState
 /** True if a replica of this member's cluster has fenced it. A real CORRUPT alarm names a member, or none. */
 export function isFenced({ machine }: Member): boolean {
   const isFence = ({ alarm, memberId }: { readonly alarm: number; readonly memberId: bigint }): boolean =>
-    alarm === AlarmType.CORRUPT && memberId !== 0n && machine.membership.member(memberId) === undefined && !machine.membership.isRemoved(memberId)
+    alarm === AlarmType.CORRUPT &&
+    memberId !== 0n &&
+    machine.membership.member(memberId) === undefined &&
+    !machine.membership.isRemoved(memberId)
   return machine.alarms.list().some(isFence)
 }
 
