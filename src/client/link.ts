@@ -15,11 +15,7 @@ export interface InFlight {
   interrupt(why: string): void
 }
 
-/**
- * The HTTP/2 receive window of the connection and of each stream. A download moves at most one window per round trip,
- * and a stream that is not read buffers at most one window.
- */
-const windowBytes = 4 * 1024 * 1024
+const defaultWindowBytes = 4 * 1024 * 1024
 /** gRPC servers close connections that ping more often than this. */
 const keepAliveMsMin = 10_000
 /** Node's maximum timer delay. */
@@ -47,7 +43,7 @@ export class Link {
     this.grpc = new grpc.Client(grpcTarget(this.address.target), credentials, {
       'grpc.max_send_message_length': requestBytesMax ?? 2 * 1024 * 1024,
       'grpc.max_receive_message_length': responseBytesMax ?? -1,
-      'grpc-node.flow_control_window': windowBytes,
+      'grpc-node.flow_control_window': options.receiveWindowBytes ?? defaultWindowBytes,
       'grpc.keepalive_time_ms': keepAliveMs,
       // `#monitorSocket` enforces the timeout.
       'grpc.keepalive_timeout_ms': neverMs,

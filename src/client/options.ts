@@ -1,5 +1,13 @@
 /** The options of a client and of a call. */
-import { checkArgument, checkOptions, checkPassword, describeArgument, must, type OptionRules } from './arguments.ts'
+import {
+  checkArgument,
+  checkOptions,
+  checkPassword,
+  describeArgument,
+  must,
+  type OptionRules,
+  type Rule,
+} from './arguments.ts'
 import { parseEndpoint, type TlsOptions } from './endpoint.ts'
 
 export interface ClientOptions {
@@ -29,6 +37,11 @@ export interface ClientOptions {
   readonly requestBytesMax?: number | undefined
   /** Maximum response size. Unlimited by default. */
   readonly responseBytesMax?: number | undefined
+  /**
+   * The HTTP/2 receive window of a connection and of each stream. A download moves about half a window per round trip,
+   * and a stream that is not read buffers up to one window. Default 4 MiB.
+   */
+  readonly receiveWindowBytes?: number | undefined
 }
 
 export interface CallOptions {
@@ -53,6 +66,11 @@ export interface CallOptions {
   readonly idempotent?: boolean | undefined
 }
 
+const windowRule: Rule = {
+  expected: 'a whole number of bytes from 65535 to 2147483647',
+  accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 65_535 && value < 2 ** 31,
+}
+
 const clientRules: OptionRules<ClientOptions> = {
   endpoints: must.unchecked,
   tls: must.object,
@@ -65,6 +83,7 @@ const clientRules: OptionRules<ClientOptions> = {
   keepAliveIdle: must.boolean,
   requestBytesMax: must.number,
   responseBytesMax: must.number,
+  receiveWindowBytes: windowRule,
 }
 
 const tlsRules: OptionRules<TlsOptions> = {

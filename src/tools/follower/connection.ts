@@ -22,6 +22,9 @@ export interface Connection {
   close(): void
 }
 
+/** The HTTP/2 window for snapshots and backlogs. It is as large as the one that etcd's client grows on a long link. */
+export const bulkWindowBytes = 16 * 1024 * 1024
+
 export interface CallOptions {
   readonly timeoutMs: number
   /** Marks a transaction as a read, which fails at once when its member is given up. */
@@ -43,6 +46,7 @@ export interface SnapshotOptions {
 export interface Network {
   /**
    * @param responseBytesMax a larger response fails its call with `ResourceExhausted`. Unlimited by default.
+   * Only the connections that download snapshots and backlogs set it, and they also get `bulkWindowBytes`.
    * @throws NotSent if the endpoint is unreachable
    */
   connect(endpoint: string, responseBytesMax?: number): Promise<Connection>

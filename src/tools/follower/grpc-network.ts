@@ -18,7 +18,14 @@ import { errorCode } from '../../platform/io/files.ts'
 import { type BackupState, openSnapshotCopy } from '../../server/member/start/import-backup.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { scrapeMetrics } from '../proxy/checks.ts'
-import type { CallOptions, Connection, Network, SnapshotOptions, Stream } from './connection.ts'
+import {
+  bulkWindowBytes,
+  type CallOptions,
+  type Connection,
+  type Network,
+  type SnapshotOptions,
+  type Stream,
+} from './connection.ts'
 import { NotSent } from './errors.ts'
 import { waitUntilStalled } from './link-monitor.ts'
 
@@ -43,7 +50,8 @@ export class GrpcNetwork implements Network {
     const { readOptions, temporaryDirectory = tmpdir() } = this.#options
     let transport: Transport | undefined
     try {
-      const options = { ...readOptions(), endpoints: [endpoint], responseBytesMax }
+      const receiveWindowBytes = responseBytesMax === undefined ? undefined : bulkWindowBytes
+      const options = { ...readOptions(), endpoints: [endpoint], responseBytesMax, receiveWindowBytes }
       transport = new Transport(options)
       return new GrpcConnection(transport, await transport.connect(), options, temporaryDirectory)
     } catch (cause) {

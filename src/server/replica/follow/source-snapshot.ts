@@ -2,6 +2,7 @@
  * Loads a new replica's initial state from a snapshot of the source. Only a snapshot has the key history and
  * the password hashes.
  */
+
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
@@ -13,6 +14,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import type { Network } from '../../../tools/follower/connection.ts'
 import { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
+import { messageBytesMax } from '../../../tools/follower/revision-stream.ts'
 import type { BackupState } from '../../member/start/import-backup.ts'
 import { checkEndpoints } from '../check-remote.ts'
 import { explainRemoteError } from '../errors.ts'
@@ -49,7 +51,7 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
   const errors = await checkEndpoints(remote, ownClusterId, logger)
   if (errors.length === endpoints.length) throw new Error(errors.join('; '))
   for (const error of errors) logger.warn('an endpoint of the source is unavailable', { error })
-  const source = await remote.member()
+  using source = await remote.openDedicated(messageBytesMax)
   logger.info("downloading the source's snapshot", {
     endpoint: source.endpoint,
     'source-cluster-id': hexId(source.clusterId),
