@@ -103,7 +103,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // its transactions with the API's.
   'tools/keelsonctl': [
     ...['client', commandLine, 'tools/backup', 'tools/doctor', 'tools/key-files', 'kubernetes/controller'],
-    ...['tools/archive', api, config, member, 'state/mvcc', io, tls, telemetry],
+    ...['tools/archive', 'tools/follower', api, config, member, 'state/mvcc', io, tls, telemetry],
   ],
   'tools/proxy-programs': [
     ...['tools/proxy', commandLine, 'tools/keelsonctl', 'client', api, rpc, http],

@@ -1,9 +1,11 @@
 import { parseTcpAddress } from '../../../base/address.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
+import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../backup/snapshot-store.ts'
 import { badArguments } from '../../command-line/failure.ts'
 import { duration, list, text } from '../../command-line/flags.ts'
+import { bulkWindowBytes } from '../../follower/connection.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
@@ -50,13 +52,15 @@ ${archiveHelp}`,
     const { createLoggerTo } = await import('../../../platform/telemetry/log.ts')
     const sink = { write: (line: string) => session.printStderr(line.trimEnd()), close: () => undefined }
     const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'tools/archive/archiver.ts' })
-    const [archive, client] = [await openArchive(flags.to, flags, session), await session.client()]
+    const archive = await openArchive(flags.to, flags, session)
+    const connection = { ...(await session.clientOptions()), receiveWindowBytes: bulkWindowBytes }
+    await using client = new Client(connection)
     using interrupt = new Interrupt({ once: true })
     interrupt.signal.addEventListener('abort', () =>
       logger.info('storing the last changes; a second signal exits immediately'),
     )
     const timing = { segmentIntervalMs: flags.every, baseIntervalMs: flags['base-every'], verifyIntervalMs }
-    const source = { client, connection: await session.clientOptions() }
+    const source = { client, connection }
     const archiver = new Archiver({
       archive,
       ...source,
