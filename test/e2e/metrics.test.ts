@@ -176,7 +176,11 @@ test('after a small session every metric has a sample or a listed reason for hav
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--value-cache-bytes=16384'] })
   using client = new TestClient(server.endpoint)
   await smallSession(client, server.endpoint)
-  const page = await scrape(server.endpoint)
+  const page = await eventually('the figures of the last minute have been sampled', async () => {
+    await client.put('sampled', 'v')
+    const text = await scrape(server.endpoint)
+    return nonZeroMetrics(text).has(metricTable.recentFsyncs.name) ? text : undefined
+  })
   assert.deepEqual(
     silent(page).filter((name) => zeroOnSingleMember[name as Name] === undefined),
     [],
