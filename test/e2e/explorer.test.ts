@@ -192,7 +192,7 @@ test('the explorer', async (t) => {
     await client.kv.delete('c/k')
     assert.match(
       (await ctl('history', 'c/k')).stdout,
-      new RegExp(`^${first + 1}\t\\S+Z\tDELETE\t\tby address:127.0.0.1\n${first}\t\\S+Z\tPUT\tred`),
+      new RegExp(`^${first + 1}\t\\S+Z\tDELETE\n${first}\t\\S+Z\tPUT\tred[^\t]*\n$`),
     )
     assert.equal((await ctl('revert', '', '--to-revision=1')).status, 128)
     assert.equal((await ctl('revert', 'c/', `--to-revision=${first}`, '--digest=')).status, 128)

@@ -88,6 +88,13 @@ test('defrag and snapshot save print only their result without a terminal', () =
   assert.deepEqual([save.status, save.stderr], [0, ''])
 })
 
+test('history shows authors on a terminal, and keeps its four columns in a pipe', async (t) => {
+  assert.equal(spawnSync(process.execPath, words('put', 'authored', 'v')).status, 0)
+  assert.match(String(spawnSync(process.execPath, words('history', 'authored')).stdout), /\tPUT\tv\n$/)
+  await using terminal = onTerminal(t, 'history', 'authored')
+  await terminal?.until(/by address:127/)
+})
+
 test('the password prompt does not echo', async (t) => {
   await using terminal = onTerminal(t, 'user', 'add', 'somebody')
   if (terminal === undefined) return

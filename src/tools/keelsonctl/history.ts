@@ -1,8 +1,7 @@
 /** `history`: lists the revisions of one key. */
-
 import type { Author } from '../../generated/keelson/clients.ts'
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
-import { integer } from '../command-line/flags.ts'
+import { bool, integer } from '../command-line/flags.ts'
 import { checkFlagRange, singleArgument } from './shared/arguments.ts'
 import { AuthorLookup, authorJson, formatAuthor } from './shared/clients.ts'
 import { command } from './shared/command.ts'
@@ -17,20 +16,25 @@ export const history = command({
   usage: 'history [options] <key>',
   summary: 'Shows the revisions of a key, even if it has been deleted',
   description: `Prints one line per uncompacted revision, newest first: revision, time, PUT or DELETE, value. The time is
-approximate, and is "-" for revisions written before the member started. Administrators also see each revision's author
-in a last column, for as long as the members remember it.`,
-  flags: { limit: integer('maximum number of revisions, newest first; 0 for all') },
-  async run({ session, flags, args }) {
+approximate, and is "-" for revisions written before the member started. On a terminal, with --authors and with -w json,
+administrators also see each revision's author, for as long as the members remember it.`,
+  flags: {
+    limit: integer('maximum number of revisions, newest first; 0 for all'),
+    authors: bool('print the author in a fifth column; the default on a terminal'),
+  },
+  async run({ session, flags, args, given }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     const key = singleArgument(args, 'history needs one argument, the key')
     let left = checkFlagRange('limit', flags.limit, 0, Number.MAX_SAFE_INTEGER) || Number.POSITIVE_INFINITY
-    const lookup = new AuthorLookup(session)
+    // Scripts read the value to the end of the line, so they get a further column only if they ask for it.
+    const showsAuthors = given.has('authors') ? flags.authors : session.format === 'json' || process.stdout.isTTY
+    const lookup = showsAuthors ? new AuthorLookup(session) : undefined
     for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
       const request = { key: parseKeyArgument(key), before, limit: Math.min(left, pageRevisions) }
       const page: HistoryResponse = await callExplorer(session, ExplorerService.methods.history, request)
-      const authors = await lookup.find(page.revisions.map(({ modRevision }) => modRevision))
+      const authors = await lookup?.find(page.revisions.map(({ modRevision }) => modRevision))
       for (const [i, revision] of page.revisions.entries())
-        await session.print(revisionReport(session, revision, authors[i]))
+        await session.print(revisionReport(session, revision, authors?.[i]))
       if (!page.more && page.compactRevision > 0)
         session.printStderr(`History before revision ${page.compactRevision} is compacted.`)
       left -= page.revisions.length
