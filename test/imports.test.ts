@@ -68,8 +68,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [api]: [member, 'state/mvcc'],
   [rpc]: [api, io, tls],
   [http]: [api, io],
-  // The Clients service asks the other members on their peer port.
-  'protocols/activity': [api, member, peer, io, telemetry],
+  // The Clients service asks the other members on their peer port. A block exempts the root user's login.
+  'protocols/activity': [api, member, peer, 'state/auth', io, telemetry],
   'protocols/stores': [api, http, member, config, io, telemetry],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
   'server/regions': [member, raft, wal, 'state/cluster', api, config, io, telemetry],

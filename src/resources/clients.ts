@@ -9,6 +9,8 @@ export interface Client {
   readonly id: string
   /** Distinguishes the client's connections, which take turns. */
   readonly connection: object
+  /** True if the call has a token that this member does not know, perhaps because it has not applied the login yet. */
+  readonly isProvisional?: boolean
 }
 
 /** The properties of a call that identify its client. */
@@ -58,6 +60,11 @@ export class Clients {
     return client
   }
 
+  /** Returns the client to name in the record of a finished call. By then, the member may know the call's token. */
+  confirm(client: Client, call: CallOrigin): Client {
+    return client.isProvisional === true ? this.#resolve(call, readToken(call)) : client
+  }
+
   noteActive({ id }: Pick<Client, 'id'>): void {
     if (id === this.#lastActiveId) return
     if (this.#lastActiveId !== undefined) this.#sharedTicksLeft = sharedTicks
@@ -71,10 +78,9 @@ export class Clients {
 
   #resolve(call: CallOrigin, token: string | undefined): Client {
     const user = this.findUser(call)
-    const client = { id: clientId(user, call), connection: call.connection ?? call }
-    // An unknown token is looked up again, because this member may not have applied its login yet.
-    const isFinal = token === undefined || user !== undefined
-    if (isFinal && call.connection !== undefined) this.#latest.set(call.connection, { token, client })
+    const isProvisional = token !== undefined && user === undefined
+    const client = { id: clientId(user, call), connection: call.connection ?? call, isProvisional }
+    if (!isProvisional && call.connection !== undefined) this.#latest.set(call.connection, { token, client })
     return client
   }
 }

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { Code } from '../../src/base/errors.ts'
 import { AuthorKind, Client, compare, op } from '../../src/client/index.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { eventually } from '../support/eventually.ts'
 import { scrape } from '../support/metrics-session.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
@@ -90,11 +91,12 @@ test('clients and authors', async (t) => {
       annOnThird.put('ann/short', 'v', { leaseId: (await annOnThird.leases.grant(1)).id }),
     )
     await eventually('history shows the expiry', async () => {
-      const { stdout } = await ctl('root:rootpw', 'history', 'ann/short')
+      const { stdout } = await ctl('root:rootpw', 'history', '--authors', 'ann/short')
       assert.match(stdout, /^\d+\t\S+\tDELETE\t\tlease expired\n\d+\t\S+\tPUT\tv\tby user:ann from 127\.0\.0\.1\n/)
       return true
     })
-    assert.match((await ctl('ann:annpw', 'history', 'ann/short')).stdout, /\tDELETE\n.*\tPUT\tv\n/)
+    assert.match((await ctl('root:rootpw', 'history', '-w', 'json', 'ann/short')).stdout, /"client":"user:ann"/)
+    assert.match((await ctl('ann:annpw', 'history', '--authors', 'ann/short')).stdout, /\tDELETE\n.*\tPUT\tv\n/)
     await assert.rejects(annOnThird.clients.authors([2]), { code: Code.PermissionDenied })
   })
 
@@ -127,6 +129,14 @@ test('clients and authors', async (t) => {
     await root.kv.get('k')
   })
 
+  await t.test('root can log in from a blocked address to lift the block, and other users cannot', async () => {
+    await root.clients.disconnect('address:127.0.0.1', { blockSeconds: 3600 })
+    assert.match((await ctl('ann:annpw', 'get', 'ann/k')).stderr, /has blocked this client/)
+    await ConsoleApiClient.open(first.endpoint, rootLogin)
+    assert.match((await ctl('root:rootpw', 'clients', 'disconnect', 'address:127.0.0.1')).stdout, /is not blocked/)
+    await fromAll(() => root.clients.disconnect('address:127.0.0.1'))
+  })
+
   await t.test('invalid requests are rejected by value', async () => {
     await assert.rejects(root.clients.disconnect('ann'), /"ann" is not a client ID/)
     await assert.rejects(root.clients.disconnect('user:ann', { blockSeconds: 86_401 }), /is 86401: use at most 86400/)
@@ -143,7 +153,7 @@ test('clients and authors', async (t) => {
     assert.equal(authors[0]?.kind, AuthorKind.UNKNOWN)
     assert.ok(missingMembers.some(({ name }) => name === third.name))
     await eventually('the other members have a leader', () => root.get('ann/last'))
-    const { stdout, stderr } = await ctl('root:rootpw', 'history', 'ann/last')
+    const { stdout, stderr } = await ctl('root:rootpw', 'history', '--authors', 'ann/last')
     assert.match(stdout, /\tauthor no longer known\n$/)
     assert.match(stderr, new RegExp(`member ${third.name} did not respond`))
   })

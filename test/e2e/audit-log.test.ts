@@ -5,12 +5,14 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client, compare, op } from '../../src/client/index.ts'
 import { routes } from '../../src/protocols/console/messages.ts'
+import { methods } from '../support/client.ts'
+import { startCluster } from '../support/cluster.ts'
 import { ConsoleApiClient } from '../support/console-api-client.ts'
 import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { scrape } from '../support/metrics-session.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
+import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
 
 type Line = Readonly<Record<string, unknown>>
 
@@ -124,6 +126,35 @@ for (const host of ['native', 'grpc-js']) {
     assert.match(String(server.lines.find((line) => line['response type'] === range)?.['remote']), /^127\.0\.0\.1:\d+$/)
   })
 }
+
+test('a write names its user even if it reaches a member before the login does', async () => {
+  const args = ['--audit-log=stdout', '--bcrypt-cost=4', '--election-timeout=5000']
+  await using cluster = await startCluster({ args, proxied: true })
+  const leader = await cluster.leader()
+  const [follower] = await cluster.followers()
+  assert.ok(follower !== undefined)
+  await enableTestAuth(leader.endpoint)
+  const countPuts = async () =>
+    /^grpc_server_started_total\{grpc_method="Put".* (\d+)$/m.exec(await scrape(follower.endpoint))?.[1]
+  const { header } = await eventually('the follower accepts a token that it did not know', async () => {
+    cluster.isolate(follower)
+    const token = await fetchAuthToken(leader.client, annLogin.user, annLogin.password)
+    const putsBefore = await countPuts()
+    const [response] = await Promise.all([
+      follower.client.call(methods.put, { key: 'ann/k' }, { metadata: { token } }),
+      eventually('the put has arrived', async () => (await countPuts()) !== putsBefore || undefined).finally(() =>
+        cluster.heal(),
+      ),
+    ])
+    return response
+  })
+  const revision = header?.revision ?? 0
+  const text = await readUntil(async () => `${follower.running.stdout.join('\n')}\n`, `"revision":${revision},`)
+  await using root = new Client({ endpoints: [follower.endpoint], credentials: rootLogin, requestTimeoutMs: 60_000 })
+  const { authors } = await root.clients.authors([revision])
+  const line = parseLines(text).find((each) => each['method'] === put && each['revision'] === revision)
+  assert.deepEqual([line?.['client'], authors[0]?.client], ['user:ann', 'user:ann'])
+})
 
 test('the level all records reads on stdout, and a slow request is logged with its keys and sizes', async () => {
   await using data = await temporaryDirectory()

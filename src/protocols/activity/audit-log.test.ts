@@ -43,7 +43,7 @@ function createAuditLog(options: Pick<AuditLogOptions, 'level' | 'onFailure'>) {
     }
     return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
   }
-  return { audit, record, flush }
+  return { audit, clock, record, flush }
 }
 
 test('each level adds to the previous one, and every level records denials', async () => {
@@ -118,6 +118,19 @@ test('lines that a slow output cannot take are dropped, and the log reports how 
   assert.equal(audit.rejects('write'), false)
   const lines = await flush()
   assert.deepEqual([lines.at(-1)?.['event'], lines.at(-1)?.['lines']], ['lines_dropped', total - (lines.length - 1)])
+})
+
+test('dropped lines are reported before the next line, even if the queue never becomes empty', async () => {
+  const { audit, clock, record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  const long = { key: 'k'.repeat(1000) }
+  for (let i = 0; i < 100; i++) record(put, long)
+  clock.advance(flushDelayMs)
+  while (audit.totals.dropped === 0) record(put, long)
+  const flushed = flush()
+  while (audit.queue.writtenLines === 0) await Promise.resolve()
+  record(put, { key: 'steady' })
+  const lines = (await flushed).map(({ event, keys }) => event ?? JSON.stringify(keys))
+  assert.deepEqual(lines.slice(-2), ['lines_dropped', '[{"key":"steady"}]'])
 })
 
 test('with the policy reject, a slow output rejects the calls of the level before a line is lost', async () => {

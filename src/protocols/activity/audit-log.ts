@@ -107,7 +107,10 @@ export class AuditLog {
   /** Returns false, and counts the line as dropped, if the queue cannot take it. */
   #admitLine(): boolean {
     const { queue } = this
-    if (queue.bytes < auditQueueBytesMax && !(queue.isFailing && this.#options.onFailure === 'drop')) return true
+    if (queue.bytes < auditQueueBytesMax && !(queue.isFailing && this.#options.onFailure === 'drop')) {
+      this.#reportDrops()
+      return true
+    }
     this.totals.dropped++
     this.#unreportedDrops++
     return false

@@ -1,9 +1,13 @@
 /** Passes the record of each call to the client table, the audit log and the request log. */
 import { Code, codeNames, errorTable } from '../../base/errors.ts'
+import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { type WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
+import type { Clients } from '../../resources/clients.ts'
+import { rootName } from '../../state/auth/auth-store.ts'
 import type { CallOutcome, CallRecord, CallRecorder, StreamRecorder } from '../api/call-record.ts'
 import { type Failure, failure } from '../api/service.ts'
+import type { AuditedOutcome } from './audit-line.ts'
 import type { AuditLog } from './audit-log.ts'
 import { type CallKind, kindOf } from './call-kinds.ts'
 import type { ClientTable } from './client-table.ts'
@@ -13,8 +17,10 @@ import type { RequestLog } from './request-log.ts'
 const blocked = failure(errorTable.ClientBlocked.code, errorTable.ClientBlocked.text)
 const auditUnavailable = failure(errorTable.AuditUnavailable.code, errorTable.AuditUnavailable.text)
 const clientsPathPrefix = `/${ClientsService.name}/`
+const loginPaths: ReadonlySet<string> = new Set([AuthService.methods.authenticate.path, '/ui/api/login'])
 
 export interface RecorderParts {
+  readonly clients: Pick<Clients, 'confirm'>
   readonly table: ClientTable
   readonly requestLog: RequestLog
   readonly audit: AuditLog | undefined
@@ -32,8 +38,9 @@ export class Recorder implements CallRecorder {
     return checkRequest(this.#parts, record, record.request)
   }
 
-  onFinished(record: CallRecord, outcome: CallOutcome): void {
+  onFinished(call: CallRecord, outcome: CallOutcome): void {
     const { table, audit, requestLog } = this.#parts
+    const record = withConfirmedClient(this.#parts, call)
     const { request } = record
     const kind = kindOf(record.path, request)
     table.addRequest(record, isWrite(kind), request, record.requestBytes + outcome.responseBytes, outcome.tookMs)
@@ -48,6 +55,14 @@ export class Recorder implements CallRecorder {
   }
 }
 
+function withConfirmedClient({ clients }: RecorderParts, record: CallRecord): CallRecord {
+  const client = clients.confirm(record.client, record)
+  if (client.id === record.client.id) return record
+  const { commonName, peer, socket, protocol, path, request, requestBytes, span } = record
+  const metadata = (name: string): string | undefined => record.metadata(name)
+  return { client, commonName, peer, socket, protocol, path, request, requestBytes, span, metadata }
+}
+
 function isWrite(kind: CallKind): boolean {
   return kind === 'write' || kind === 'admin'
 }
@@ -56,9 +71,14 @@ function checkRequest({ table, audit }: RecorderParts, record: CallRecord, reque
   const isBlocked = table.isBlocked(record.client.id)
   if (!isBlocked && audit?.isRejecting !== true) return undefined
   const kind = kindOf(record.path, request)
-  // An administrator who shares the blocked id must be able to lift the block.
-  if (isBlocked && kind !== 'probe' && !record.path.startsWith(clientsPathPrefix)) return blocked
+  if (isBlocked && kind !== 'probe' && !isNeededToUnblock(record.path, request)) return blocked
   return audit?.rejects(kind) === true ? auditUnavailable : undefined
+}
+
+/** An administrator who shares the blocked id must be able to lift the block. A login has the id of its address or certificate. */
+function isNeededToUnblock(path: string, request: unknown): boolean {
+  if (loginPaths.has(path)) return (request as { readonly name: string }).name === rootName
+  return path.startsWith(clientsPathPrefix)
 }
 
 /** Counts each message, and audits the stream once, with its first request, when it closes. */
@@ -90,7 +110,11 @@ class PlainStreamRecorder implements StreamRecorder {
   }
 
   onFinished(code: Code, statusText: string): void {
-    this.parts.audit?.record(this.record, this.kind, this.#firstRequest, { code, statusText, response: undefined })
+    this.audit(this.#firstRequest, { code, statusText, response: undefined })
+  }
+
+  protected audit(request: unknown, outcome: AuditedOutcome): void {
+    this.parts.audit?.record(withConfirmedClient(this.parts, this.record), this.kind, request, outcome)
   }
 }
 
@@ -116,14 +140,13 @@ class WatchRecorder extends PlainStreamRecorder {
     if (created !== canceled) this.#addWatchers(created ? 1 : -1)
     if (!created) return
     const status = canceled ? parseCancelReason(cancelReason) : { code: Code.OK, statusText: '' }
-    this.parts.audit?.record(this.record, this.kind, this.#creating[0], { ...status, response })
+    this.audit(this.#creating[0], { ...status, response })
     this.#creating.shift()
   }
 
   override onFinished(code: Code, statusText: string): void {
     this.#addWatchers(-this.#watchers)
-    for (const create of this.#creating.splice(0))
-      this.parts.audit?.record(this.record, this.kind, create, { code, statusText, response: undefined })
+    for (const create of this.#creating.splice(0)) this.audit(create, { code, statusText, response: undefined })
   }
 
   #addWatchers(change: number): void {

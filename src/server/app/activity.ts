@@ -36,7 +36,7 @@ export class Activity {
 
   constructor({ config, logger }: ProcessContext, host: Host, output: LineOutput | undefined) {
     const { table } = this
-    const { authors } = host.resources
+    const { authors, clients } = host.resources
     this.#host = host
     if (config.audit !== undefined && output !== undefined) {
       const log = logger.child('protocols/activity/audit-log.ts')
@@ -47,7 +47,7 @@ export class Activity {
     }
     const log = logger.child('protocols/activity/request-log.ts')
     const requestLog = new RequestLog(log, config.warningUnaryRequestMs, realClock.wallMs)
-    this.recorder = new Recorder({ table, requestLog, audit: this.audit })
+    this.recorder = new Recorder({ clients, table, requestLog, audit: this.audit })
     this.memberClients = new MemberClients(table, authors)
     this.#ticker = realClock.every(tickMs, () => table.tick())
   }

@@ -1,6 +1,6 @@
 /** `clients`: lists the cluster's clients by load, and disconnects one. */
 import { keyToBytes } from '../../base/bytes.ts'
-import { formatByteSize } from '../../base/format-size.ts'
+import { formatBinarySize } from '../../base/format-size.ts'
 import { type ClientInfo, ClientsService, type MissingMember, Traffic } from '../../generated/keelson/clients.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { duration, integer } from '../command-line/flags.ts'
@@ -104,7 +104,7 @@ function trafficCells(client: ClientInfo, seconds: number): string[] {
     String(watchers),
     ...[reads, writes].flatMap((each) => [
       formatRate(each.requests, seconds),
-      formatByteSize(Math.round(each.bytes / seconds)),
+      formatBinarySize(Math.round(each.bytes / seconds)),
     ]),
     requests === 0 ? '-' : `${((reads.waitMs + writes.waitMs) / requests).toFixed(1)} ms`,
   ]

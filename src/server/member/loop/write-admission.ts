@@ -141,7 +141,7 @@ export class WriteAdmission {
       resources.scheduler.creditWrites(deferrableWorkPerByte * bytes)
       if (sampledSinceMs !== undefined) this.#onSampleFinished(sampledSinceMs, error === undefined)
       const revision = writtenRevision(kind, result)
-      if (revision !== undefined) resources.authors.recordWrite(revision, client, call)
+      if (revision !== undefined) resources.authors.recordWrite(revision, resources.clients.confirm(client, call), call)
       finish(error, result)
       this.#startWaiting()
     }
