@@ -6,7 +6,7 @@ import { etcdMissing } from '../../../test/support/etcd-process.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
 import { Client, op } from '../../client/index.ts'
-import { realClock } from '../../platform/io/clock.ts'
+import { type Clock, realClock } from '../../platform/io/clock.ts'
 import { TestServer } from '../../testing/test-server.ts'
 import type { Copy, FollowState } from './copy.ts'
 import { HistoryMismatch } from './errors.ts'
@@ -99,4 +99,37 @@ test('nothing is copied from a source with another history', async () => {
   const follower = new Follower({ remote, copy, observer: {}, clock: realClock })
   await assert.rejects(follower.run(new AbortController().signal), HistoryMismatch)
   assert.deepEqual([copy.revision, copy.changes], [1, 0])
+})
+
+test('the history is checked again on an open connection, less often if that is slow, until it differs', async () => {
+  await using server = await TestServer.start()
+  using remote = openRemote(server.endpoints)
+  // The test fires the timers of ten minutes or more. All other timers are real.
+  const longTimers: { ms: number; run: () => void }[] = []
+  let skippedMs = 0
+  const clock: Clock = {
+    ...realClock,
+    monotonicMs: () => realClock.monotonicMs() + skippedMs,
+    setTimer(ms, run) {
+      if (ms < 600_000) return realClock.setTimer(ms, run)
+      longTimers.push({ ms, run })
+      return { cancel: () => undefined }
+    },
+  }
+  const checks: string[] = []
+  const copy = createCopy(async (_source, isNewConnection) => {
+    checks.push(isNewConnection ? 'new' : 'periodic')
+    if (checks.length === 2) skippedMs += 2_000
+    if (checks.length === 3) throw new HistoryMismatch('another history')
+  })
+  const follower = new Follower({ remote, copy, observer: {}, clock })
+  const failed = assert.rejects(follower.run(new AbortController().signal), HistoryMismatch)
+  const first = await eventually('a check is scheduled', () => longTimers[0])
+  assert.deepEqual([first.ms, checks], [600_000, ['new']])
+  first.run()
+  const second = await eventually('the next check is scheduled', () => longTimers[1])
+  assert.ok(second.ms >= 2_000_000, `a check of 2 s is repeated after ${second.ms} ms`)
+  second.run()
+  await failed
+  assert.deepEqual([checks, follower.state], [['new', 'periodic', 'periodic'], 'disconnected'])
 })

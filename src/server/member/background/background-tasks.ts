@@ -1,9 +1,9 @@
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
 import { AutoCompactor } from './auto-compactor.ts'
+import { getCompactionLimit } from './compaction-hold.ts'
 import { CorruptionCheck } from './corruption-check.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
 import { MemoryGuard } from './memory-guard.ts'
@@ -12,8 +12,6 @@ import { SpaceReclaimer } from './space-reclaimer.ts'
 
 /** The memory limit is read again after this many ticks, which is two seconds. */
 const memoryLimitTicks = 20
-/** A feed holds back compaction only while the data takes less than this share of the quota. */
-const holdQuotaShare = 0.8
 
 /** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {
@@ -59,21 +57,15 @@ export class BackgroundTasks {
     this.#compactor.onLeader(isLeader)
   }
 
-  /**
-   * The highest revision that may be compacted. A feed limits it while its target is being restored, but only for a
-   * limited time, and not when this cluster runs short of space.
-   */
+  /** The highest revision that may be compacted now. */
   get compactionLimit(): number {
-    const { machine, clock } = this.#parts
-    const { replica } = machine.membership
-    const isHeld = isSendingToTarget(replica) && replica.holdRevision > 0 && clock.wallMs() < replica.holdUntilMs
-    return isHeld && !this.#isShortOfSpace() ? replica.holdRevision : Number.POSITIVE_INFINITY
-  }
-
-  #isShortOfSpace(): boolean {
-    const { machine, config } = this.#parts
-    if (machine.alarms.list().some(({ alarm }) => alarm === AlarmType.NOSPACE)) return true
-    return config.quotaBackendBytes > 0 && machine.logicalBytes > holdQuotaShare * config.quotaBackendBytes
+    const { machine, clock, config } = this.#parts
+    return getCompactionLimit(machine.membership.replica, {
+      wallMs: clock.wallMs(),
+      logicalBytes: machine.logicalBytes,
+      quotaBytes: config.quotaBackendBytes,
+      hasNoSpaceAlarm: machine.alarms.list().some(({ alarm }) => alarm === AlarmType.NOSPACE),
+    })
   }
 
   tick(): void {
