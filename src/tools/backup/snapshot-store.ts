@@ -1,13 +1,14 @@
 /** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
 import { createHash, randomBytes } from 'node:crypto'
-import { link, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { link, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { errorCode, type OpenFile } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../command-line/flags.ts'
 import { type Progress, showProgress } from '../command-line/progress.ts'
+import { createTemporaryFile } from './temporary-file.ts'
 
 /** The size of one read. For S3, each read is a request. */
 const chunkBytes = 8 << 20
@@ -167,10 +168,9 @@ export async function openLocalCopy(
 
 /** Writes a snapshot to a private temporary file, which is deleted on disposal or if writing fails. */
 export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>, parent = tmpdir()): Promise<LocalCopy> {
-  const directory = await mkdtemp(join(parent, 'keelson-snapshot-'))
-  const copy = { path: join(directory, 'snapshot'), [Symbol.asyncDispose]: () => rm(directory, { recursive: true }) }
+  const copy = await createTemporaryFile(parent)
   try {
-    await writeFile(copy.path, chunks, { flag: 'wx', mode: 0o600 })
+    await writeFile(copy.path, chunks, { flag: 'r+' })
     return copy
   } catch (error) {
     await copy[Symbol.asyncDispose]()
