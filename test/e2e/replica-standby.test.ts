@@ -108,6 +108,7 @@ test('a standby of a wiped source keeps its users, is promoted with warnings, an
   await using target = await EtcdCluster.create({ members: 1, args: fast })
   const snapshot = join(testDirectory(t), 'back')
   await eventually('the feed starts', () => calls.feed(target.urls))
+  assert.equal((await calls.status()).contactTimeMs, 0, 'contact with the former source is not contact with the target')
   await pipeline(snapshotFileChunks(atReplica.maintenance.snapshot()), createWriteStream(snapshot))
   const { revision } = (await atReplica.kv.put('later', 'v')).header
   await assert.rejects(atReplica.kv.compact(revision), { reason: 'CompactionHeld' })

@@ -27,6 +27,7 @@ export const detachRemoteChange = {
   endpoints: [],
   memberUrls: [],
   remoteClusterId: 0n,
+  contactTimeMs: 0,
   holdRevision: 0,
   holdUntilMs: 0,
 } as const
