@@ -196,6 +196,8 @@ test('bad input is rejected with the value and the remedy', async (t) => {
     [['run', '--to=a', '--keep=forever'], /--keep is "forever": want a number of bases/],
     [['run', '--to=a', '--recipient='], /--recipient is empty/],
     [['run', '--to=a', '--take-over=yes'], /--take-over is "yes": want a cluster ID/],
+    [['log', 'a', '--since=9', '--until=3'], /--since "9" is after --until "3"/],
+    [['log', 'a', '--since=1m ago', '--until=1h ago'], /--since "1m ago" is after --until "1h ago"/],
     [['prune', '.'], /needs --keep/],
     [['list', '.'], /holds no archive: 'keelsonctl archive run' creates one/],
     [['restore', 'a', 'b', '--to-time=2026-12-17 14:05'], /"2026-12-17 14:05" is ambiguous without a time zone: write/],

@@ -45,6 +45,24 @@ test('a label of any length is readable without a key, and its checksum covers a
   }
 })
 
+test('an identity file may have a byte order mark, CRLF, comments, several keys and no final newline', async (t) => {
+  const [other, key] = [await createKey(t), await createKey(t)]
+  const content = Buffer.from('content')
+  const file = await encryptWithLabel([key.recipient], Buffer.from('label'), content)
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    await writeFile(key.file, `\ufeff# old\r\n${other.identity}\r\n\r\n# new\r\n${key.identity}`, encoding)
+    const identities = await readIdentities([key.file])
+    assert.ok(identities)
+    assert.deepEqual(await decrypt(identities, file), content, encoding)
+  }
+})
+
+test('a recipient may be the text of a recipients file, which must have a key', async (t) => {
+  const keys = [(await createKey(t)).recipient, (await createKey(t)).recipient]
+  assert.deepEqual(await parseRecipients([`\ufeff# alice\r\n${keys[0]}\r\n\r\n# bob\r\n${keys[1]}`]), keys.toSorted())
+  await assert.rejects(parseRecipients(['# alice\n']), /has no key/)
+})
+
 test('an archiver with only public keys resumes and verifies, and each private key restores', async (t) => {
   const [first, second, other] = [await createKey(t), await createKey(t), await createKey(t)]
   const recipients = await parseRecipients([first.recipient, second.recipient])

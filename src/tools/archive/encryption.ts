@@ -13,7 +13,7 @@
  */
 import { createHash, createHmac, hkdfSync } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { text } from 'node:stream/consumers'
+import { buffer } from 'node:stream/consumers'
 import { Decrypter, Encrypter } from 'age-encryption'
 import { defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -30,14 +30,17 @@ const macStart = '\n--- '
 const stanzaColumns = 64
 
 /**
- * Checks public keys, and returns them sorted and without duplicates.
+ * Checks public keys, and returns them sorted and without duplicates. Each value may be the text of a recipients file.
  * @throws Failure for an invalid key. The message never contains a private key.
  */
 export async function parseRecipients(given: readonly string[]): Promise<string[]> {
-  const recipients = [...new Set(given.map((recipient) => recipient.trim()))].sort()
+  const remedy = "give a public key that begins with age1, as 'age-keygen -y KEY_FILE' prints it"
+  for (const text of given) {
+    if (/AGE-SECRET-KEY-/i.test(text)) throw badArguments(`--recipient is a private key: ${remedy}`)
+    if (listKeyLines(text).length === 0) throw badArguments(`--recipient ${JSON.stringify(text)} has no key: ${remedy}`)
+  }
+  const recipients = [...new Set(given.flatMap(listKeyLines).map(({ key }) => key))].sort()
   for (const recipient of recipients) {
-    const remedy = "give a public key that begins with age1, as 'age-keygen -y KEY_FILE' prints it"
-    if (/AGE-SECRET-KEY-/i.test(recipient)) throw badArguments(`--recipient is a private key: ${remedy}`)
     try {
       await createEncrypter([recipient]).encrypt('')
     } catch {
@@ -56,24 +59,31 @@ export async function readIdentities(paths: readonly string[]): Promise<Decrypte
   if (paths.length === 0) return undefined
   const decrypter = new Decrypter()
   for (const path of paths) {
-    const content = await (path === '-' ? text(process.stdin) : readFile(path, 'utf8')).catch((error: unknown) => {
+    const content = await (path === '-' ? buffer(process.stdin) : readFile(path)).catch((error: unknown) => {
       if (/AGE-SECRET-KEY-/i.test(path)) throw badArguments('the identity is a private key: give the path of its file')
       throw badArguments(`cannot read the identity file ${JSON.stringify(path)}: ${errorMessage(error)}`)
     })
-    const lines = content.split('\n').map((line) => line.trim())
-    const keys = lines.filter((line) => line !== '' && !line.startsWith('#'))
+    // Windows PowerShell writes UTF-16 when output is redirected.
+    const isUtf16 = content[0] === 0xff && content[1] === 0xfe
+    const keys = listKeyLines(content.toString(isUtf16 ? 'utf16le' : 'utf8'))
     const remedy = 'give an unencrypted file from age-keygen, whose keys begin with AGE-SECRET-KEY-'
     if (keys.length === 0) throw badArguments(`the identity file ${path} has no key: ${remedy}`)
-    for (const key of keys) {
+    for (const { key, line } of keys) {
       try {
         decrypter.addIdentity(key)
       } catch {
         // The library's message may quote the key.
-        throw badArguments(`line ${lines.indexOf(key) + 1} of ${path} is not an age identity: ${remedy}`)
+        throw badArguments(`line ${line} of ${path} is not an age identity: ${remedy}`)
       }
     }
   }
   return decrypter
+}
+
+/** Returns the lines of a key file, without comments, blank lines, carriage returns and a byte order mark. */
+function listKeyLines(text: string): { key: string; line: number }[] {
+  const lines = text.split('\n').map((content, index) => ({ key: content.trim(), line: index + 1 }))
+  return lines.filter(({ key }) => key !== '' && !key.startsWith('#'))
 }
 
 function createEncrypter(recipients: readonly string[]): Encrypter {
@@ -110,8 +120,8 @@ async function* fromWebStream(stream: ReadableStream<Uint8Array>): AsyncGenerato
   for await (const chunk of stream) yield asBuffer(chunk)
 }
 
-function asBuffer({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, byteLength)
+function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 export function isEncrypted(file: Buffer): boolean {

@@ -2,7 +2,7 @@ import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { KeyChange } from '../../archive/change-log.ts'
 import type { SegmentHeader } from '../../archive/segment.ts'
-import { ExitCode, Failure } from '../../command-line/failure.ts'
+import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
 import { bool, text } from '../../command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
@@ -34,6 +34,10 @@ ${archiveHelp}`,
     const location = singleArgument(args, 'archive log expects one argument, the archive')
     const since = given.has('since') ? parsePoint('since', flags.since) : {}
     const until = given.has('until') ? parsePoint('until', flags.until) : {}
+    if ((since.revision ?? 0) > (until.revision ?? Infinity) || (since.timeMs ?? 0) > (until.timeMs ?? Infinity)) {
+      const [from, to] = [JSON.stringify(flags.since), JSON.stringify(flags.until)]
+      throw badArguments(`--since ${from} is after --until ${to}: give the earlier point as --since`)
+    }
     const prefix = parseKeyArgument(flags.prefix)
     const range = keyRange(prefix || '\0', prefixEnd(prefix))
     const archive = await openArchive(location, flags, session)
