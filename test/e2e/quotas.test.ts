@@ -75,6 +75,19 @@ test('three members enforce quotas alike', async (t) => {
     }
   })
 
+  await t.test('errors show a non-ASCII prefix as text, and keelsonctl manages a binary prefix', async () => {
+    await client.quotas.set('/東京é/', { bytes: 1 })
+    await assert.rejects(client.kv.put('/東京é/1', ''), { ...exceeded, message: /prefix "\/東京é\/" is limited/ })
+    await client.quotas.remove('/東京é/')
+
+    const key = Buffer.from([0x2f, 0xff, 0, 0x31])
+    assert.equal((await ctl('quota', 'set', '--escaped', '/\\xff\\x00', '--bytes', '1')).status, 0)
+    await assert.rejects(client.kv.put(key, ''), { ...exceeded, message: /prefix "\/\\xff\\x00" is limited/ })
+    assert.match((await ctl('quota', 'remove', '--escaped', '/\\xf')).stderr, /invalid escape in the prefix/)
+    assert.equal((await ctl('quota', 'remove', '--escaped', '/\\xff\\x00')).status, 0)
+    await client.kv.put(key, '')
+  })
+
   await t.test('a rejected write changes nothing, and spares other tenants, deletes and smaller puts', async () => {
     const { revision } = (await client.kv.get('/a/1')).header
     const message = /prefix "\/a\/" is limited to 1 keys and uses 2, and the request adds 1/

@@ -1,10 +1,12 @@
 /** The `quota` commands: `set`, `list` and `remove`. */
 import { keyToBytes } from '../../base/bytes.ts'
+import { unescapeKey } from '../../base/format-key.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import { parseByteLimit, parseCountLimit } from '../../base/parse-limit.ts'
 import { Quota, QuotaLimits, QuotasService } from '../../generated/keelson/quota.ts'
 import { badArguments } from '../command-line/failure.ts'
 import { bool, type FlagSpec } from '../command-line/flags.ts'
+import { quote } from '../command-line/go-text.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { callExplorer, formatKeyOrValue, parseKeyArgument } from './shared/explorer.ts'
@@ -28,6 +30,8 @@ function limitFlag(help: string, parse: (text: string) => number, typeName: 'str
   return { typeName, fallback: 0, help, parse }
 }
 
+const escaped = bool('read each \\xNN in the prefix as a byte, for a prefix that is not text')
+
 const set = command({
   name: 'set',
   usage: 'quota set [options] <prefix>',
@@ -42,9 +46,10 @@ GB and TB, or KiB, MiB, GiB and TiB. The first quota raises the cluster's protoc
       parseByteLimit,
       'string',
     ),
+    escaped,
   },
   async run({ session, flags, args }) {
-    const prefix = parsePrefix(session, 'set', args)
+    const prefix = parsePrefix(session, 'set', args, flags.escaped)
     const limits = { bytes: flags.bytes, keys: flags.keys, writeBytesPerSecond: flags['write-bytes-per-second'] }
     if (Object.values(limits).every((limit) => limit === 0))
       throw badArguments('quota set needs at least one of --bytes, --keys and --write-bytes-per-second')
@@ -99,8 +104,9 @@ const remove = command({
   name: 'remove',
   usage: 'quota remove <prefix>',
   summary: 'Removes the quota of a key prefix, and keeps its keys',
-  async run({ session, args }) {
-    const prefix = parsePrefix(session, 'remove', args)
+  flags: { escaped },
+  async run({ session, flags, args }) {
+    const prefix = parsePrefix(session, 'remove', args, flags.escaped)
     const response = await callExplorer(session, quotaRemove, { prefix })
     const sentence = `Quota of ${formatKeyOrValue(session, prefix)} removed\n`
     await session.print(messageReport(quotaRemove, response, [sentence]))
@@ -109,9 +115,14 @@ const remove = command({
 
 export const quota: Group = { name: 'quota', summary: 'Manages quotas by key prefix', commands: [list, remove, set] }
 
-function parsePrefix(session: Session, name: string, args: readonly string[]): string {
+function parsePrefix(session: Session, name: string, args: readonly string[], isEscaped: boolean): string {
   session.rejectFormats('table')
-  return parseKeyArgument(singleArgument(args, `quota ${name} takes one argument, the prefix`))
+  const argument = singleArgument(args, `quota ${name} takes one argument, the prefix`)
+  const prefix = isEscaped ? unescapeKey(argument) : parseKeyArgument(argument)
+  if (prefix !== undefined) return prefix
+  throw badArguments(
+    `invalid escape in the prefix ${quote(Buffer.from(argument))}: write a byte as \\xNN, and a backslash as \\x5c`,
+  )
 }
 
 function formatUsage(used: number, limit: number, format: (value: number) => string): string {
