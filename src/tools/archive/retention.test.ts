@@ -36,6 +36,16 @@ test('retention deletes neither the last intact base nor the bases of a cluster 
   assert.deepEqual(await keepOne(), [1, 2, 3])
 })
 
+test('retention keeps the data of a cluster that was just wiped, although its ID is the same', async (t) => {
+  const archive = await openArchive(testDirectory(t))
+  const keepOne = () => applyRetention(archive, { generations: 1 }, Date.now())
+  await addGeneration(archive, 1, { revision: 500 })
+  await addGeneration(archive, 2, { revision: 1 })
+  assert.deepEqual(await keepOne(), [])
+  await addGeneration(archive, 3, { revision: 1 })
+  assert.deepEqual(await keepOne(), [1, 2])
+})
+
 test('a base from a slow or fast clock neither expires recent generations nor keeps old ones', async (t) => {
   const archive = await openArchive(testDirectory(t))
   for (const [index, timeMs] of [100, 9999, 200, 950, 5, 990].entries())

@@ -3,6 +3,7 @@
 import { parseLongDuration } from '../../base/human-time.ts'
 import { type Archive, deletionMarkerName, type Listing, parseFileName } from './archive.ts'
 import { type GenerationExtent, readExtents } from './chain.ts'
+import type { SegmentHeader } from './segment.ts'
 import { verifyGeneration } from './verify.ts'
 
 /** How many generations to keep, or how far back a restore must stay possible. With neither, everything is kept. */
@@ -112,13 +113,18 @@ function listFiles({ names }: Listing): ArchiveFile[] {
 }
 
 /**
- * Another cluster's generations are kept until the current cluster has enough of its own, and at least two. An archiver
- * that takes over the wrong archive therefore deletes nothing at first.
+ * The generations of a replaced cluster are kept until the current cluster has enough of its own, and at least two. An
+ * archiver that takes over the wrong archive, or whose cluster was wiped, therefore deletes nothing at first.
  */
 function findOldestByCount(extents: readonly GenerationExtent[], count: number): GenerationExtent | undefined {
-  const clusterId = extents.at(-1)?.first.clusterId
-  const own = extents.slice(extents.findLastIndex(({ first }) => first.clusterId !== clusterId) + 1)
+  const own = extents.slice(extents.findLastIndex(({ last }, index) => isReplaced(last, extents[index + 1]?.first)) + 1)
   return own.length < 2 && own.length < extents.length ? undefined : own.at(-count)
+}
+
+/** A cluster that was wiped or restored can keep its ID, but starts another history at a lower revision. */
+function isReplaced(end: SegmentHeader, next: SegmentHeader | undefined): boolean {
+  if (next === undefined) return false
+  return next.clusterId !== end.clusterId || (next.history !== end.history && next.revision < end.revision)
 }
 
 /**
