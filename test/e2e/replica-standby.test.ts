@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { Client, op } from '../../src/client/index.ts'
 import { ReplicaPhase } from '../../src/generated/keelson/replica.ts'
 import { snapshotFileChunks } from '../../src/tools/backup/snapshot-store.ts'
-import { openArchive, startArchiver } from '../support/archive.ts'
+import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } from '../support/archive.ts'
 import { EtcdCluster } from '../support/etcd-cluster.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { eventually } from '../support/eventually.ts'
@@ -67,6 +67,54 @@ test('a replica and an archiver detect a restored source that has repeated their
   assert.equal(status.revision, revision)
   assert.match(status.stopReason, /another history.*HashKV/)
   await running.until('the archiver starts a new history', () => running.archiver.totals.gaps === 1)
+})
+
+test('a standby keeps its users if the restored source has the same keys, but older users', { skip }, async (t) => {
+  await using source = await startSource()
+  const { client, link } = source
+  const backup = join(testDirectory(t), 'backup')
+  await client.put('key', 'value')
+  await pipeline(snapshotFileChunks(client.maintenance.snapshot()), createWriteStream(backup))
+  await client.auth.addUser('alice', undefined)
+  await using replica = await startReplica(link.urls, { args: fast })
+  await using atReplica = connect(replica.endpoints)
+  const calls = replicaCalls(atReplica)
+
+  link.cut()
+  await source.replace(backup)
+  const { revision } = (await client.kv.put('key', 'after the restore')).header
+  link.restore()
+  const status = await calls.waitFor(
+    'the replica has reconnected',
+    (now) => now.phase === ReplicaPhase.DIVERGED || now.revision === revision,
+  )
+  assert.match(status.stopReason, /older users and roles/)
+  await source.etcd.kill()
+  await calls.promote({ sourceLost: true })
+  assert.deepEqual(await atReplica.auth.users(), ['alice'])
+})
+
+test('an archiver detects a restored source that has lost a compaction', { skip }, async (t) => {
+  await using source = await startSource()
+  const { client } = source
+  const backup = join(testDirectory(t), 'backup')
+  const archive = await openArchive(testDirectory(t))
+  const archiveUntilCurrent = async (): Promise<void> => {
+    await using running = startArchiver(archive, source.etcd.urls)
+    await running.catchUp()
+  }
+  await client.put('heartbeat', 'alive')
+  await pipeline(snapshotFileChunks(client.maintenance.snapshot()), createWriteStream(backup))
+  await client.put('owner', 'before the restore')
+  await client.put('heartbeat', 'alive')
+  await client.kv.compact(3, { physical: true })
+  await archiveUntilCurrent()
+
+  await source.replace(backup)
+  await client.put('owner', 'after the restore')
+  await client.put('heartbeat', 'alive')
+  await archiveUntilCurrent()
+  assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(client))
 })
 
 test('a standby of a wiped source keeps its users, is promoted with warnings, and feeds a new etcd', {

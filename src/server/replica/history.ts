@@ -3,9 +3,9 @@
 import type { HashComparison } from '../../generated/keelson/replica.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import { HistoryMismatch, hasReason } from '../../tools/follower/errors.ts'
-import { checkHash } from '../../tools/follower/hash-check.ts'
+import { checkCompaction, checkHash } from '../../tools/follower/hash-check.ts'
 import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
-import type { RemoteMember } from '../../tools/follower/remote-member.ts'
+import { isOlderAuth, type RemoteMember } from '../../tools/follower/remote-member.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
 
@@ -45,15 +45,24 @@ function isSameKeyValue(a: KeyValue | undefined, b: KeyValue | undefined): boole
  */
 export async function checkSameHash(local: LocalCluster, source: RemoteMember, signal: AbortSignal): Promise<void> {
   const { revision, compactRevision } = local
-  // The read is linearizable, so the member has then applied everything that this cluster has copied.
-  await source.readRevision()
-  if (compactRevision > 1 && (await source.readCompactRevision(compactRevision - 1)) < compactRevision) {
-    throw new HistoryMismatch(
-      `${source.endpoint} has lost its compaction to revision ${compactRevision}, as after a restore from a backup`,
-    )
-  }
+  await checkCompaction(source, compactRevision)
   const expect = (sourceCompactRevision: number) => local.hashAsCompacted(revision, sourceCompactRevision)
   await checkHash(source, { revision, expect, clock: local.clock, signal })
+}
+
+/**
+ * HashKV does not cover users and roles, so a source that was restored can match it and still have lost them.
+ * @throws HistoryMismatch
+ */
+export async function checkAuthNotOlder(local: LocalCluster, source: RemoteMember): Promise<void> {
+  const { enabled, revision } = local.member.machine.auth
+  const status = await source.readAuthStatus()
+  if (!isOlderAuth(status, { enabled, revision })) return
+  const difference =
+    status.revision < revision ? `auth revision ${status.revision} instead of ${revision}` : 'authentication is off'
+  throw new HistoryMismatch(
+    `${source.endpoint} has older users and roles than this cluster, as after a restore from a backup: ${difference}`,
+  )
 }
 
 const hashAttempts = 5

@@ -5,6 +5,7 @@ import { truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { after, describe, test } from 'node:test'
+import { generateIdentity, identityToRecipient } from 'age-encryption'
 import {
   alterStore,
   fingerprintArchive,
@@ -12,6 +13,7 @@ import {
   openArchive,
   startArchiver,
 } from '../../../test/support/archive.ts'
+import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { hexId } from '../../base/bytes.ts'
 import { createLoggerTo, silentLogger } from '../../platform/telemetry/log.ts'
@@ -54,6 +56,48 @@ describe('an archiver', () => {
     await successor.until('a base is saved', () => successor.archiver.totals.baseSnapshots === 1)
     assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(other.client()))
     assert.ok(successor.archiver.lastGapMs > 0)
+  })
+
+  test('keeps to the cluster and the encryption of an archive whose first segment is damaged', async (t) => {
+    await using other = await TestServer.start()
+    const directory = testDirectory(t)
+    const archive = await openArchive(directory)
+    const recipients = [await identityToRecipient(await generateIdentity())]
+    await using first = startArchiver(archive, server.endpoints, { recipients })
+    await archivePuts(first)
+    await first.stop()
+    await truncate(join(directory, segmentName(1, 0)), 100)
+    const start = async (endpoints: readonly string[], options = {}): Promise<void> => {
+      const running = startArchiver(archive, endpoints, options)
+      await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
+      await running.stop()
+    }
+    await assert.rejects(start(server.endpoints), /is encrypted: add --recipient/)
+    await assert.rejects(start(other.endpoints, { recipients }), /--take-over/)
+    await start(server.endpoints, { recipients })
+  })
+
+  test('does not archive the users of a member that is behind', async (t) => {
+    await using cluster = await TestServer.start({ members: 3 })
+    const behind = ((await cluster.leader()) + 1) % 3
+    const endpoints = cluster.endpoints.filter((_, index) => index !== behind)
+    const [atMajority, atBehind] = [
+      cluster.client({ endpoints }),
+      cluster.client({ endpoints: cluster.endpoints[behind] ?? [] }),
+    ]
+    await atBehind.auth.addUser('former-employee', undefined)
+    cluster.isolate(behind)
+    const archive = await openArchive(testDirectory(t))
+    await using running = startArchiver(archive, endpoints)
+    await running.catchUp()
+    const { maintenance } = running.archiver.options.client
+    t.mock.method(maintenance, 'snapshot', () => atBehind.maintenance.snapshot(), { times: 1 })
+    await eventually('the user is deleted', async () => {
+      if ((await atMajority.auth.users()).length > 0) await atMajority.auth.deleteUser('former-employee')
+      return true
+    })
+    await running.catchUp()
+    assert.deepEqual((await fingerprintArchive(archive, {})).users, [])
   })
 
   for (const part of ['base', 'middle segment', 'first segment']) {

@@ -130,8 +130,8 @@ export class Archiver {
     const { archive, client, recipients = [], takeOver, logger, signal } = this.options
     const { clusterId } = await readStatus(client, signal)
     await archive.createDirectory()
-    const { nextId, newest, damage } = await readArchiveState(archive, recipients)
-    this.#owner = newest?.first.clusterId
+    const { nextId, owner, newest, damage } = await readArchiveState(archive, recipients)
+    this.#owner = owner
     checkOwner(archive, this.#owner, clusterId, takeOver)
     await this.#retryAfterFreeingSpace(() => checkStore(archive, logger))
     this.upkeep.reportDamage(damage)

@@ -13,6 +13,7 @@ import type { Copy, LeaseChanges } from '../follower/copy.ts'
 import { HistoryMismatch } from '../follower/errors.ts'
 import { Follower } from '../follower/follower.ts'
 import { GrpcNetwork } from '../follower/grpc-network.ts'
+import { checkCompaction } from '../follower/hash-check.ts'
 import { RemoteCluster } from '../follower/remote-cluster.ts'
 import type { AuthStatus, RemoteMember } from '../follower/remote-member.ts'
 import { checkArchivedRows, checkProofHash, digestEvents, subtractDigest } from './history-check.ts'
@@ -96,6 +97,7 @@ export class ChangeFollower implements Copy {
     if (hexId(source.clusterId) !== clusterId) {
       throw new HistoryMismatch(`the cluster id changed from ${clusterId} to ${hexId(source.clusterId)}`)
     }
+    await checkCompaction(source, position.compactRevision)
     const confirmed = proof && (await checkProofHash(source, proof, signal))
     if (confirmed?.revision === revision) return
     // On an open connection, the rows since the proof came from this same server.
@@ -182,7 +184,7 @@ export class ChangeFollower implements Copy {
   }
 
   async copyAuth(status: AuthStatus, source: RemoteMember, signal: AbortSignal): Promise<void> {
-    const auth = await readAuthBuckets(this.#client, signal)
+    const auth = await readAuthBuckets(this.#client, status, signal)
     // The client has its own connection. The snapshot is the checked cluster's only if that cluster is still running.
     await source.outlastBacklog(() => source.readRevision())
     signal.throwIfAborted()

@@ -1,7 +1,7 @@
 /** Decides whether a starting archiver may write to an archive, and where it continues. */
-import { type Archive, type ArchiveDamaged, StoreUnavailable } from './archive.ts'
-import { type GenerationExtent, readExtents } from './chain.ts'
-import { UnknownFormat } from './segment.ts'
+import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
+import { type GenerationExtent, readExtents, readHeader } from './chain.ts'
+import { type SegmentHeader, UnknownFormat } from './segment.ts'
 
 /** The archive belongs to another cluster. */
 export class OtherCluster extends Error {
@@ -10,7 +10,9 @@ export class OtherCluster extends Error {
 
 export interface ArchiveState {
   readonly nextId: number
-  /** The newest generation whose segment 0 is intact. It identifies the archive's cluster and recipients. */
+  /** The archive's cluster, unless no segment is readable. */
+  readonly owner: string | undefined
+  /** The newest generation whose segment 0 is intact. */
   readonly newest: GenerationExtent | undefined
   /** Damage in the newest generation that is visible without reading all of it. */
   readonly damage: readonly ArchiveDamaged[]
@@ -23,13 +25,30 @@ export async function readArchiveState(archive: Archive, recipients: readonly st
   const damage = all.filter(({ generation }) => generation === newestId)
   for (const error of damage) if (error instanceof StoreUnavailable || hasUnknownFormat(error)) throw error
   const newest = extents.at(-1)
-  if (newest?.first.recipients !== undefined && recipients.length === 0) {
+  const later = listing.generations.filter(({ id }) => id > (newest?.generation.id ?? 0))
+  const header = (await findNewestHeader(archive, later)) ?? newest?.first
+  if (header?.recipients !== undefined && recipients.length === 0) {
     throw new Error(
-      `${archive.location} is encrypted: add --recipient ${newest.first.recipients.join(',')}, ` +
+      `${archive.location} is encrypted: add --recipient ${header.recipients.join(',')}, ` +
         'or write an unencrypted archive to another location',
     )
   }
-  return { nextId: newestId + 1, newest, damage }
+  return { nextId: newestId + 1, owner: header?.clusterId, newest, damage }
+}
+
+/** Every segment names the cluster and the recipients, so damage to segment 0 does not hide them. */
+async function findNewestHeader(
+  archive: Archive,
+  generations: readonly Generation[],
+): Promise<SegmentHeader | undefined> {
+  for (const generation of generations.toReversed()) {
+    for (const number of generation.segments.toReversed()) {
+      const header = await readHeader(archive, generation, number)
+      if (header instanceof StoreUnavailable) throw header
+      if (!(header instanceof ArchiveDamaged)) return header
+    }
+  }
+  return undefined
 }
 
 function hasUnknownFormat(error: unknown): boolean {

@@ -3,10 +3,11 @@
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
-import { readBucket } from '../../server/member/etcd-files/database.ts'
+import { authKeys } from '../../server/member/etcd-files/buckets.ts'
+import { type EtcdDatabase, readBucket } from '../../server/member/etcd-files/database.ts'
 import { SnapshotFile } from '../../server/member/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
-import type { AuthStatus } from '../follower/remote-member.ts'
+import { type AuthStatus, isOlderAuth } from '../follower/remote-member.ts'
 import type { StateChange } from './segment.ts'
 
 const authBuckets = ['auth', 'authUsers', 'authRoles']
@@ -40,14 +41,34 @@ export async function readGrantedTtl(client: Client, id: bigint): Promise<number
   return grantedTtl > 0 ? grantedTtl : undefined
 }
 
-/** Downloads a whole snapshot into a temporary file, because no other request returns the password hashes. */
-export async function readAuthBuckets(client: Client, signal: AbortSignal): Promise<NonNullable<StateChange['auth']>> {
+/**
+ * Downloads a whole snapshot into a temporary file, because no other request returns the password hashes.
+ * @throws Error if the snapshot's users and roles are older than `status`
+ */
+export async function readAuthBuckets(
+  client: Client,
+  status: AuthStatus,
+  signal: AbortSignal,
+): Promise<NonNullable<StateChange['auth']>> {
+  // A member serves a snapshot even if it is behind. The read makes it catch up, or moves the client to another member.
+  await readStatus(client, signal)
   await using copy = await writeTemporaryCopy(snapshotFileChunks(client.maintenance.snapshot({ signal })))
   await using database = await (await SnapshotFile.open(copy.path)).database()
+  const found = await readSnapshotAuthStatus(database)
+  if (isOlderAuth(found, status))
+    throw new Error(
+      `the snapshot has auth revision ${found.revision}, and lacks a later change to users, roles or authentication`,
+    )
   const buckets: Record<string, [string, string][]> = {}
   for (const name of authBuckets) {
     const rows = await readBucket(database.bolt, name)
     buckets[name] = rows.map(({ key, value }) => [key.toString('base64'), value.toString('base64')])
   }
   return buckets
+}
+
+async function readSnapshotAuthStatus({ bolt }: EtcdDatabase): Promise<AuthStatus> {
+  const settings = new Map((await readBucket(bolt, 'auth')).map(({ key, value }) => [key.toString(), value]))
+  const revision = Number(settings.get(authKeys.revision)?.readBigUInt64BE() ?? 1)
+  return { enabled: settings.get(authKeys.enabled)?.[0] === 1, revision }
 }

@@ -41,6 +41,21 @@ export async function checkHash(source: RemoteMember, check: HashCheck): Promise
   }
 }
 
+/**
+ * Hashes cannot be compared if the source has compacted less than the copy, but that in itself proves another history.
+ * @param compactRevision the copy's
+ * @throws HistoryMismatch
+ */
+export async function checkCompaction(source: RemoteMember, compactRevision: number): Promise<void> {
+  // The read is linearizable, so the member has then applied everything that was copied.
+  await source.readRevision()
+  if (compactRevision > 1 && (await source.readCompactRevision(compactRevision - 1)) < compactRevision) {
+    throw new HistoryMismatch(
+      `${source.endpoint} has lost its compaction to revision ${compactRevision}, as after a restore from a backup`,
+    )
+  }
+}
+
 /** Without any key, etcd's hash depends on how far its compaction has progressed. */
 async function hasKeys(source: RemoteMember, revision: number): Promise<boolean> {
   try {

@@ -237,3 +237,8 @@ export interface AuthStatus {
 export function isSameAuth(a: AuthStatus, b: AuthStatus): boolean {
   return a.enabled === b.enabled && a.revision === b.revision
 }
+
+/** True if `a` comes before `b` in a cluster's history. Disabling authentication raises the auth revision. */
+export function isOlderAuth(a: AuthStatus, b: AuthStatus): boolean {
+  return a.revision < b.revision || (a.revision === b.revision && !a.enabled && b.enabled)
+}

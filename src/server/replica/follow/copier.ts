@@ -4,7 +4,7 @@ import type { Event } from '../../../generated/mvccpb/kv.ts'
 import type { Copy, LeaseChanges } from '../../../tools/follower/copy.ts'
 import { HistoryMismatch } from '../../../tools/follower/errors.ts'
 import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../tools/follower/remote-member.ts'
-import { checkSameHash, checkSameHistory } from '../history.ts'
+import { checkAuthNotOlder, checkSameHash, checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { readAuth } from './copy-auth.ts'
 
@@ -31,6 +31,7 @@ export class Copier implements Copy {
     const { local } = this.#context
     if (isNewConnection) await checkSameHistory(local, source, local.revision)
     await checkSameHash(local, source, signal)
+    await checkAuthNotOlder(local, source)
   }
 
   async append(events: readonly Event[]): Promise<void> {
