@@ -16,7 +16,7 @@ import { RemoteCluster } from './remote-cluster.ts'
 import { RevisionStream } from './revision-stream.ts'
 
 const openRemote = (endpoints: readonly string[]) => {
-  const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 60_000 }) })
+  const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 15_000 }) })
   return new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock: realClock })
 }
 
