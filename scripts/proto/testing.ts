@@ -20,6 +20,7 @@ import * as maintenance from '../../src/generated/etcdserverpb/maintenance.ts'
 import * as watch from '../../src/generated/etcdserverpb/watch.ts'
 import * as health from '../../src/generated/grpc/health/v1/health.ts'
 import * as reflection from '../../src/generated/grpc/reflection/v1/reflection.ts'
+import * as clients from '../../src/generated/keelson/clients.ts'
 import * as etcdFiles from '../../src/generated/keelson/etcd_files.ts'
 import * as explorer from '../../src/generated/keelson/explorer.ts'
 import * as lifecycle from '../../src/generated/keelson/lifecycle.ts'
@@ -47,6 +48,7 @@ const modules = [
   watch,
   health,
   reflection,
+  clients,
   etcdFiles,
   peer,
   lifecycle,
