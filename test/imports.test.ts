@@ -26,7 +26,7 @@ const member = 'server/member'
 const api = 'protocols/api'
 const rpc = 'protocols/rpc'
 const http = 'protocols/http'
-const commandLine = 'tools/command-line'
+const commandLine = 'platform/command-line'
 
 /** What each module may import, ordered from the lowest layer to the highest. A module imports only modules listed above it. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
@@ -76,23 +76,23 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'server/tls-policy': [config, peer, rpc, io, tls, telemetry],
   // The controller calls members on their peer port.
   'kubernetes/controller': [raft, peer, io, telemetry],
-  'kubernetes/managed': [member, raft, peer, wal, 'state/cluster', io, telemetry],
+  'server/managed': [member, raft, peer, wal, 'state/cluster', io, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
-  'tools/doctor': [raft],
-  'tools/key-files': [],
-  'protocols/console': [api, http, member, peer, 'tools/doctor', 'tools/key-files', io, telemetry],
+  'operations/doctor': [raft],
+  'operations/key-files': [],
+  'protocols/console': [api, http, member, peer, 'operations/doctor', 'operations/key-files', io, telemetry],
   [commandLine]: [config, rpc, telemetry],
-  'tools/backup': [commandLine, io],
+  'operations/backup': [commandLine, io],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io, tls],
   // The follower downloads snapshots in the member's format, and reads metrics as the proxy does.
-  'tools/follower': ['client', 'tools/backup', 'tools/proxy', member, 'state/mvcc', io],
+  'operations/follower': ['client', 'operations/backup', 'tools/proxy', member, 'state/mvcc', io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
-  'tools/archive': [
+  'operations/archive': [
     'client',
     commandLine,
-    'tools/backup',
-    'tools/follower',
+    'operations/backup',
+    'operations/follower',
     member,
     'state/mvcc',
     engine,
@@ -102,8 +102,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
-    ...['client', commandLine, 'tools/backup', 'tools/doctor', 'tools/key-files', 'kubernetes/controller'],
-    ...['tools/archive', 'tools/follower', api, config, member, 'state/mvcc', io, tls, telemetry],
+    ...['client', commandLine, 'operations/backup', 'operations/doctor', 'operations/key-files', 'kubernetes/controller'],
+    ...['operations/archive', 'operations/follower', api, config, member, 'state/mvcc', io, tls, telemetry],
   ],
   'tools/proxy-programs': [
     ...['tools/proxy', commandLine, 'tools/keelsonctl', 'client', api, rpc, http],
@@ -112,7 +112,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
   'server/replica': [
     ...[member, config, 'state/mvcc', 'state/auth', 'state/cluster', engine, api, io, telemetry],
-    ...['client', 'tools/follower'],
+    ...['client', 'operations/follower'],
   ],
   // The server's composition root.
   'server/app': [
@@ -122,13 +122,13 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       'server/regions',
       'server/replica',
       'server/tls-policy',
-      'kubernetes/managed',
+      'server/managed',
       peer,
       'state/auth',
       'state/cluster',
     ],
     ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
-    ...['client', commandLine, 'tools/archive', 'tools/backup', 'tools/follower', io, telemetry, processSetup],
+    ...['client', commandLine, 'operations/archive', 'operations/backup', 'operations/follower', io, telemetry, processSetup],
   ],
   // Runs the composition root inside a test, and controls its members and their connections.
   testing: ['server/app', config, member, peer, 'client', io, telemetry],

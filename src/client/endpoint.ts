@@ -12,7 +12,7 @@ import {
   localhost,
   parseAddress,
 } from '../base/address.ts'
-import { normalizePem, type PemKind, pemProblem } from '../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
 import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
 import { checkOptions, must } from './arguments.ts'
 

@@ -1,7 +1,7 @@
 /** Validates the arguments of `TestServer`. Callers may be plain JavaScript, so types are checked at runtime. */
 import { inspect } from 'node:util'
 import { errorMessage } from '../base/error-message.ts'
-import { parseDuration } from '../server/config/go-values.ts'
+import { parseDuration } from '../platform/command-line/go-values.ts'
 
 export interface TestServerOptions {
   /** The size of the cluster, from 1 to 9. Default 1. */

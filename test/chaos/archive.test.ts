@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
 import { TestServer } from '../../src/testing/index.ts'
-import { verifyArchive } from '../../src/tools/archive/verify.ts'
+import { verifyArchive } from '../../src/operations/archive/verify.ts'
 import {
   changeEverything,
   fingerprintArchive,

@@ -13,7 +13,7 @@ import {
   PutObjectCommand,
   S3Client,
 } from '@aws-sdk/client-s3'
-import { S3Store } from '../../src/tools/backup/s3-store.ts'
+import { S3Store } from '../../src/operations/backup/s3-store.ts'
 import { TestClient } from '../support/client.ts'
 import type { CommandResult } from '../support/etcdctl.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'

@@ -4,21 +4,21 @@ import { writeFile } from 'node:fs/promises'
 import { Client, op } from '../../src/client/index.ts'
 import { LeaseRow } from '../../src/generated/keelson/etcd_files.ts'
 import { silentLogger } from '../../src/platform/telemetry/log.ts'
-import { readBucket } from '../../src/server/member/etcd-files/database.ts'
-import { SnapshotFile } from '../../src/server/member/etcd-files/snapshot-file.ts'
+import { readBucket } from '../../src/state/etcd-database/database.ts'
+import { SnapshotFile } from '../../src/storage/etcd-files/snapshot-file.ts'
 import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
-import { Archive } from '../../src/tools/archive/archive.ts'
-import { Archiver, type ArchiverOptions } from '../../src/tools/archive/archiver.ts'
-import { storeSegment } from '../../src/tools/archive/chain-writer.ts'
-import { Replay, type ReplayOptions } from '../../src/tools/archive/replay.ts'
-import { buildSnapshot } from '../../src/tools/archive/restore.ts'
+import { Archive } from '../../src/operations/archive/archive.ts'
+import { Archiver, type ArchiverOptions } from '../../src/operations/archive/archiver.ts'
+import { storeSegment } from '../../src/operations/archive/chain-writer.ts'
+import { Replay, type ReplayOptions } from '../../src/operations/archive/replay.ts'
+import { buildSnapshot } from '../../src/operations/archive/restore.ts'
 import {
   compressRecords,
   type EncodedSegment,
   encodeSegment,
   type SegmentHeader,
-} from '../../src/tools/archive/segment.ts'
-import { defaultStoreFlags, type SnapshotStore } from '../../src/tools/backup/snapshot-store.ts'
+} from '../../src/operations/archive/segment.ts'
+import { defaultStoreFlags, type SnapshotStore } from '../../src/operations/backup/snapshot-store.ts'
 import { eventually } from './eventually.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 

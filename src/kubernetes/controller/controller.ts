@@ -6,7 +6,7 @@
 
 import { BrokenInvariant } from '../../base/assert.ts'
 import { backOffMs } from '../../base/back-off.ts'
-import { parsePodName } from '../../base/stateful-set-pod.ts'
+import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'

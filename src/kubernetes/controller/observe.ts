@@ -3,7 +3,7 @@
  * list from the leader.
  */
 
-import { parsePodName, podFromPeerUrl } from '../../base/stateful-set-pod.ts'
+import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { type LifecycleStatusResponse, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import type { MemberRow } from '../../generated/keelson/raft.ts'

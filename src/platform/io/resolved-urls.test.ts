@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { canonicalUrl } from '../../base/canonical-url.ts'
+import { canonicalUrl } from './canonical-url.ts'
 import { resolveUrlHosts } from './resolved-urls.ts'
 
 const rows: readonly { a: string; b: string }[] = [

@@ -3,7 +3,7 @@
  * same member.
  */
 import { bracketHost, stripBrackets, stripPort } from '../../base/address.ts'
-import { canonicalUrl } from '../../base/canonical-url.ts'
+import { canonicalUrl } from './canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { realClock, sleep } from './clock.ts'
 import { lookupAll } from './dns/lookup.ts'

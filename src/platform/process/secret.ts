@@ -1,6 +1,6 @@
 /** Reads the secret that the members and the controller share. */
 import { readFileSync } from 'node:fs'
-import { parseLifecycleSecret } from '../../base/lifecycle-secret.ts'
+import { parseLifecycleSecret } from '../kubernetes/lifecycle-secret.ts'
 
 /** Returns undefined if the path is ''. @throws Error that names the file */
 export function readSecret(path: string): Buffer | undefined {

@@ -9,7 +9,7 @@
  */
 import * as prom from 'prom-client'
 import { assert, unreachable } from '../../base/assert.ts'
-import { traceIds } from '../../base/trace-ids.ts'
+import { traceIds } from './trace-ids.ts'
 import { GrpcMethodCells, type GrpcMethodName } from './grpc-metrics.ts'
 import { Counter, type Exemplar, Family, Gauge, Histogram } from './metric-cells.ts'
 import { type CounterRow, extensiveMetricTable, type GaugeRow, type MetricRow, metricTable } from './metric-table.ts'

@@ -9,7 +9,7 @@ import { ClientsService, type MissingMember } from '../../generated/keelson/clie
 import type { MethodDefinition, RequestOf, ResponseOf } from '../../generated/runtime/service.ts'
 import { isClientId } from '../../resources/clients.ts'
 import type { Host } from '../../server/member/host.ts'
-import type { MemberPort } from '../../server/member/member-port.ts'
+import type { MemberPort } from '../api/member-port.ts'
 import { authorizeCurrentAdmin } from '../api/authorization.ts'
 import { header } from '../api/header.ts'
 import { type CallContext, failure, type Handlers, replyWhenResolved, type UnaryHandler } from '../api/service.ts'

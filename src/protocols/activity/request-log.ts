@@ -1,7 +1,7 @@
 /** Logs slow unary calls, and all unary calls at the debug level, with the message and the field names that etcd uses. */
 import { keyToBytes } from '../../base/bytes.ts'
 import { codeNames } from '../../base/errors.ts'
-import { traceIds } from '../../base/trace-ids.ts'
+import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { CallOutcome, CallRecord } from '../api/call-record.ts'
 import { quoteText } from './json-text.ts'

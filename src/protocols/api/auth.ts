@@ -10,7 +10,7 @@ import type {
   AuthUserChangePasswordResponseInit,
 } from '../../generated/etcdserverpb/auth.ts'
 import type { ResponseHeaderInit } from '../../generated/etcdserverpb/header.ts'
-import type { CommandRequest, CommandResults, MemberPort } from '../../server/member/member-port.ts'
+import type { CommandRequest, CommandResults, MemberPort } from './member-port.ts'
 import { header } from './header.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 

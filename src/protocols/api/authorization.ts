@@ -5,7 +5,7 @@
  */
 import { RequestError } from '../../base/errors.ts'
 import { AlarmAction, type MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
-import type { Call, Identity, MemberPort, RequiredPermission } from '../../server/member/member-port.ts'
+import type { Call, Identity, MemberPort, RequiredPermission } from './member-port.ts'
 import type { Handlers } from './service.ts'
 
 /** Runs `proceed` if the caller is authorized. The check is synchronous unless the member must first catch up. */

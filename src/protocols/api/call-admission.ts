@@ -11,7 +11,7 @@
 import { isUtf8 } from 'node:buffer'
 import { RequestError } from '../../base/errors.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
-import type { MemberPort } from '../../server/member/member-port.ts'
+import type { MemberPort } from './member-port.ts'
 import type { CallContext, CallInterceptor, Observer, ResponseStream, Timer, Timers } from './service.ts'
 
 /** Streams that require a leader close after this many consecutive checks, one per election timeout, find no leader. */

@@ -6,7 +6,7 @@
  */
 import type { Code } from '../../base/errors.ts'
 import type { CallOrigin, Client } from '../../resources/clients.ts'
-import type { Call } from '../../server/member/member-port.ts'
+import type { Call } from './member-port.ts'
 import type { Failure } from './service.ts'
 
 /** A client's connection: a socket, or an HTTP/2 session of grpc-js. */

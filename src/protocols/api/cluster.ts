@@ -1,6 +1,6 @@
 /** The Cluster service: membership. Its response headers carry no revision. */
 import type { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
-import type { MemberInfo, MemberPort } from '../../server/member/member-port.ts'
+import type { MemberInfo, MemberPort } from './member-port.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'

@@ -6,7 +6,7 @@
  */
 import { prefixEnd } from '../../base/bytes.ts'
 import type { LeaderResponseInit } from '../../generated/v3electionpb/v3election.ts'
-import type { MemberPort } from '../../server/member/member-port.ts'
+import type { MemberPort } from './member-port.ts'
 import type { Event, KeyValue } from '../../state/mvcc/key-value.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
 import { toConcurrencyError } from './concurrency-error.ts'

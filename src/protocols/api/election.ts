@@ -13,7 +13,7 @@ import type {
   ProclaimResponseInit,
   ResignResponseInit,
 } from '../../generated/v3electionpb/v3election.ts'
-import type { MemberPort } from '../../server/member/member-port.ts'
+import type { MemberPort } from './member-port.ts'
 import { respondAsync } from './concurrency-error.ts'
 import { ElectionObserver } from './election-observer.ts'
 import type { LockQueue, QueuePosition } from './lock-queue.ts'

@@ -11,7 +11,7 @@ import {
 import { Command, readCommand } from '../../generated/keelson/raft.ts'
 import { DecodeError } from '../../generated/runtime/codec.ts'
 import { Reader } from '../../generated/runtime/reader.ts'
-import { putCost, txnPutCost } from '../../server/member/state/quota.ts'
+import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import {
   checkDeleteRange,
   checkPut,

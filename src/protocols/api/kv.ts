@@ -18,8 +18,8 @@ import type {
   TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import type { Call, MemberPort } from '../../server/member/member-port.ts'
-import { putCost, txnPutCost } from '../../server/member/state/quota.ts'
+import type { Call, MemberPort } from './member-port.ts'
+import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import type { DeleteRangeResult, OpResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { sumKvBytes } from '../../state/mvcc/result-size.ts'
 import { ClientRead } from './client-read.ts'

@@ -11,8 +11,8 @@ import type {
   LeaseKeepAliveResponseInit,
   LeaseService,
 } from '../../generated/etcdserverpb/lease.ts'
-import type { MemberPort } from '../../server/member/member-port.ts'
-import { leaseGrantCost } from '../../server/member/state/quota.ts'
+import type { MemberPort } from './member-port.ts'
+import { leaseGrantCost } from '../../state/quota/backend-cost.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
 import { type BidiStream, type Handlers, replyWhenResolved, type UnaryCall } from './service.ts'

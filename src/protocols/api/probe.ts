@@ -1,6 +1,6 @@
 /** The member operations that health checks use. */
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
-import type { Alarm, Call, MemberPort } from '../../server/member/member-port.ts'
+import type { Alarm, Call, MemberPort } from './member-port.ts'
 import type { Timers } from './service.ts'
 
 export interface Probe {

@@ -9,9 +9,9 @@
 import { BrokenInvariant } from '../../base/assert.ts'
 import { errorStack } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
-import { traceIds } from '../../base/trace-ids.ts'
+import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../../generated/runtime/service.ts'
-import type { Call } from '../../server/member/member-port.ts'
+import type { Call } from './member-port.ts'
 import { isStoreClosed } from '../../state/mvcc/store-closed.ts'
 import type { ClientSocket } from './call-record.ts'
 

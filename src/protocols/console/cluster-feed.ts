@@ -4,23 +4,23 @@
  */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
-import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../base/replica-status.ts'
+import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { type AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import { ReplicaStatus } from '../../generated/keelson/replica.ts'
-import type { MemberInfo } from '../../server/member/member-port.ts'
-import { checks } from '../../tools/doctor/checks.ts'
+import type { MemberInfo } from '../api/member-port.ts'
+import { checks } from '../../operations/doctor/checks.ts'
 import {
   type ClusterView,
   findReportedLeader,
   getMemberDisplayName,
   type MemberView,
-} from '../../tools/doctor/cluster-view.ts'
-import type { Finding } from '../../tools/doctor/finding.ts'
-import { readRelease } from '../../tools/doctor/member-metrics.ts'
-import { MetricsText } from '../../tools/doctor/metrics-text.ts'
-import { describeClients } from '../../tools/doctor/replica.ts'
+} from '../../operations/doctor/cluster-view.ts'
+import type { Finding } from '../../operations/doctor/finding.ts'
+import { readRelease } from '../../operations/doctor/member-metrics.ts'
+import { MetricsText } from '../../operations/metrics/metrics-text.ts'
+import { describeClients } from '../../operations/doctor/replica.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
 import type {
   ClusterMember,

@@ -7,7 +7,7 @@ import type { PeerStats } from '../../consensus/peer/peer-stats.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Host } from '../../server/member/host.ts'
 import type { Member } from '../../server/member/member.ts'
-import type { Alarm } from '../../server/member/member-port.ts'
+import type { Alarm } from '../api/member-port.ts'
 import type { Replication } from './messages.ts'
 
 type PeerCounters = Pick<

@@ -4,7 +4,7 @@
  */
 
 import { Code } from '../../base/errors.ts'
-import { parseTimeout } from '../../base/grpc-timeout.ts'
+import { parseTimeout } from '../api/grpc-timeout.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
 import {
   type BidiStream,

@@ -1,4 +1,4 @@
-import { canonicalUrl } from '../../base/canonical-url.ts'
+import { canonicalUrl } from '../../platform/io/canonical-url.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import { formatInitialCluster, type InitialMember } from '../config/initial-cluster.ts'

@@ -1,15 +1,15 @@
 /** Opens a snapshot or an archive as the initial state of a new cluster (`--restore-from`). */
 
 import { parseTime } from '../../base/human-time.ts'
-import { Archive } from '../../tools/archive/archive.ts'
-import { Replay } from '../../tools/archive/replay.ts'
-import { buildSnapshot } from '../../tools/archive/restore.ts'
+import { Archive } from '../../operations/archive/archive.ts'
+import { Replay } from '../../operations/archive/replay.ts'
+import { buildSnapshot } from '../../operations/archive/restore.ts'
 import {
   defaultStoreFlags,
   type LocalCopy,
   openLocalCopy,
   writeTemporaryCopy,
-} from '../../tools/backup/snapshot-store.ts'
+} from '../../operations/backup/snapshot-store.ts'
 import { type BackupState, openSnapshotCopy } from '../member/start/import-backup.ts'
 
 /**

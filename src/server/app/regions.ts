@@ -8,7 +8,7 @@ import { type Region, RegionsService } from '../../generated/keelson/region_admi
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
 import { type CallInterceptor, type HostedService, hostService } from '../../protocols/api/service.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
-import type { MemberPort } from '../member/member-port.ts'
+import type { MemberPort } from '../../protocols/api/member-port.ts'
 import type { RegionsParts } from '../member/regions-port.ts'
 import { RegionMember } from '../regions/region-member.ts'
 import { describeRegions, regionHandlers } from '../regions/service.ts'

@@ -7,7 +7,7 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
-import type { Network } from '../../tools/follower/connection.ts'
+import type { Network } from '../../operations/follower/connection.ts'
 import type { Config } from '../config/config.ts'
 import { checkSingleInitialMember } from '../config/follow.ts'
 import type { Host, HostOptions } from '../member/host.ts'
@@ -74,7 +74,7 @@ function downloadDirectory({ dataDir }: Config): string {
 /** Loads the gRPC client on first use, because most clusters never connect to another cluster. */
 function lazyNetwork(config: Config): Network {
   const load = async (): Promise<Network> => {
-    const { GrpcNetwork } = await import('../../tools/follower/grpc-network.ts')
+    const { GrpcNetwork } = await import('../../operations/follower/grpc-network.ts')
     const { readClientOptions } = await import('../replica/remote-access.ts')
     const readOptions = () => readClientOptions(config.remoteAccess)
     return new GrpcNetwork({ readOptions, temporaryDirectory: downloadDirectory(config) })

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
-import type { ManagedPod, Quarantine } from '../../kubernetes/managed/managed-pod.ts'
+import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'

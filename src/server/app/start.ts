@@ -1,5 +1,5 @@
 import { hexId } from '../../base/bytes.ts'
-import { ManagedPod, type Quarantine } from '../../kubernetes/managed/managed-pod.ts'
+import { ManagedPod, type Quarantine } from '../managed/managed-pod.ts'
 import { readSecret } from '../../platform/process/secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { clientsPeerCalls } from '../../protocols/activity/clients-service.ts'

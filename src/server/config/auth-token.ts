@@ -5,7 +5,7 @@
  */
 
 import { invalidConfigError } from './config-error.ts'
-import { durationRemedy, parseDuration } from './go-values.ts'
+import { durationRemedy, parseDuration } from '../../platform/command-line/go-values.ts'
 
 export type AuthTokenConfig =
   | { readonly type: 'none' }

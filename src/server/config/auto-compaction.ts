@@ -2,7 +2,7 @@
 
 import { errorMessage } from '../../base/error-message.ts'
 import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
-import { parseDuration } from './go-values.ts'
+import { parseDuration } from '../../platform/command-line/go-values.ts'
 
 export type AutoCompaction =
   | { readonly mode: 'off' }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatTopology } from '../../base/topology.ts'
+import { formatTopology } from './topology.ts'
 import { buildConfig } from './config.ts'
 import { readConfigFile } from './config-file.ts'
 import { flags, type Values } from './flags.ts'

@@ -1,5 +1,5 @@
 /** The `--c-raft-*` flags, validated against each other and the remaining flags. */
-import { isRegionName, regionNameRule, type Topology, topologyProblem } from '../../base/topology.ts'
+import { isRegionName, regionNameRule, type Topology, topologyProblem } from './topology.ts'
 import type { FlagSource } from './check.ts'
 import { invalidConfigError } from './config-error.ts'
 import type { Values } from './flags.ts'

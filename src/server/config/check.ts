@@ -4,8 +4,8 @@
  */
 
 import { completeUrl, isSecureScheme, localhost } from '../../base/address.ts'
-import { hardMaxRequestBytes } from '../../base/request-size.ts'
-import { parsePodName } from '../../base/stateful-set-pod.ts'
+import { hardMaxRequestBytes } from '../../resources/request-size.ts'
+import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import { type DeferredLogLine, invalidConfigError, startupConfigError } from './config-error.ts'
 import { parseFeatureGates } from './feature-gates.ts'
 import type { FlagName, Values } from './flags.ts'

@@ -12,7 +12,7 @@ import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
-import { suggestName } from './suggest-name.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 /** Loaded lazily, because the YAML parser accounts for a tenth of the startup time. */
 const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')

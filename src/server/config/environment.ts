@@ -9,7 +9,7 @@ import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
 import { redact } from './secrets.ts'
-import { suggestName } from './suggest-name.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 /** A setting as it was written in a flag, a variable or the config file. */
 export interface GivenSetting {

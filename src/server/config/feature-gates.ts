@@ -3,7 +3,7 @@
  *
  * `AllAlpha` and `AllBeta` set all gates of a stage. A gate that is named explicitly overrides them.
  */
-import { boolRemedy, parseBool } from './go-values.ts'
+import { boolRemedy, parseBool } from '../../platform/command-line/go-values.ts'
 
 export const featureGates = {
   StopGRPCServiceOnDefrag: { stage: 'ALPHA', default: false },

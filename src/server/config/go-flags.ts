@@ -4,12 +4,12 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { scanGoFlags } from '../../base/go-flag-scanner.ts'
+import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
 import { type DeferredLogLine, usageError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { aliases, controlFlags, flags, isAlias, isFlagName, obsoleteFlags } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
-import { suggestName } from './suggest-name.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 export interface ScannedFlags {
   /** Each flag's validated string value, keyed by the name that was used (possibly an alias). */

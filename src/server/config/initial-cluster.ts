@@ -5,7 +5,7 @@
  * never fails, and a member calls `checkInitialCluster` before it bootstraps a cluster.
  */
 import { completeUrl, localhost } from '../../base/address.ts'
-import { canonicalUrl } from '../../base/canonical-url.ts'
+import { canonicalUrl } from '../../platform/io/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { parseUrl, type Url, urlStrings } from './urls.ts'
 

@@ -19,7 +19,7 @@ import { silentLogger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
 import type { Host } from './host.ts'
 import { peerCodec } from './peers/peer-codec.ts'
-import { decodeConfState } from './state/conf-state-record.ts'
+import { decodeConfState } from '../../state/cluster/conf-state-record.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
 import { openStateStream } from './transfer/state-stream.ts'
 

@@ -10,7 +10,7 @@
  * memory limit. See `MemoryAccount`.
  */
 
-import { hardMaxRequestBytes } from '../../base/request-size.ts'
+import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 import { poolSizes } from '../../resources/memory-account.ts'
 

@@ -29,7 +29,7 @@ import {
   type MemberPort,
   type ReadScope,
   toPromise,
-} from './member-port.ts'
+} from '../../protocols/api/member-port.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'

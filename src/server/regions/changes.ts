@@ -4,7 +4,7 @@
  * first marked as leaving, and stays listed and running until no quorum depends on it.
  */
 import { RequestError, throwIfFailed } from '../../base/errors.ts'
-import { isRegionName, regionNameRule } from '../../base/topology.ts'
+import { isRegionName, regionNameRule } from '../config/topology.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'

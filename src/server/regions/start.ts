@@ -3,7 +3,7 @@
  * local log.
  */
 import { join } from 'node:path'
-import { formatTopology, topologyProblem } from '../../base/topology.ts'
+import { formatTopology, topologyProblem } from '../config/topology.ts'
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
 import { noData } from '../../consensus/raft/entry.ts'
 import { emptySnapshot, type Snapshot } from '../../consensus/raft/storage.ts'

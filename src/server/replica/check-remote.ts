@@ -6,8 +6,8 @@ import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { acceptsWrites } from '../../state/cluster/replica-state.ts'
-import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
-import type { RemoteMember } from '../../tools/follower/remote-member.ts'
+import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
 
 /** The first release of etcd 3.5 whose watches lose no events around a compaction. */

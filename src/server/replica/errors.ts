@@ -1,6 +1,6 @@
 /** The failures of the replica's commands. Their messages are shown to the operator. */
 import { errorMessage } from '../../base/error-message.ts'
-import { isAccessDenied } from '../../tools/follower/errors.ts'
+import { isAccessDenied } from '../../operations/follower/errors.ts'
 
 /** A command was rejected, or an attempt failed and may be repeated. */
 export class ReplicaError extends Error {

@@ -2,10 +2,10 @@
 
 import type { HashComparison } from '../../generated/keelson/replica.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import { HistoryMismatch, hasReason } from '../../tools/follower/errors.ts'
-import { checkCompaction, checkHash } from '../../tools/follower/hash-check.ts'
-import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
-import { isOlderAuth, type RemoteMember } from '../../tools/follower/remote-member.ts'
+import { HistoryMismatch, hasReason } from '../../operations/follower/errors.ts'
+import { checkCompaction, checkHash } from '../../operations/follower/hash-check.ts'
+import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
+import { isOlderAuth, type RemoteMember } from '../../operations/follower/remote-member.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
 

@@ -8,7 +8,7 @@
 
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
-import { getPhaseName } from '../../base/replica-status.ts'
+import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
 import {
   type ReplicaLeaderRequest,
@@ -29,8 +29,8 @@ import {
   isGuardingFormerSource,
   isSendingToTarget,
 } from '../../state/cluster/replica-state.ts'
-import { HistoryMismatch, NotSent } from '../../tools/follower/errors.ts'
-import type { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import { HistoryMismatch, NotSent } from '../../operations/follower/errors.ts'
+import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import { checkEndpoints } from './check-remote.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
 import { checkNewTarget, compactionHoldMs, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'

@@ -10,9 +10,9 @@ import type { Caller } from '../../state/auth/auth-store.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import { decodeRow } from '../../state/mvcc/row.ts'
 import { revisionRange } from '../../storage/engine/keyspace.ts'
-import { Waiters, type WaitOptions } from '../../tools/follower/waiters.ts'
+import { Waiters, type WaitOptions } from '../../operations/follower/waiters.ts'
 import type { Member } from '../member/member.ts'
-import { type CommandRequest, toPromise } from '../member/member-port.ts'
+import { type CommandRequest, toPromise } from '../../protocols/api/member-port.ts'
 import type { CopyResult } from '../member/state/replica-commands.ts'
 
 export class LocalCluster {

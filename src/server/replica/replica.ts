@@ -5,7 +5,7 @@
 
 import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
-import { getPhaseName } from '../../base/replica-status.ts'
+import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import {
   ReplicaLeaderRequest,
   ReplicaLeaderResponse,
@@ -24,11 +24,11 @@ import {
   isGuardingFormerSource,
   standaloneState,
 } from '../../state/cluster/replica-state.ts'
-import type { Network } from '../../tools/follower/connection.ts'
-import { hasReason } from '../../tools/follower/errors.ts'
-import { RemoteCluster } from '../../tools/follower/remote-cluster.ts'
+import type { Network } from '../../operations/follower/connection.ts'
+import { hasReason } from '../../operations/follower/errors.ts'
+import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Member } from '../member/member.ts'
-import type { KeysPort } from '../member/member-port.ts'
+import type { KeysPort } from '../../protocols/api/member-port.ts'
 import type { ReplicaPort, WriteOrigin } from '../member/replica-port.ts'
 import type { DataWrite } from '../member/state/command-table.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'

@@ -1,7 +1,7 @@
 /** Builds the TLS settings for client traffic or peer traffic from the certificate, key, CA and CRL files. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
-import { normalizePem, type PemKind, pemProblem } from '../../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../platform/tls/pem.ts'
 import { loadX509 } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'

@@ -1,7 +1,7 @@
 /** The `alarm` commands. */
 import type { AlarmMember, Alarms } from '../../client/index.ts'
 import { AlarmResponse, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
-import { badArguments } from '../command-line/failure.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
 import { omitZeroValues } from './shared/json.ts'

@@ -1,7 +1,7 @@
 /** The `auth` commands: enable or disable authentication and show its status. */
 import { type Client, RequestError } from '../../client/index.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
-import { badArguments } from '../command-line/failure.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { omitZeroValues } from './shared/json.ts'
 import { callAndPrint, messageReport } from './shared/message-report.ts'

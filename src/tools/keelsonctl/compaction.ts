@@ -1,9 +1,9 @@
 /** `compaction`: discards the history below a revision. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import { bool } from '../command-line/flags.ts'
-import { parseInt64 } from '../command-line/go-text.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { bool } from '../../platform/command-line/flags.ts'
+import { parseInt64 } from '../../platform/command-line/go-text.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 

@@ -1,7 +1,7 @@
 /** `completion`: prints a shell completion script. */
 
-import { ExitCode } from '../command-line/failure.ts'
-import { UsageFailure } from '../command-line/flags.ts'
+import { ExitCode } from '../../platform/command-line/failure.ts'
+import { UsageFailure } from '../../platform/command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { bashCompletion } from './shared/completion-bash.ts'
 import { fishCompletion } from './shared/completion-fish.ts'

@@ -1,6 +1,6 @@
 /** The `downgrade` commands, which allow members of the previous minor version to join. */
 import { DowngradeAction, MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
-import { badArguments } from '../command-line/failure.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
 import { messageReport } from './shared/message-report.ts'
 import type { Session } from './shared/session.ts'

@@ -1,6 +1,6 @@
 import type { HashKVResponse } from '../../client/index.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import { integer } from '../command-line/flags.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { integer } from '../../platform/command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { clusterFlag, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { field, headerFields } from './shared/fields.ts'

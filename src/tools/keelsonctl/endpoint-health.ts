@@ -1,6 +1,6 @@
 import { type Client, RequestError } from '../../client/index.ts'
 import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { command } from './shared/command.ts'
 import { clusterFlag, formatElapsed, resolveTargetEndpoints } from './shared/endpoints.ts'
 import { field } from './shared/fields.ts'

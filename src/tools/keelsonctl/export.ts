@@ -1,10 +1,10 @@
 /** `export`: writes keys and values in the console's file format. */
 import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
-import { badArguments } from '../command-line/failure.ts'
-import { bool, integer, text } from '../command-line/flags.ts'
-import { collectPages } from '../key-files/batches.ts'
-import type { Pair } from '../key-files/key-files.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { bool, integer, text } from '../../platform/command-line/flags.ts'
+import { collectPages } from '../../operations/key-files/batches.ts'
+import type { Pair } from '../../operations/key-files/key-files.ts'
 import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { parseKeyArgument } from './shared/explorer.ts'
@@ -32,7 +32,7 @@ valueBase64. The import command and the web console read this format.`,
     const revision = checkFlagRange('rev', flags.rev, 0, Number.MAX_SAFE_INTEGER)
     const pairs = await collectPages(readPages(session, parseKeyArgument(prefix), revision))
     // Loaded here, so that other commands do not load the YAML library.
-    const { writeKeyFile } = await import('../key-files/key-files.ts')
+    const { writeKeyFile } = await import('../../operations/key-files/key-files.ts')
     await session.out(writeKeyFile(pairs, format))
   },
 })

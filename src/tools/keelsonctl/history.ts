@@ -1,7 +1,7 @@
 /** `history`: lists the revisions of one key. */
 import type { Author } from '../../generated/keelson/clients.ts'
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../generated/keelson/explorer.ts'
-import { bool, integer } from '../command-line/flags.ts'
+import { bool, integer } from '../../platform/command-line/flags.ts'
 import { checkFlagRange, singleArgument } from './shared/arguments.ts'
 import { AuthorLookup, authorJson, formatAuthor } from './shared/clients.ts'
 import { command } from './shared/command.ts'

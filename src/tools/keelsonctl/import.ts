@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises'
 import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import { bool, text } from '../command-line/flags.ts'
-import { splitIntoBatches } from '../key-files/batches.ts'
-import type { Pair, ReadOptions } from '../key-files/key-files.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { bool, text } from '../../platform/command-line/flags.ts'
+import { splitIntoBatches } from '../../operations/key-files/batches.ts'
+import type { Pair, ReadOptions } from '../../operations/key-files/key-files.ts'
 import { parseFlagChoice, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, changesJson, formatChanges, parseKeyArgument } from './shared/explorer.ts'
@@ -60,8 +60,8 @@ file is validated before anything is written. Existing keys are overwritten and 
 
 async function readPairs(session: Session, path: string, { format, flatten }: Required<ReadOptions>): Promise<Pair[]> {
   // Loaded here, so that other commands do not load the YAML library.
-  const { readKeyFile } = await import('../key-files/key-files.ts')
-  const { findFormat } = await import('../key-files/documents.ts')
+  const { readKeyFile } = await import('../../operations/key-files/key-files.ts')
+  const { findFormat } = await import('../../operations/key-files/documents.ts')
   try {
     const file = path === '-' ? await session.readStdin() : await readFile(path)
     return readKeyFile(file, { format: format ?? findFormat(path), flatten })

@@ -1,9 +1,9 @@
 import type { ApiException, KubeConfig, V1Lease } from '@kubernetes/client-node'
 import { errorMessage } from '../../base/error-message.ts'
 import type { MembershipStatus } from '../../kubernetes/controller/membership-map.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
-import { text } from '../command-line/flags.ts'
-import { formatSeconds } from '../command-line/progress.ts'
+import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { text } from '../../platform/command-line/flags.ts'
+import { formatSeconds } from '../../platform/command-line/progress.ts'
 import { command } from './shared/command.ts'
 import { formatColumns } from './shared/table.ts'
 

@@ -9,9 +9,9 @@ import {
   LeaseService,
   LeaseTimeToLiveResponse,
 } from '../../generated/etcdserverpb/lease.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import { bool } from '../command-line/flags.ts'
-import { formatLeaseId, parseInt64, parseLeaseId, quote } from '../command-line/go-text.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { bool } from '../../platform/command-line/flags.ts'
+import { formatLeaseId, parseInt64, parseLeaseId, quote } from '../../platform/command-line/go-text.ts'
 import { parseArgument, singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields, leaseField } from './shared/fields.ts'

@@ -1,8 +1,8 @@
 /** `make-mirror`: continuously replicates one cluster's keys to another. */
 import { Client, mirror } from '../../client/index.ts'
-import { badArguments, Failure } from '../command-line/failure.ts'
-import { bool, type FlagValues, integer, text } from '../command-line/flags.ts'
-import { showProgress } from '../command-line/progress.ts'
+import { badArguments, Failure } from '../../platform/command-line/failure.ts'
+import { bool, type FlagValues, integer, text } from '../../platform/command-line/flags.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { readTlsFiles } from './shared/global-flags.ts'

@@ -1,7 +1,7 @@
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
-import { badArguments } from '../command-line/failure.ts'
-import { parseMemberId } from '../command-line/go-text.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { parseMemberId } from '../../platform/command-line/go-text.ts'
 import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 

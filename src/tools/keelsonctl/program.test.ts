@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { Failure } from '../command-line/failure.ts'
+import { Failure } from '../../platform/command-line/failure.ts'
 import { program } from './program.ts'
 import { commandHelp, findCommand, formatHelp, optionsHelp } from './shared/program.ts'
 import { referencePage } from './shared/reference-page.ts'

@@ -2,9 +2,9 @@
 
 import { putRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
-import { badArguments } from '../command-line/failure.ts'
-import { bool, text } from '../command-line/flags.ts'
-import { parseLeaseId } from '../command-line/go-text.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { bool, text } from '../../platform/command-line/flags.ts'
+import { parseLeaseId } from '../../platform/command-line/go-text.ts'
 import { parseArgument } from './shared/arguments.ts'
 import { command, type Invocation } from './shared/command.ts'
 import { putReport } from './shared/kv-report.ts'

@@ -1,8 +1,8 @@
 /** `revert`: restores the keys under a prefix to their state at a revision. */
 import { createHash } from 'node:crypto'
 import { EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
-import { integer } from '../command-line/flags.ts'
+import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { integer } from '../../platform/command-line/flags.ts'
 import { command } from './shared/command.ts'
 import { callExplorer, parseKeyArgument } from './shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from './shared/revert.ts'

@@ -1,8 +1,8 @@
 /** `search`: searches keys and values for text on the server. */
 import { keyToBytes } from '../../base/bytes.ts'
 import { ExplorerService, type SearchMatch, SearchTarget } from '../../generated/keelson/explorer.ts'
-import { bool, integer, text } from '../command-line/flags.ts'
-import { escapeForTerminal } from '../command-line/go-text.ts'
+import { bool, integer, text } from '../../platform/command-line/flags.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { checkFlagRange, parseFlagChoice, singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument, rethrowExplorerError } from './shared/explorer.ts'

@@ -4,10 +4,10 @@ import { realFiles } from '../../platform/io/real-files.ts'
 import { checkBootstrapConfig } from '../../server/config/check-bootstrap.ts'
 import { parseInitialCluster } from '../../server/config/initial-cluster.ts'
 import { parseUrls } from '../../server/config/urls.ts'
-import { type LocalCopy, openLocalCopy, storeFlags, storeHelp } from '../backup/snapshot-store.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
-import { bool, type FlagSpec, integer, text } from '../command-line/flags.ts'
-import { showProgress } from '../command-line/progress.ts'
+import { type LocalCopy, openLocalCopy, storeFlags, storeHelp } from '../../operations/backup/snapshot-store.ts'
+import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { bool, type FlagSpec, integer, text } from '../../platform/command-line/flags.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 
@@ -73,7 +73,7 @@ ${storeHelp}`,
       const problem = await checkBootstrapConfig({ name, initialCluster, advertisePeerUrls })
       if (problem !== undefined) throw new Error(problem)
       // Imported lazily, because no other command needs these modules.
-      const { SnapshotFile } = await import('../../server/member/etcd-files/snapshot-file.ts')
+      const { SnapshotFile } = await import('../../storage/etcd-files/snapshot-file.ts')
       const { restoreBackup } = await import('../../server/member/start/restore-backup.ts')
       using progress = showProgress({ label: `restoring ${path}` })
       const { memberId, clusterId, revision, rows } = await restoreBackup({

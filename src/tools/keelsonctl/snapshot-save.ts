@@ -8,10 +8,10 @@ import {
   snapshotFileChunks,
   storeFlags,
   storeHelp,
-} from '../backup/snapshot-store.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
-import { integer } from '../command-line/flags.ts'
-import { showProgress } from '../command-line/progress.ts'
+} from '../../operations/backup/snapshot-store.ts'
+import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { integer } from '../../platform/command-line/flags.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
@@ -107,7 +107,7 @@ async function readBack(snapshot: Snapshot, store: SnapshotStore, name: string, 
       await store.remove(name)
       throw new Error(`its SHA-256 is ${found}, not ${sent}; it was deleted`)
     }
-    const { EtcdDatabase } = await import('../../server/member/etcd-files/database.ts')
+    const { EtcdDatabase } = await import('../../state/etcd-database/database.ts')
     const database = await EtcdDatabase.fromOpenFile(stored, databaseBytes)
     return `SHA-256 ${found}, revision ${await database.revision()}`
   } finally {

@@ -1,5 +1,5 @@
 import { formatByteSize } from '../../base/format-size.ts'
-import { storeFlags, storeHelp } from '../backup/snapshot-store.ts'
+import { storeFlags, storeHelp } from '../../operations/backup/snapshot-store.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { field } from './shared/fields.ts'
@@ -30,7 +30,7 @@ ${storeHelp}`,
     session.rejectFormats('protobuf')
     const path = singleArgument(args, 'snapshot status requires exactly one argument')
     const status = await withSnapshotFile(path, flags, session, async (file) => {
-      const { describeDatabase } = await import('../../server/member/etcd-files/describe.ts')
+      const { describeDatabase } = await import('../../state/etcd-database/describe.ts')
       await file.verify()
       await using database = await file.database()
       const { hash, revision, keys } = await describeDatabase(database)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compare } from '../../client/index.ts'
-import { Failure } from '../command-line/failure.ts'
+import { Failure } from '../../platform/command-line/failure.ts'
 import { splitWords } from './shared/words.ts'
 import { parseCompare } from './txn.ts'
 

@@ -1,7 +1,7 @@
 /** The `user` commands. */
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
-import { badArguments } from '../command-line/failure.ts'
-import { bool, text } from '../command-line/flags.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { bool, text } from '../../platform/command-line/flags.ts'
 import { formatPermissions } from './role.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'

@@ -1,8 +1,8 @@
 /** `watch`: prints the events of a range as they arrive, and optionally runs a program for each. */
 import { type Watch, type WatchBatch, WatchCanceled, type WatchEvent, type WatchOptions } from '../../client/index.ts'
-import { badArguments, ExitCode, Failure } from '../command-line/failure.ts'
-import { bool, type FlagValues, integer, parseFlags } from '../command-line/flags.ts'
-import { quote } from '../command-line/go-text.ts'
+import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { bool, type FlagValues, integer, parseFlags } from '../../platform/command-line/flags.ts'
+import { quote } from '../../platform/command-line/go-text.ts'
 import { parseRangeFlags } from './get.ts'
 import { startProgram } from './shared/child.ts'
 import { command, type Invocation } from './shared/command.ts'

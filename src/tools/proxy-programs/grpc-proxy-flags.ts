@@ -2,7 +2,7 @@
 
 import { ConfigError } from '../../server/config/config-error.ts'
 import { type SharedTlsSettings, sharedTlsSettings } from '../../server/config/tls.ts'
-import { bool, duration, type FlagValues, integer, list, text } from '../command-line/flags.ts'
+import { bool, duration, type FlagValues, integer, list, text } from '../../platform/command-line/flags.ts'
 import { memberFlags } from './members.ts'
 import { startupFailure } from './proxy-command.ts'
 

@@ -5,8 +5,8 @@ import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Timers } from '../../protocols/api/service.ts'
-import { ExitCode, Failure } from '../command-line/failure.ts'
-import type { FlagSpecs, FlagValues } from '../command-line/flags.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import type { FlagSpecs, FlagValues } from '../../platform/command-line/flags.ts'
 
 export interface ProxyCommandDefinition<F extends FlagSpecs> {
   readonly summary: string

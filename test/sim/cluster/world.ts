@@ -1,5 +1,5 @@
 /** One simulated cluster with its clients and checks. A restore creates another one on the same network. */
-import type { EtcdDatabase } from '../../../src/server/member/etcd-files/database.ts'
+import type { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
 import type { Member } from '../../../src/server/member/member.ts'
 import { type BackupState, defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
 import type { Replica, ReplicaOptions } from '../../../src/server/replica/replica.ts'

@@ -19,7 +19,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   'resume-without-comparing': {
     patches: [
       patch(
-        'tools/follower/follower.ts',
+        'operations/follower/follower.ts',
         'await copy.checkHistory(source, true',
         'if (!BROKEN) await copy.checkHistory(source, true',
       ),
@@ -34,14 +34,14 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     violates: /a replica holds one history/,
   },
   'bytes-are-no-progress': {
-    patches: [patch('tools/follower/remote-member.ts', 'return 4 * ms', 'return BROKEN ? Infinity : 4 * ms')],
+    patches: [patch('operations/follower/remote-member.ts', 'return 4 * ms', 'return BROKEN ? Infinity : 4 * ms')],
     scenario: 'backlog',
     violates: /a replica catches up on a slow link/,
   },
   'stalled-member-kept': {
     patches: [
       patch(
-        'tools/follower/remote-cluster.ts',
+        'operations/follower/remote-cluster.ts',
         'member.connection.monitor(',
         'if (!BROKEN) member.connection.monitor(',
       ),

@@ -22,7 +22,7 @@ import type {
   LeasesPort,
   MaintenancePort,
   MemberPort,
-} from '../../../src/server/member/member-port.ts'
+} from '../../../src/protocols/api/member-port.ts'
 
 export type FakeMemberPort = MemberPort & {
   /** The proposed commands, in order. */

@@ -8,8 +8,8 @@ import {
   WalSnapshot,
 } from '../../../src/generated/keelson/etcd_files.ts'
 import type { Host } from '../../../src/server/member/host.ts'
-import { BoltReader } from '../../../src/storage/engine/bolt/reader.ts'
-import { BoltWriter } from '../../../src/storage/engine/bolt/writer.ts'
+import { BoltReader } from '../../../src/storage/etcd-files/bolt/reader.ts'
+import { BoltWriter } from '../../../src/storage/etcd-files/bolt/writer.ts'
 import type { Row } from '../../../src/storage/engine/engine.ts'
 
 export const databasePath = 'member/snap/db'

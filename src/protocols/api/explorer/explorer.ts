@@ -2,7 +2,7 @@
 import { Code, RequestError } from '../../../base/errors.ts'
 import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type * as Wire from '../../../generated/keelson/explorer.ts'
-import type { Call, MemberPort } from '../../../server/member/member-port.ts'
+import type { Call, MemberPort } from '../member-port.ts'
 import { listChanges } from '../../../state/mvcc/explore/changes.ts'
 import { readKeyHistory } from '../../../state/mvcc/explore/history.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'

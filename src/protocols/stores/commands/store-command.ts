@@ -1,5 +1,5 @@
 /** Shared definitions for emulating other stores' command lines. */
-import { scanGoFlags } from '../../../base/go-flag-scanner.ts'
+import { scanGoFlags } from '../../../platform/command-line/go-flag-scanner.ts'
 
 export interface StoreFlag {
   /** Stands for the flag's value in the help, such as `PORT`. Empty for a boolean flag. */

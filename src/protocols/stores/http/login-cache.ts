@@ -4,7 +4,7 @@
  * password change, so the cache checks for such changes itself.
  */
 import { createHash } from 'node:crypto'
-import type { Identity, MemberPort } from '../../../server/member/member-port.ts'
+import type { Identity, MemberPort } from '../../api/member-port.ts'
 
 type Authenticate = (user: string, password: string) => Promise<string | undefined>
 

@@ -5,7 +5,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
-import { traceIds } from '../../../base/trace-ids.ts'
+import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import { AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { services } from '../../../generated/services.ts'
 import { BoundedLabels } from '../../../platform/telemetry/bounded-labels.ts'

@@ -5,7 +5,7 @@ import {
   getPhaseName,
   getRemoteRole,
   isRemoteReachable,
-} from '../../../base/replica-status.ts'
+} from '../../../state/cluster/replica-status.ts'
 import type { ReplicaStatus } from '../../../generated/keelson/replica.ts'
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 

@@ -10,7 +10,7 @@
 
 import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
-import { traceIds } from '../../../base/trace-ids.ts'
+import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
@@ -34,7 +34,7 @@ import {
   type Identity,
   type RequiredPermission,
   toPromise,
-} from '../member-port.ts'
+} from '../../../protocols/api/member-port.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
 import { checkCommandPermission, checkProposer } from '../state/command-table.ts'
 import { authLogLine } from './auth-log.ts'

@@ -5,7 +5,7 @@ import type { RangeRequest, RangeResult, ReadControl, TxnRequest, TxnResult } fr
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch-stream.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { Call, KeysPort } from '../member-port.ts'
+import type { Call, KeysPort } from '../../../protocols/api/member-port.ts'
 import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'

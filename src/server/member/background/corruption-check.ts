@@ -20,7 +20,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { HashKVRequest, HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { HashKv } from '../member-port.ts'
+import type { HashKv } from '../../../protocols/api/member-port.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 
 export interface CorruptionCheckOptions {

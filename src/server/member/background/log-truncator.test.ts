@@ -5,7 +5,7 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
-import { encodeConfState } from '../state/conf-state-record.ts'
+import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { LogTruncator } from './log-truncator.ts'
 
 const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }

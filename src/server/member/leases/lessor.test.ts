@@ -5,7 +5,7 @@ import { RequestError } from '../../../base/errors.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import { limits } from '../limits.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { Lessor, type LessorOptions } from './lessor.ts'
 
 /** Creates a lessor whose revokes are applied under the test's control. */

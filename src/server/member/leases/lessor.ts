@@ -17,7 +17,7 @@ import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
-import { type CommandRequest, toPromise } from '../member-port.ts'
+import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 

@@ -26,7 +26,7 @@
 import type { RequestError } from '../../../base/errors.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import {
   buildCommandPrefix,
   hasProposalId,

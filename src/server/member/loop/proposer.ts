@@ -10,7 +10,7 @@ import type { CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { limits } from '../limits.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'
 import { etcdEncodedSize } from './command-prefix.ts'
 

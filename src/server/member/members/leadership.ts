@@ -2,7 +2,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { podFromPeerUrl } from '../../../base/stateful-set-pod.ts'
+import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
 import type { Clock } from '../../../platform/io/clock.ts'

@@ -6,7 +6,7 @@ import { type Member, Membership } from '../../../state/cluster/membership.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { standaloneState } from '../../../state/cluster/replica-state.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { VersionMonitor } from './version-monitor.ts'
 
 /** Runs all pending callbacks. */

@@ -17,7 +17,7 @@ import {
   parseVersion,
   shortVersion,
 } from '../../../state/cluster/versions.ts'
-import { type CommandRequest, toPromise } from '../member-port.ts'
+import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 
 export interface VersionMonitorOptions {
   readonly clock: Clock

@@ -5,7 +5,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { canonicalUrl } from '../../../base/canonical-url.ts'
+import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 
 /** A working peer connects within this many checks: it redials every second, and when this member connects to it. */

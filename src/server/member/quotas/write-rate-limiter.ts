@@ -13,7 +13,7 @@
  */
 import type { PutRequest, RequestOp } from '../../../state/mvcc/requests.ts'
 import type { UsageCounter, UsageTracker } from '../../../state/mvcc/usage-tracker.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 
 /** A full bucket holds the bytes of this many seconds. */
 const burstSeconds = 1

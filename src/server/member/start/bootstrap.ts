@@ -25,7 +25,7 @@ import {
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
-import { decodeConfState, encodeConfState } from '../state/conf-state-record.ts'
+import { decodeConfState, encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 
 /** The index and term of the bootstrap snapshot. */
 export const bootstrapIndex = 1

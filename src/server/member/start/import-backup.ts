@@ -11,7 +11,7 @@ import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
-import { SnapshotDamaged, SnapshotFile } from '../etcd-files/snapshot-file.ts'
+import { SnapshotDamaged, SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
 
 /** More revisions than any cluster writes between two backups. */
 export const defaultRevisionBump = 1_000_000_000

@@ -5,7 +5,7 @@
  * In both cases the member starts with only the member list and its own id, and the leader sends it a snapshot.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { canonicalUrl } from '../../../base/canonical-url.ts'
+import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
 import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
@@ -19,7 +19,7 @@ import { Membership, type NewMember } from '../../../state/cluster/membership.ts
 import { isCompatibleWithCluster, parseVersion } from '../../../state/cluster/versions.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { encodeConfState } from '../state/conf-state-record.ts'
+import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { InitialMember, MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import type { InitialLog } from './initialize-member.ts'

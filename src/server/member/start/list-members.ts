@@ -2,7 +2,7 @@
 import { hexId } from '../../../base/bytes.ts'
 import type { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import { MemberListRequest, MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
-import type { MemberInfo } from '../member-port.ts'
+import type { MemberInfo } from '../../../protocols/api/member-port.ts'
 
 /** etcd's timeout for each peer. */
 export const peerRequestTimeoutMs = 10_000

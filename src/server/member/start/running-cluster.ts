@@ -1,5 +1,5 @@
 /** Keeps `--force-new-cluster` from starting a second cluster with the ID of a cluster that is still running. */
-import { canonicalUrl } from '../../../base/canonical-url.ts'
+import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import type { Clock } from '../../../platform/io/clock.ts'

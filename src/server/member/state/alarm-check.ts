@@ -4,7 +4,7 @@
  */
 import type { Reason } from '../../../base/errors.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
-import { AlarmType, type CommandRequest } from '../member-port.ts'
+import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
 import { isDataWrite, quotaCost } from './command-table.ts'
 
 export function checkBlockingAlarm(alarms: Pick<Alarms, 'has'>, request: CommandRequest): Reason | undefined {

@@ -6,7 +6,7 @@ import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
 import { AuthStore } from '../../../state/auth/auth-store.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import { AlarmType, type CommandRequest } from '../member-port.ts'
+import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
 import { checkBlockingAlarm } from './alarm-check.ts'
 import { checkCommandPermission, checkProposer } from './command-table.ts'
 

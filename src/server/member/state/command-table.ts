@@ -16,7 +16,7 @@ import {
   type PermissionContext,
 } from '../../../state/auth/permission-checks.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import {
   compactionAttributes,
   type KeyFormatter,
@@ -25,7 +25,7 @@ import {
   putAttributes,
   txnAttributes,
 } from '../tracing/request-attributes.ts'
-import { leaseGrantCost, putCost, txnPutCost } from './quota.ts'
+import { leaseGrantCost, putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
 
 export type CommandKind = CommandRequest['case']
 

@@ -5,7 +5,7 @@ import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Lease } from '../../../state/lease/leases.ts'
 import type { Excess } from '../../../state/mvcc/usage-tracker.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { CommandKind } from './command-table.ts'
 

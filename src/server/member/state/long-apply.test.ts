@@ -6,7 +6,7 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
 import { DiskStallDetector } from '../loop/disk-stall-detector.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
 test('a CPU-bound delete of many keys is not mistaken for a disk stall', async () => {

@@ -17,7 +17,7 @@ import {
   unknownTtlSeconds,
 } from '../../../state/cluster/replica-state.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { isDataWrite, rulesOf } from './command-table.ts'
 import type { StateMachineHooks } from './hooks.ts'
 import type { StateMachine } from './state-machine.ts'

@@ -6,7 +6,7 @@ import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import type { CommandRequest } from '../member-port.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
 type Asked = CommandHeader | undefined

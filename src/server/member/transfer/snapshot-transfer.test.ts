@@ -8,7 +8,7 @@ import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/a
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { encodeConfState } from '../state/conf-state-record.ts'
+import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { sendStateSnapshot } from './snapshot-transfer.ts'
 
 async function engineAtNine(): Promise<Engine> {

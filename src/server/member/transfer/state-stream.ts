@@ -22,7 +22,7 @@ import {
 import type { Engine, EngineView, PackedRow, Row } from '../../../storage/engine/engine.ts'
 import { countedSpaces, replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/engine/row-envelope.ts'
-import { embedProposalTable } from '../state/conf-state-record.ts'
+import { embedProposalTable } from '../../../state/cluster/conf-state-record.ts'
 
 const lengthBytes = 4
 const { chunkBytesMax } = peerLimitsDefault

@@ -6,9 +6,9 @@
 import { hexId } from '../../../base/bytes.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
-import { hasReason } from '../../../tools/follower/errors.ts'
-import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
-import { forEachLimited } from '../../../tools/follower/tasks.ts'
+import { hasReason } from '../../../operations/follower/errors.ts'
+import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
+import { forEachLimited } from '../../../operations/follower/tasks.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 

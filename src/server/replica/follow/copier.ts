@@ -1,9 +1,9 @@
 /** Applies what a `Follower` reads from the source to this cluster, with one log entry in flight at a time. */
 import type { SourceChangesInit } from '../../../generated/keelson/replica.ts'
 import type { Event } from '../../../generated/mvccpb/kv.ts'
-import type { Copy, LeaseChanges } from '../../../tools/follower/copy.ts'
-import { HistoryMismatch } from '../../../tools/follower/errors.ts'
-import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../tools/follower/remote-member.ts'
+import type { Copy, LeaseChanges } from '../../../operations/follower/copy.ts'
+import { HistoryMismatch } from '../../../operations/follower/errors.ts'
+import { type AuthStatus, isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { checkAuthNotOlder, checkSameHash, checkSameHistory } from '../history.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { readAuth } from './copy-auth.ts'

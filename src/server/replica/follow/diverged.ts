@@ -1,4 +1,4 @@
-import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
+import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { liftAbortedFences } from './fence.ts'
 

@@ -2,9 +2,9 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { Code, RequestError } from '../../../base/errors.ts'
 import { codeOf, isTransient } from '../../../client/errors.ts'
-import { isAccessDenied, NotSent } from '../../../tools/follower/errors.ts'
-import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
-import type { RemoteMember } from '../../../tools/follower/remote-member.ts'
+import { isAccessDenied, NotSent } from '../../../operations/follower/errors.ts'
+import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 
 /** The delay before a request that did not take effect is sent again. */

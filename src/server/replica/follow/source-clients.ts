@@ -7,7 +7,7 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import type { SourceClients } from '../../../generated/keelson/replica.ts'
-import type { MemberAddress } from '../../../tools/follower/remote-cluster.ts'
+import type { MemberAddress } from '../../../operations/follower/remote-cluster.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
 const sampleGapMs = 1_000

@@ -4,7 +4,7 @@
  * wait and share the next request.
  */
 import { isCopying } from '../../../state/cluster/replica-state.ts'
-import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
+import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 

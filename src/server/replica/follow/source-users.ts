@@ -5,9 +5,9 @@
  * A diverged replica copies no users, and so it must stop proxying once the source's users differ from its own.
  */
 import { RequestError } from '../../../base/errors.ts'
-import type { RemoteCluster } from '../../../tools/follower/remote-cluster.ts'
-import { type AuthStatus, isSameAuth } from '../../../tools/follower/remote-member.ts'
-import { remotePollIntervalMs } from '../../../tools/follower/state-poller.ts'
+import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
+import { type AuthStatus, isSameAuth } from '../../../operations/follower/remote-member.ts'
+import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 

@@ -1,7 +1,7 @@
 import { formatTime } from '../../../base/human-time.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
-import { badArguments, Failure } from '../../command-line/failure.ts'
-import { duration } from '../../command-line/flags.ts'
+import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
+import { duration } from '../../../platform/command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
@@ -21,7 +21,7 @@ ${archiveHelp}`,
     const location = singleArgument(args, 'archive base expects one argument, the archive')
     if (flags.timeout <= 0) throw badArguments(`--timeout is ${flags.timeout}ms: it must be positive, such as 10m`)
     const archive = await openArchive(location, flags, session)
-    const { requestBase } = await import('../../archive/base-request.ts')
+    const { requestBase } = await import('../../../operations/archive/base-request.ts')
     using interrupt = new Interrupt({ once: true })
     const { generation, revision, timeMs, base } = await requestBase(archive, flags.timeout, interrupt.signal).catch(
       (cause: unknown) => {

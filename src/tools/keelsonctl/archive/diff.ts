@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto'
 import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
-import type { Archive } from '../../archive/archive.ts'
-import type { RestorePoint } from '../../archive/choose-generation.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { text } from '../../command-line/flags.ts'
+import type { Archive } from '../../../operations/archive/archive.ts'
+import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
 import { archiveHelp, describeChoice, openArchive, parsePoint, readFlags, timeHelp, withReplay } from './flags.ts'
@@ -76,7 +76,7 @@ export async function readArchivedKeys<T>(
   readonly timeMs: number
   readonly clusterId: string
 }> {
-  const { readKeys } = await import('../../archive/history.ts')
+  const { readKeys } = await import('../../../operations/archive/history.ts')
   return withReplay(archive, { ...point, keysOnly: true }, async (replay) => {
     const keys = await readKeys(replay, keyRange(prefix || '\0', exact ? '' : prefixEnd(prefix)), keep)
     const { revision, timeMs } = replay.reached

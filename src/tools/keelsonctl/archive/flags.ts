@@ -1,11 +1,11 @@
 /** Flags and arguments that the `archive` commands share. */
 import { formatTime, parseTime } from '../../../base/human-time.ts'
-import type { Archive } from '../../archive/archive.ts'
-import type { RestorePoint } from '../../archive/choose-generation.ts'
-import type { Replay, ReplayOptions } from '../../archive/replay.ts'
-import { type StoreFlags, storeFlags } from '../../backup/snapshot-store.ts'
-import { badArguments, Failure } from '../../command-line/failure.ts'
-import { type FlagSpec, integer, text } from '../../command-line/flags.ts'
+import type { Archive } from '../../../operations/archive/archive.ts'
+import type { RestorePoint } from '../../../operations/archive/choose-generation.ts'
+import type { Replay, ReplayOptions } from '../../../operations/archive/replay.ts'
+import { type StoreFlags, storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
+import { type FlagSpec, integer, text } from '../../../platform/command-line/flags.ts'
 import { parseArgument } from '../shared/arguments.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
@@ -70,7 +70,7 @@ export async function openArchive(
   flags: StoreFlags & { readonly identity?: readonly string[] },
   session: Session,
 ): Promise<Archive> {
-  return (await import('../../archive/archive.ts')).Archive.open(location, flags, session.environment, flags.identity)
+  return (await import('../../../operations/archive/archive.ts')).Archive.open(location, flags, session.environment, flags.identity)
 }
 
 /** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */
@@ -79,7 +79,7 @@ export async function withReplay<T>(
   point: ReplayOptions,
   use: (replay: Replay) => Promise<T>,
 ): Promise<T> {
-  const { Replay } = await import('../../archive/replay.ts')
+  const { Replay } = await import('../../../operations/archive/replay.ts')
   using interrupt = new Interrupt({ once: true })
   try {
     await using replay = await Replay.open(archive, { ...point, signal: interrupt.signal })

@@ -1,10 +1,10 @@
 /** `archive list` and `archive verify`. */
 
 import { formatTime } from '../../../base/human-time.ts'
-import type { Archive } from '../../archive/archive.ts'
-import type { GenerationExtent } from '../../archive/chain.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
-import { ExitCode, Failure } from '../../command-line/failure.ts'
+import type { Archive } from '../../../operations/archive/archive.ts'
+import type { GenerationExtent } from '../../../operations/archive/chain.ts'
+import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
@@ -22,7 +22,7 @@ ${archiveHelp}`,
   flags: storeFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('list', session, args), flags, session)
-    await printExtents(session, archive, await (await import('../../archive/chain.ts')).listExtents(archive))
+    await printExtents(session, archive, await (await import('../../../operations/archive/chain.ts')).listExtents(archive))
   },
 })
 
@@ -38,7 +38,7 @@ ${archiveHelp}`,
   flags: readFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('verify', session, args), flags, session)
-    const result = await (await import('../../archive/verify.ts')).verifyArchive(archive)
+    const result = await (await import('../../../operations/archive/verify.ts')).verifyArchive(archive)
     if (result.extents.length + result.damage.length === 0)
       throw new Failure(ExitCode.Error, `${archive.location} holds no archive`)
     await printExtents(session, archive, result)
@@ -68,7 +68,7 @@ async function printExtents(
     to_revision: damage === undefined ? last.revision : 'damaged',
     segments: generation.segments.length,
   }))
-  const blind = await (await import('../../archive/blind-spots.ts')).listBlindSpots(archive, extents)
+  const blind = await (await import('../../../operations/archive/blind-spots.ts')).listBlindSpots(archive, extents)
   const outages = blind.spots.map(({ kind, fromMs, toMs, fromRevision, toRevision }) => ({
     kind,
     from_time: formatTime(fromMs),

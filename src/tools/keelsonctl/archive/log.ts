@@ -1,9 +1,9 @@
 import { keyRange, keyToBytes, prefixEnd } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import type { KeyChange } from '../../archive/change-log.ts'
-import type { SegmentHeader } from '../../archive/segment.ts'
-import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
-import { bool, text } from '../../command-line/flags.ts'
+import type { KeyChange } from '../../../operations/archive/change-log.ts'
+import type { SegmentHeader } from '../../../operations/archive/segment.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { bool, text } from '../../../platform/command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'
@@ -41,7 +41,7 @@ ${archiveHelp}`,
     const prefix = parseKeyArgument(flags.prefix)
     const range = keyRange(prefix || '\0', prefixEnd(prefix))
     const archive = await openArchive(location, flags, session)
-    const { readChangeLog } = await import('../../archive/change-log.ts')
+    const { readChangeLog } = await import('../../../operations/archive/change-log.ts')
     const problems: string[] = []
     for await (const entry of readChangeLog(archive, { range, since, until })) {
       if ('damage' in entry) problems.push(entry.damage.message)

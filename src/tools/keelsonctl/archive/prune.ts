@@ -1,7 +1,7 @@
 import { formatTime } from '../../../base/human-time.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { bool, text } from '../../command-line/flags.ts'
+import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { bool, text } from '../../../platform/command-line/flags.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
@@ -23,11 +23,11 @@ ${archiveHelp}`,
     session.rejectFormats('fields', 'protobuf', 'table')
     const location = singleArgument(args, 'archive prune expects one argument, the archive')
     if (!given.has('keep')) throw badArguments('archive prune needs --keep, such as --keep 7d or --keep 2')
-    const { executeDeletion, parseRetention, planDeletion } = await import('../../archive/retention.ts')
+    const { executeDeletion, parseRetention, planDeletion } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const archive = await openArchive(location, flags, session)
     if ((await archive.list()).generations.length === 0)
-      throw (await import('../../archive/chain.ts')).noArchiveError(archive)
+      throw (await import('../../../operations/archive/chain.ts')).noArchiveError(archive)
     const deletion = await planDeletion(archive, retention, Date.now())
     if (!flags['dry-run']) await executeDeletion(archive, deletion)
     const { generations, files, oldestKept } = deletion

@@ -1,8 +1,8 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { defaultStoreFlags, isS3, openSnapshotStore } from '../../backup/snapshot-store.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { bool } from '../../command-line/flags.ts'
+import { defaultStoreFlags, isS3, openSnapshotStore } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { bool } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import {
   archiveHelp,
@@ -44,7 +44,7 @@ ${archiveHelp}`,
     const archive = await openArchive(location, { ...flagsFor(location, file), identity: flags.identity }, session)
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
-    const { buildSnapshot } = await import('../../archive/restore.ts')
+    const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
     const reached = await withReplay(archive, { ...point, keysOnly }, async (replay) => {
       let readError: unknown
       async function* chunks(): AsyncGenerator<Buffer> {

@@ -8,8 +8,8 @@ import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/k
 import { EditResponse } from '../../../generated/keelson/explorer.ts'
 import type { EditPlan } from '../../../protocols/api/explorer/plan.ts'
 import type { KeyValue } from '../../../state/mvcc/key-value.ts'
-import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
-import { bool } from '../../command-line/flags.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { bool } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, editReport, rejectAmbiguousPrefix, revertFlags } from '../shared/revert.ts'
@@ -101,7 +101,7 @@ async function planRevert(
   dropEndedLeases: boolean,
 ): Promise<EditPlan[]> {
   const { EditPlan } = await import('../../../protocols/api/explorer/plan.ts')
-  const { readGrantedTtl } = await import('../../archive/source.ts')
+  const { readGrantedTtl } = await import('../../../operations/archive/source.ts')
   const leaseExists = new Map<bigint, boolean>()
   for (const { lease } of old.values()) {
     if (lease !== 0n && !leaseExists.has(lease))

@@ -2,10 +2,10 @@ import { parseTcpAddress } from '../../../base/address.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { Client } from '../../../client/index.ts'
-import { storeFlags } from '../../backup/snapshot-store.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { duration, list, text } from '../../command-line/flags.ts'
-import { bulkWindowBytes } from '../../follower/connection.ts'
+import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { duration, list, text } from '../../../platform/command-line/flags.ts'
+import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
@@ -43,15 +43,15 @@ ${archiveHelp}`,
     // An unset variable in a script must not turn encryption off.
     if (given.has('recipient') && flags.recipient.length === 0)
       throw badArguments('--recipient is empty: give an age public key, which begins with age1')
-    const recipients = await (await import('../../archive/encryption.ts')).parseRecipients(flags.recipient)
-    const { parseRetention } = await import('../../archive/retention.ts')
+    const recipients = await (await import('../../../operations/archive/encryption.ts')).parseRecipients(flags.recipient)
+    const { parseRetention } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =
       flags['listen-metrics'] === '' ? undefined : parseFlag('listen-metrics', flags['listen-metrics'], parseTcpAddress)
-    const { Archiver } = await import('../../archive/archiver.ts')
+    const { Archiver } = await import('../../../operations/archive/archiver.ts')
     const { createLoggerTo } = await import('../../../platform/telemetry/log.ts')
     const sink = { write: (line: string) => session.printStderr(line.trimEnd()), close: () => undefined }
-    const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'tools/archive/archiver.ts' })
+    const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'operations/archive/archiver.ts' })
     const archive = await openArchive(flags.to, flags, session)
     const connection = { ...(await session.clientOptions()), receiveWindowBytes: bulkWindowBytes }
     await using client = new Client(connection)
@@ -73,7 +73,7 @@ ${archiveHelp}`,
     })
     using _metrics =
       metricsAddress &&
-      (await (await import('../../archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))
+      (await (await import('../../../operations/archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))
     await archiver.run().catch((cause: unknown) => {
       if (!(cause instanceof RequestError && cause.reason === 'PermissionDenied')) throw cause
       throw new Error(`${cause.message}: the archiver needs a user with the root role`, { cause })

@@ -5,7 +5,7 @@
  * large database, that outage is long enough for leases to expire (gardener/etcd-backup-restore#1061). A member is
  * therefore defragmented only when every voter is healthy, and the leader goes last, after transferring leadership.
  */
-import { type ClusterView, getMemberDisplayName, type MemberView } from '../../doctor/cluster-view.ts'
+import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
 
 export type Step =
   | { readonly kind: 'wait'; readonly reason: string }

@@ -7,10 +7,10 @@ import {
   getRemoteRole,
   hasReplicaState,
   isRemoteReachable,
-} from '../../../base/replica-status.ts'
+} from '../../../state/cluster/replica-status.ts'
 import { type HashComparison, ReplicaPhase, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
-import type { Finding } from '../../doctor/finding.ts'
-import { assessReplica, describeClients, describeLag } from '../../doctor/replica.ts'
+import type { Finding } from '../../../operations/doctor/finding.ts'
+import { assessReplica, describeClients, describeLag } from '../../../operations/doctor/replica.ts'
 import { type Json, omitZeroValues } from '../shared/json.ts'
 
 const roleTitles = { source: 'Source', target: 'Target', 'former source': 'Former source' } as const

@@ -1,7 +1,7 @@
 /** Validates the arguments and flag values of commands. Invalid input throws a `Failure` with exit code 128. */
 import { errorMessage } from '../../../base/error-message.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { quote } from '../../command-line/go-text.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { quote } from '../../../platform/command-line/go-text.ts'
 
 /** @param problem the error message if there is not exactly one argument */
 export function singleArgument([first, ...more]: readonly string[], problem: string): string {

@@ -1,6 +1,6 @@
 /** Runs child processes on behalf of a command. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { ExitCode, Failure } from '../../command-line/failure.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 
 /** The exit code for a process killed by a signal. Go's `ExitStatus` returns -1, which a shell sees as 255. */
 const signalled = 255

@@ -7,9 +7,9 @@
 
 import { causeMessage } from '../../../base/error-message.ts'
 import type { AlarmMember, Client, Member, Members, StatusResponse, TlsOptions } from '../../../client/index.ts'
-import { type ClusterView, getMemberDisplayName, type MemberView } from '../../doctor/cluster-view.ts'
-import { readRecentLoad } from '../../doctor/member-metrics.ts'
-import { MetricsText } from '../../doctor/metrics-text.ts'
+import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
+import { readRecentLoad } from '../../../operations/doctor/member-metrics.ts'
+import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
 import { httpGet, type MemberHttpResponse } from './member-http.ts'
 import { fetchRegions } from './regions.ts'
 

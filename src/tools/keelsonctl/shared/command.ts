@@ -1,5 +1,5 @@
 /** The definition of a command: its name, arguments, flags, help and implementation. */
-import type { FlagSpecs, FlagValues } from '../../command-line/flags.ts'
+import type { FlagSpecs, FlagValues } from '../../../platform/command-line/flags.ts'
 import type { Program } from './program.ts'
 import type { Session } from './session.ts'
 

@@ -1,6 +1,6 @@
 /** Describes the commands for shell completion: what may follow at each position of a command line. */
 
-import { bool, type FlagSpecs } from '../../command-line/flags.ts'
+import { bool, type FlagSpecs } from '../../../platform/command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { globalFlags } from './global-flags.ts'
 import type { Program } from './program.ts'

@@ -4,8 +4,8 @@ import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { ChangeAction, type KeyChange } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
-import { ExitCode, Failure } from '../../command-line/failure.ts'
-import { escapedHex, escapeForTerminal, quote } from '../../command-line/go-text.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { escapedHex, escapeForTerminal, quote } from '../../../platform/command-line/go-text.ts'
 import type { Session } from './session.ts'
 
 export function callExplorer<M extends MethodDefinition>(

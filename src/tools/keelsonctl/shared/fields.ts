@@ -2,7 +2,7 @@
 import { hexId, keyToBytes } from '../../../base/bytes.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
-import { formatLeaseId, quote } from '../../command-line/go-text.ts'
+import { formatLeaseId, quote } from '../../../platform/command-line/go-text.ts'
 
 export type FieldValue = string | number | bigint | boolean | { readonly bare: string }
 

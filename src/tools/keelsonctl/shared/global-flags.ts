@@ -3,9 +3,9 @@
  * `ETCDCTL_ENDPOINTS`.
  */
 import { readFileSync } from 'node:fs'
-import { normalizePem, type PemKind, pemProblem } from '../../../base/pem.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../../platform/tls/pem.ts'
 import type { TlsOptions } from '../../../client/index.ts'
-import { badArguments, ExitCode, Failure } from '../../command-line/failure.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
   bool,
   duration,
@@ -16,7 +16,7 @@ import {
   type ParsedFlags,
   parseValue,
   text,
-} from '../../command-line/flags.ts'
+} from '../../../platform/command-line/flags.ts'
 
 export const globalFlags = {
   endpoints: {

@@ -8,7 +8,7 @@ import {
   TxnResponse,
 } from '../../../generated/etcdserverpb/kv.ts'
 import type { KeyValue } from '../../../generated/mvccpb/kv.ts'
-import { escapedHex } from '../../command-line/go-text.ts'
+import { escapedHex } from '../../../platform/command-line/go-text.ts'
 import { field, headerFields, kvFields } from './fields.ts'
 import { omitZeroValues } from './json.ts'
 import { headerJson, kvJson } from './messages.ts'

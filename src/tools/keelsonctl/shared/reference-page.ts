@@ -1,6 +1,6 @@
 /** Renders the command reference as Markdown from the command definitions. */
 
-import { describeFlags } from '../../command-line/flags.ts'
+import { describeFlags } from '../../../platform/command-line/flags.ts'
 import type { Command, Group } from './command.ts'
 import { globalFlags } from './global-flags.ts'
 import type { Program } from './program.ts'

@@ -1,7 +1,7 @@
 /** The flags, checks and preview that `revert` and `archive revert` share. */
 import { ChangeAction, type EditResponse } from '../../../generated/keelson/explorer.ts'
-import { badArguments } from '../../command-line/failure.ts'
-import { bool, type FlagValues, text } from '../../command-line/flags.ts'
+import { badArguments } from '../../../platform/command-line/failure.ts'
+import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { changesJson, formatChanges, formatKeyOrValue } from './explorer.ts'
 import { headerJson } from './messages.ts'
 import type { Report, Session } from './session.ts'

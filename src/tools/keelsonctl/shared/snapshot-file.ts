@@ -1,7 +1,7 @@
 /** Opens snapshot files for the `snapshot` commands. The server's modules are loaded only when needed. */
-import type { SnapshotFile } from '../../../server/member/etcd-files/snapshot-file.ts'
-import { openLocalCopy, type StoreFlags } from '../../backup/snapshot-store.ts'
-import { ExitCode, Failure } from '../../command-line/failure.ts'
+import type { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
+import { openLocalCopy, type StoreFlags } from '../../../operations/backup/snapshot-store.ts'
+import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import type { Session } from './session.ts'
 
 /** Runs `use` on the named snapshot. Errors are wrapped in a Failure that names the snapshot. */
@@ -13,7 +13,7 @@ export async function withSnapshotFile<T>(
 ): Promise<T> {
   try {
     await using copy = await openLocalCopy(name, flags, session.environment)
-    const { SnapshotFile } = await import('../../../server/member/etcd-files/snapshot-file.ts')
+    const { SnapshotFile } = await import('../../../storage/etcd-files/snapshot-file.ts')
     return await use(await SnapshotFile.open(copy.path))
   } catch (cause) {
     if (!(cause instanceof Error) || cause instanceof Failure) throw cause

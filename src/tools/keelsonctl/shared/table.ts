@@ -1,5 +1,5 @@
 /** Formats a table with borders, centred headers and right-aligned cells. */
-import { escapeForTerminal } from '../../command-line/go-text.ts'
+import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 
 export interface Table {
   readonly headers: readonly string[]

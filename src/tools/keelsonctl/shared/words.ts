@@ -1,5 +1,5 @@
 /** Splits an input line into words at whitespace. `"…"` supports Go's escapes, and `'…'` is literal. */
-import { unquote } from '../../command-line/go-text.ts'
+import { unquote } from '../../../platform/command-line/go-text.ts'
 
 /** @throws Error for an unterminated quote or an escape that Go does not support */
 export function splitWords(line: string): string[] {

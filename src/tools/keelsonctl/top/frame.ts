@@ -6,9 +6,9 @@ import {
   findReportedLeader,
   getMemberDisplayName,
   type MemberView,
-} from '../../doctor/cluster-view.ts'
-import { readRelease } from '../../doctor/member-metrics.ts'
-import type { MetricsText } from '../../doctor/metrics-text.ts'
+} from '../../../operations/doctor/cluster-view.ts'
+import { readRelease } from '../../../operations/doctor/member-metrics.ts'
+import type { MetricsText } from '../../../operations/metrics/metrics-text.ts'
 
 export interface MemberStats {
   readonly name: string

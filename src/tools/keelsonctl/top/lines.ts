@@ -1,6 +1,6 @@
 /** Renders a frame of `top` as lines that fit the available width. */
 import { formatBinarySize } from '../../../base/format-size.ts'
-import { escapeForTerminal } from '../../command-line/go-text.ts'
+import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import type { Frame, MemberStats } from './frame.ts'
 
 export interface RenderOptions {

@@ -1,6 +1,6 @@
 /** Faults that model operator actions at arbitrary times. Each action may be rejected or get no response. */
 import { DowngradeAction } from '../../../../src/generated/etcdserverpb/maintenance.ts'
-import { EtcdDatabase } from '../../../../src/server/member/etcd-files/database.ts'
+import { EtcdDatabase } from '../../../../src/state/etcd-database/database.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
 import type { Fault, FaultContext } from '../faults.ts'
 import { peerOf } from '../machine.ts'

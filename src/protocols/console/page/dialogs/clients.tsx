@@ -1,5 +1,5 @@
 /** Dialogs that disconnect a client, and lift its block. */
-import { escapeName } from '../../../../tools/key-files/bytes.ts'
+import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { disconnectClient } from '../server/clients.ts'
 import { listMissing } from '../ui/author.tsx'

@@ -1,5 +1,5 @@
 /** The full diff of one key in an edit. A preview carries only excerpts, so the values are read here. */
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import type { Edit, KeyChange } from '../../messages.ts'
 import { decodeBase64, range } from '../server/etcd.ts'
 import { Comparison } from '../ui/comparison.tsx'

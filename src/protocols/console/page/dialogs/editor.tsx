@@ -6,7 +6,7 @@ import {
   escapeBytes,
   parseEscaped,
   tryDecodePrintable,
-} from '../../../../tools/key-files/bytes.ts'
+} from '../../../../operations/key-files/bytes.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
 import { compareAndSet, type KeyValue, parseLeaseId } from '../server/etcd.ts'

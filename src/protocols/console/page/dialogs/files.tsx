@@ -1,9 +1,9 @@
 /** Import and export. */
 import { useRef } from 'preact/hooks'
-import { collectPages, splitIntoBatches } from '../../../../tools/key-files/batches.ts'
-import { downloadFileName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
-import { type FileFormat, findFormat } from '../../../../tools/key-files/documents.ts'
-import { type Pair, readKeyFile, writeKeyFile } from '../../../../tools/key-files/key-files.ts'
+import { collectPages, splitIntoBatches } from '../../../../operations/key-files/batches.ts'
+import { downloadFileName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
+import { type FileFormat, findFormat } from '../../../../operations/key-files/documents.ts'
+import { type Pair, readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { range, readPages, type Selection } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'

@@ -1,6 +1,6 @@
 /** Dialogs for adding and replacing a member. The console cannot start a process, so it shows the command that does. */
 import { useState } from 'preact/hooks'
-import { encodeText, parseEscaped, toUint8Array } from '../../../../tools/key-files/bytes.ts'
+import { encodeText, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate } from '../../messages.ts'
 import { buildJoinCommand, type NewMember } from '../formats/join-command.ts'
 import { memberName } from '../server/cluster.ts'

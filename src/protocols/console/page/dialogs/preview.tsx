@@ -1,7 +1,7 @@
 /** The last step of restore, copy, rename and import: lists the changes, then applies exactly those. */
 import { GitCompareArrows } from 'lucide-preact'
 import { useMemo, useState } from 'preact/hooks'
-import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, type Edit, type EditResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { formatCount, formatQuantity } from '../formats/units.ts'

@@ -1,6 +1,6 @@
 /** Dialogs that work on either a key or a prefix: restore, copy, rename and delete. */
 import { useRef, useState } from 'preact/hooks'
-import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { deleteIfUnchanged, range, type Selection } from '../server/etcd.ts'

@@ -1,6 +1,6 @@
 /** Dialogs for changing users, roles and permissions. */
 import { openEnd, prefixEnd } from '../../../../base/bytes.ts'
-import { escapeName, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { escapeName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import type { Base64 } from '../../messages.ts'
 import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'
 import { loadSession } from '../server/requests.ts'

@@ -2,7 +2,7 @@
  * Decodes self-described CBOR (RFC 8949), in which kube-apiserver can store custom resources. Kubernetes writes strings
  * as byte strings, and marks binary data with tag 22, so only tagged strings are shown in base64.
  */
-import { type Bytes, displayText, toUint8Array } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 
 const magic = '\xd9\xd9\xf7'
 const maxDepth = 64

@@ -1,6 +1,6 @@
 /** Formats JSON token by token, which preserves large numbers, field order and duplicate fields. */
-import { JsonParser } from '../../../../tools/key-files/json-parser.ts'
-import { PositionError } from '../../../../tools/key-files/syntax.ts'
+import { JsonParser } from '../../../../operations/key-files/json-parser.ts'
+import { PositionError } from '../../../../operations/key-files/syntax.ts'
 
 const token = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g
 /** Deeper levels get no extra indentation, because the output would grow quadratically with depth. */

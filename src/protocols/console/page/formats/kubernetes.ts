@@ -5,7 +5,7 @@
  * Fields get the names that kubectl uses, or their number if the table lacks them. Empty strings and times are omitted,
  * because Kubernetes writes them for every unset field.
  */
-import { type Bytes, displayText, tryDecodePrintable } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, tryDecodePrintable } from '../../../../operations/key-files/bytes.ts'
 import { kubernetesFields } from './generated/kubernetes-fields.ts'
 import { tryReadFields, type WireField, type WireValue } from './protobuf.ts'
 

@@ -1,5 +1,5 @@
 /** The URL fragment, such as `#/keys/app/db?rev=7`. Sharing the URL shares the current screen and its inputs. */
-import { type Bytes, byteToHex, encodeText } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, byteToHex, encodeText } from '../../../../operations/key-files/bytes.ts'
 
 export interface PageLocation {
   readonly screen: string

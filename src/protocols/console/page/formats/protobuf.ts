@@ -1,5 +1,5 @@
 /** Decodes protobuf without a schema. The server's reader depends on Node's `Buffer`, so the page cannot use it. */
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 
 /** A varint is a `bigint`. All other wire types are raw bytes. */
 export type WireValue = bigint | Bytes

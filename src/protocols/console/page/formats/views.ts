@@ -1,6 +1,6 @@
 /** The views in which a value can be displayed. All views produce text, so they share one viewer and one diff. */
 import { stringify } from 'yaml'
-import { type Bytes, displayText, encodeText, hexDump, toUint8Array } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, encodeText, hexDump, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { decodeCbor, isCbor } from './cbor.ts'
 import { isJsonDocument, prettyJson } from './json.ts'
 import { tryDecodeKubernetes } from './kubernetes.ts'

@@ -1,7 +1,7 @@
 /** The menu and the screen selected by the URL. */
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
-import { escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
+import { escapeBytes, escapeName } from '../../../../operations/key-files/bytes.ts'
 import { parsePageUrl } from '../formats/page-url.ts'
 import { session } from '../server/requests.ts'
 import { loadStartSelection } from '../server/start-selection.ts'

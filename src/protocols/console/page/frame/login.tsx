@@ -1,6 +1,6 @@
 import { LogOut } from 'lucide-preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { escapeName } from '../../../../tools/key-files/bytes.ts'
+import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { routes } from '../../messages.ts'
 import { call, session, sessionStore } from '../server/requests.ts'
 import { Field, useSubmit } from '../ui/form.tsx'

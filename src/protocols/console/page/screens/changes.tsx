@@ -1,6 +1,6 @@
 /** A timeline of the changes under a prefix, from any point of which the prefix can be restored. */
 import { RefreshCw, RotateCcw, Undo2 } from 'lucide-preact'
-import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { RestorePreview } from '../dialogs/selection.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam, type Query } from '../formats/page-url.ts'

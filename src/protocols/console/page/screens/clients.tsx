@@ -1,6 +1,6 @@
 /** The clients of the whole cluster, the heaviest first. The URL may select one client by its ID. */
 import { ShieldOff } from 'lucide-preact'
-import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../operations/key-files/bytes.ts'
 import { Disconnect, Unblock } from '../dialogs/clients.tsx'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatQuantity, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'

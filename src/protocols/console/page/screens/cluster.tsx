@@ -1,6 +1,6 @@
 /** The cluster overview: findings, members and charts of the last hour. */
 import type { ComponentChildren } from 'preact'
-import { escapeBytes } from '../../../../tools/key-files/bytes.ts'
+import { escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
 import { findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'

@@ -1,7 +1,7 @@
 /** The revisions of one key. In the URL, `rev` is the displayed revision and `base` is the one it is compared with. */
 import { GitCompareArrows, History, RotateCcw } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type HistoryResponse, type KeyRevision, routes } from '../../messages.ts'
 import { Restore } from '../dialogs/selection.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'

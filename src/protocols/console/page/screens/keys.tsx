@@ -18,7 +18,7 @@ import {
   Upload,
 } from 'lucide-preact'
 import { useLayoutEffect } from 'preact/hooks'
-import { downloadFileName, escapeBytes, parseEscaped, toUint8Array } from '../../../../tools/key-files/bytes.ts'
+import { downloadFileName, escapeBytes, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { Editor } from '../dialogs/editor.tsx'
 import { Export, Import } from '../dialogs/files.tsx'

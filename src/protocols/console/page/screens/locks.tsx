@@ -1,6 +1,6 @@
 /** Locks and elections, with their holder or leader and their waiters. */
 import { LockOpen } from 'lucide-preact'
-import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'

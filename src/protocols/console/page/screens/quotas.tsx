@@ -1,7 +1,7 @@
 /** The quotas by key prefix with their usage, and the dialogs that change them. */
 import { Plus } from 'lucide-preact'
 import { parseByteLimit, parseCountLimit } from '../../../../base/parse-limit.ts'
-import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import type { Base64, Int64 } from '../../messages.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatCount, formatSize } from '../formats/units.ts'

@@ -1,7 +1,7 @@
 /** The key tree. Folders are loaded on demand, one page at a time, so it scales to any number of keys. */
 import { ChevronDown, FileText, FileX } from 'lucide-preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type Bytes, escapeBytes } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, routes, type TreeEntry, type TreeResponse } from '../../messages.ts'
 import { buildPageUrl, type Query } from '../formats/page-url.ts'
 import { formatCount } from '../formats/units.ts'

@@ -1,6 +1,6 @@
 /** Users with their roles, and roles with their permissions. Users without the root role see only their own. */
 import { Plus, X } from 'lucide-preact'
-import { escapeName } from '../../../../tools/key-files/bytes.ts'
+import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import {
   AddRole,
   AddUser,

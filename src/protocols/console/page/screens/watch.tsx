@@ -1,7 +1,7 @@
 /** Live changes under a prefix. */
 import { Pause, Play } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatClock, formatQuantity } from '../formats/units.ts'
 import { PrefixWatch, type SeenEvent } from '../server/watch.ts'

@@ -1,6 +1,6 @@
 /** Bytes, keys and writes by prefix. */
 
-import { type Bytes, escapeBytes, parseEscaped } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type Base64, routes, type WeighResponse, type Weight } from '../../messages.ts'
 import { buildPageUrl, type PageLocation, type Query } from '../formats/page-url.ts'
 import { formatCount, formatSize, formatTimestamp } from '../formats/units.ts'

@@ -1,6 +1,6 @@
 /** Subscribes to the cluster stream and keeps each member's samples for the last hour. */
 import { useEffect, useState } from 'preact/hooks'
-import { escapeName } from '../../../../tools/key-files/bytes.ts'
+import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
 import { keepConnected, stream } from './requests.ts'
 

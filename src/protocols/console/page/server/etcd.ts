@@ -1,7 +1,7 @@
 /** Calls the etcd API through the JSON gateway, which omits 0, false and empty values. */
 import { hexId, openEnd, prefixEnd } from '../../../../base/bytes.ts'
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
-import type { Pair } from '../../../../tools/key-files/key-files.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
+import type { Pair } from '../../../../operations/key-files/key-files.ts'
 import { type Base64, type Int64, routes } from '../../messages.ts'
 import { call } from './requests.ts'
 

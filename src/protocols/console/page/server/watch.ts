@@ -1,6 +1,6 @@
 /** A watch that survives a pause or a lost connection, by resuming after the last event that it received. */
 
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type Int64, routes } from '../../messages.ts'
 import { decodeKeyValue, int64ToNumber, type KeyValue, toKeyRange, type WireKeyValue } from './etcd.ts'
 import { keepConnected, stream } from './requests.ts'

@@ -1,5 +1,5 @@
 /** The authors of revisions, which only administrators may see. */
-import { encodeText, escapeName } from '../../../../tools/key-files/bytes.ts'
+import { encodeText, escapeName } from '../../../../operations/key-files/bytes.ts'
 import type { Int64 } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { buildPageUrl } from '../formats/page-url.ts'

@@ -1,4 +1,4 @@
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { KeyText } from './parts.tsx'
 
 /** Deeper levels are shown together as the last item. */

@@ -1,6 +1,6 @@
 import { Clipboard } from 'lucide-preact'
 import { useState } from 'preact/hooks'
-import { type Bytes, encodeText, escapeBytes, toUint8Array } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, encodeText, escapeBytes, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { showToast } from './dialog.tsx'
 import { Button, Failure } from './parts.tsx'
 

@@ -1,7 +1,7 @@
 /** Two values side by side, with the differences marked. */
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type DiffLine, type DiffRow, differs, markChangedWords, sideBySide } from '../formats/differences.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { renderView } from '../formats/views.ts'

@@ -1,7 +1,7 @@
 /** Small components shared by all screens. */
 import { CircleAlert, CircleCheck, Info, type LucideIcon, TriangleAlert } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
-import { type Bytes, displayText, encodeText, escapeBytes } from '../../../../tools/key-files/bytes.ts'
+import { type Bytes, displayText, encodeText, escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatSize } from '../formats/units.ts'

@@ -2,7 +2,7 @@
 import { ChevronDown } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Bytes } from '../../../../tools/key-files/bytes.ts'
+import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { listViews, renderView, type View } from '../formats/views.ts'
 import { Button, type ChildrenProps, Empty, ToggleGroup } from './parts.tsx'

@@ -1,0 +1,89 @@
+/** Reads a whole archive, and reports what can be restored and what is damaged. */
+import { showProgress } from '../../platform/command-line/progress.ts'
+import {
+  type Archive,
+  ArchiveDamaged,
+  type Generation,
+  parseFileName,
+  StoreUnavailable,
+  segmentName,
+} from './archive.ts'
+import { verifyBase } from './base-file.ts'
+import { type GenerationExtent, readChain, readHeader, withLastRestorablePoint } from './chain.ts'
+import type { SegmentHeader } from './segment.ts'
+
+export interface Verification {
+  /** The part of each generation that can be restored. */
+  readonly extents: GenerationExtent[]
+  readonly damage: ArchiveDamaged[]
+}
+
+/**
+ * Encrypted files are checked against their checksums, and segments are also decrypted if the archive has identities.
+ * The archiver may write and delete files meanwhile.
+ * @throws IdentityNeeded if the archive has identities, and none matches
+ */
+export async function verifyArchive(archive: Archive, signal?: AbortSignal): Promise<Verification> {
+  const { generations, names } = await archive.list()
+  const extents: GenerationExtent[] = []
+  const damage = names
+    .filter((name) => /^\d{8}-.*\.seg/.test(name) && parseFileName(name) === undefined)
+    .map((name) =>
+      archive.damageError(name, 'is a duplicate or has been renamed, and is ignored. Remove it or restore its name'),
+    )
+  for (const [index, generation] of generations.entries()) {
+    const next = generations[index + 1]
+    const options = { mustBeSealed: next !== undefined, signal }
+    let result = await verifyGeneration(archive, generation, options)
+    if (result.damage.length > 0) {
+      // The generation may have been deleted since the listing, or sealed during it.
+      const current = (await archive.list()).generations.find(({ id }) => id === generation.id)
+      if (current === undefined) continue
+      if (current.segments.length !== generation.segments.length)
+        result = await verifyGeneration(archive, current, options)
+    }
+    extents.push(...result.extents)
+    damage.push(...result.damage)
+    if (next !== undefined && next.id !== generation.id + 1) {
+      damage.push(archive.damageError(segmentName(generation.id + 1, 0), 'is missing, with the rest of its generation'))
+    }
+  }
+  return { extents, damage }
+}
+
+/** Names every damaged file of the generation, not only the first. */
+export async function verifyGeneration(
+  archive: Archive,
+  generation: Generation,
+  { mustBeSealed = false, signal }: { readonly mustBeSealed?: boolean; readonly signal?: AbortSignal | undefined },
+): Promise<Verification> {
+  const { id, segments } = generation
+  using progress = showProgress({ label: `verifying generation ${id}`, unit: 'segments', total: segments.length })
+  const damage: ArchiveDamaged[] = []
+  let first: SegmentHeader | undefined
+  let last: SegmentHeader | undefined
+  let unread = segments
+  try {
+    for await (const { header } of readChain(archive, generation, { allowEncrypted: true })) {
+      signal?.throwIfAborted()
+      if (first === undefined) await verifyBase(archive, header, signal)
+      first ??= header
+      last = header
+      progress.add(1)
+    }
+    unread = []
+    if (mustBeSealed && last?.sealed === false)
+      throw withLastRestorablePoint(archive.damageError(segmentName(id, last.number + 1), 'is missing'), last)
+  } catch (error) {
+    if (!(error instanceof ArchiveDamaged)) throw error
+    damage.push(error)
+  }
+  for (const number of unread.filter((number) => number > (last === undefined ? 0 : last.number + 1))) {
+    signal?.throwIfAborted()
+    if (damage.at(-1) instanceof StoreUnavailable) break
+    const header = await readHeader(archive, generation, number)
+    if (header instanceof ArchiveDamaged) damage.push(header)
+    progress.add(1)
+  }
+  return { extents: first === undefined || last === undefined ? [] : [{ generation, first, last }], damage }
+}

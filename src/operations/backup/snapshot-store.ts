@@ -1,0 +1,243 @@
+/** Snapshot storage: local files or S3 objects (`s3://BUCKET/KEY`). Names are as given on the command line. */
+import { createHash, randomBytes } from 'node:crypto'
+import { link, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname } from 'node:path'
+import { errorCode, type OpenFile } from '../../platform/io/files.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { type FlagSpecs, type FlagValues, text } from '../../platform/command-line/flags.ts'
+import { type Progress, showProgress } from '../../platform/command-line/progress.ts'
+import { createTemporaryFile } from './temporary-file.ts'
+
+/** The size of one read. For S3, each read is a request. */
+const chunkBytes = 8 << 20
+
+export interface StoredSnapshot extends Pick<OpenFile, 'read' | 'close'> {
+  readonly bytes: number
+}
+
+export interface SnapshotStore {
+  /** Stores all chunks under `name` atomically. Nothing is stored if the source or the store fails. */
+  write(name: string, chunks: AsyncIterable<Buffer>): Promise<void>
+  /** Stores `bytes` atomically and durably, unless the name exists. Returns false in that case. */
+  create(name: string, bytes: Buffer): Promise<boolean>
+  exists(name: string): Promise<boolean>
+  /** Throws if the snapshot does not exist. The caller must close the result. */
+  open(name: string): Promise<StoredSnapshot>
+  /** Lists the names that start with `prefix`, in any order. The directory is `prefix` up to its last `/`. */
+  list(prefix: string): Promise<readonly string[]>
+  remove(name: string): Promise<void>
+}
+
+const addressingStyles = ['auto', 'path', 'virtual'] as const
+
+export const storeFlags = {
+  's3-endpoint': text('URL of a non-AWS S3 service (or AWS_ENDPOINT_URL_S3)'),
+  's3-region': text('Region of the bucket (or AWS_REGION)'),
+  's3-addressing-style': {
+    ...text('Bucket addressing: path, virtual (in the host name), or auto (path with --s3-endpoint)', 'auto', {
+      choices: addressingStyles,
+    }),
+    parse: (given): (typeof addressingStyles)[number] => {
+      const found = addressingStyles.find((style) => style === given)
+      if (found === undefined) throw new Error(`want ${addressingStyles.join(', ')}`)
+      return found
+    },
+  },
+} as const satisfies FlagSpecs
+
+export type StoreFlags = FlagValues<typeof storeFlags>
+
+export const defaultStoreFlags: StoreFlags = { 's3-endpoint': '', 's3-region': '', 's3-addressing-style': 'auto' }
+
+/** Help text about snapshot names, for commands that read or write snapshots. */
+export const storeHelp = `A name may be s3://BUCKET/KEY. Credentials are resolved as in the AWS tools: AWS_ACCESS_KEY_ID and
+AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or the role of the pod or instance.`
+
+export function isS3(name: string): boolean {
+  return name.startsWith('s3://')
+}
+
+/** Returns the S3 store or the file store, depending on `name`. Throws a `Failure` for invalid flags. */
+export async function openSnapshotStore(
+  name: string,
+  flags: StoreFlags,
+  environment: NodeJS.ProcessEnv,
+): Promise<SnapshotStore> {
+  if (isS3(name)) {
+    // Imported lazily, because no other command needs the AWS SDK.
+    const { S3Store } = await import('./s3-store.ts')
+    return S3Store.open(name, flags, environment)
+  }
+  const s3Flag = Object.keys(storeFlags).find(
+    (flag) => flags[flag as keyof StoreFlags] !== storeFlags[flag as keyof StoreFlags].fallback,
+  )
+  if (s3Flag !== undefined) throw badArguments(`--${s3Flag} is for names that begin with s3://, not for ${name}`)
+  return files
+}
+
+/** The file system's and S3's error codes that concern one file, as opposed to the whole store. */
+const objectFaults: Readonly<Record<string, 'missing' | 'unreadable'>> = {
+  ENOENT: 'missing',
+  NoSuchKey: 'missing',
+  EIO: 'unreadable',
+  EISDIR: 'unreadable',
+  EACCES: 'unreadable',
+  ELOOP: 'unreadable',
+  // The object has moved to an archival storage class.
+  InvalidObjectState: 'unreadable',
+}
+
+/** Classifies an error of a store. Returns undefined if the store as a whole may have failed. */
+export function findObjectFault(error: unknown): 'missing' | 'unreadable' | undefined {
+  const s3Code = error instanceof Error && error.cause instanceof Error ? error.cause.name : ''
+  return objectFaults[errorCode(error) ?? s3Code]
+}
+
+/** True for a full disk, and for the errors with which S3 services report a full bucket. */
+export function isOutOfSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false
+  return (
+    /^(ENOSPC|EDQUOT)$|Quota|Storage(Full|Exceeded)|InsufficientStorage/.test(errorCode(error) ?? error.name) ||
+    isOutOfSpace(error.cause)
+  )
+}
+
+/** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
+export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
+  const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
+  for (let at = 0; at < snapshot.bytes; ) {
+    const read = await snapshot.read(buffer, at)
+    if (read === 0) throw new Error(`the snapshot ends after ${at} of ${snapshot.bytes} bytes`)
+    at += read
+    yield buffer.subarray(0, read)
+  }
+}
+
+/** Returns, in hex, the SHA-256 of the first `databaseBytes` bytes and the bytes that follow them. */
+export async function hashSnapshot(
+  snapshot: StoredSnapshot,
+  databaseBytes: number,
+  signal?: AbortSignal,
+  progress?: Progress,
+): Promise<{ readonly digest: string; readonly trailer: string }> {
+  const hash = createHash('sha256')
+  let trailer = ''
+  let at = 0
+  for await (const chunk of readSnapshotChunks(snapshot)) {
+    signal?.throwIfAborted()
+    const split = Math.max(0, databaseBytes - at)
+    hash.update(chunk.subarray(0, split))
+    trailer += chunk.subarray(split).toString('hex')
+    at += chunk.length
+    progress?.add(chunk.length)
+  }
+  return { digest: hash.digest('hex'), trailer }
+}
+
+/** A snapshot as a local file, for random access. */
+export interface LocalCopy extends AsyncDisposable {
+  readonly path: string
+}
+
+/** Returns the file itself, or downloads an S3 object to a temporary file that is deleted on disposal. */
+export async function openLocalCopy(
+  name: string,
+  flags: StoreFlags,
+  environment: NodeJS.ProcessEnv,
+  signal?: AbortSignal,
+): Promise<LocalCopy> {
+  const store = await openSnapshotStore(name, flags, environment)
+  if (!isS3(name)) return { path: name, [Symbol.asyncDispose]: async () => {} }
+  const snapshot = await store.open(name)
+  using progress = showProgress({ label: `fetching ${name}`, total: snapshot.bytes })
+  async function* chunks(): AsyncGenerator<Buffer> {
+    for await (const chunk of readSnapshotChunks(snapshot)) {
+      signal?.throwIfAborted()
+      yield chunk
+      progress.add(chunk.length)
+    }
+  }
+  try {
+    return await writeTemporaryCopy(chunks())
+  } finally {
+    await snapshot.close()
+  }
+}
+
+/** Writes a snapshot to a private temporary file, which is deleted on disposal or if writing fails. */
+export async function writeTemporaryCopy(chunks: AsyncIterable<Buffer>, parent = tmpdir()): Promise<LocalCopy> {
+  const copy = await createTemporaryFile(parent)
+  try {
+    await writeFile(copy.path, chunks, { flag: 'r+' })
+    return copy
+  } catch (error) {
+    await copy[Symbol.asyncDispose]()
+    throw error
+  }
+}
+
+/** Yields a snapshot from a member as the bytes of its file: the database, then its digest. */
+export async function* snapshotFileChunks(
+  snapshot: AsyncIterable<Buffer> & { readonly bytes: number | undefined; readonly digest: Buffer | undefined },
+  progress?: Progress,
+): AsyncGenerator<Buffer> {
+  for await (const chunk of snapshot) {
+    if (snapshot.bytes !== undefined) progress?.setTotal(snapshot.bytes)
+    progress?.add(chunk.length)
+    yield chunk
+  }
+  if (snapshot.digest !== undefined) yield snapshot.digest
+}
+
+async function writeAndSync(path: string, chunks: AsyncIterable<Buffer> | readonly Buffer[]): Promise<void> {
+  const file = await open(path, 'w', 0o600)
+  try {
+    await writeFile(file, chunks)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+}
+
+const files: SnapshotStore = {
+  async write(name, chunks) {
+    const part = `${name}.part`
+    try {
+      await writeAndSync(part, chunks)
+      await rename(part, name)
+      await realFiles.syncDirectory(dirname(name))
+    } catch (error) {
+      await rm(part, { force: true })
+      throw error
+    }
+  },
+  async create(name, bytes) {
+    const part = `${name}.${randomBytes(6).toString('hex')}.part`
+    try {
+      await writeAndSync(part, [bytes])
+      // Unlike a rename, a link does not replace an existing file.
+      await link(part, name)
+      return true
+    } catch (error) {
+      if (errorCode(error) === 'EEXIST') return false
+      throw error
+    } finally {
+      await rm(part, { force: true })
+      await realFiles.syncDirectory(dirname(name))
+    }
+  },
+  exists: async (name) => (await realFiles.stat(name)) !== undefined,
+  async open(name) {
+    const file = await realFiles.open(name, { mode: 'read' })
+    const { bytes = 0 } = (await realFiles.stat(name)) ?? {}
+    return { bytes, read: (buffer, position) => file.read(buffer, position), close: () => file.close() }
+  },
+  async list(prefix) {
+    const directory = prefix.slice(0, prefix.lastIndexOf('/') + 1)
+    const names = await readdir(directory === '' ? '.' : directory)
+    return names.map((name) => directory + name).filter((name) => name.startsWith(prefix))
+  },
+  remove: (name) => rm(name),
+}

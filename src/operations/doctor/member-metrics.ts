@@ -1,0 +1,38 @@
+/** Reads what `doctor`, `top` and the console need from a member's metrics page. */
+import type { MemberView, RecentLoad } from './cluster-view.ts'
+import type { MetricsText } from '../metrics/metrics-text.ts'
+
+/** All metrics that the checks read. Members send only these to the console. */
+export const checkedMetrics = {
+  memberInfo: 'keelson_member_info',
+  leaderChanges: 'etcd_server_leader_changes_seen_total',
+  startTime: 'process_start_time_seconds',
+  fsync: 'etcd_disk_wal_fsync_duration_seconds',
+  memoryHeadroom: 'keelson_memory_headroom_ratio',
+  openFiles: 'process_open_fds',
+  openFilesMax: 'process_max_fds',
+  connections: 'keelson_connections_open_count',
+  connectionsLimit: 'keelson_connections_limit_count',
+} as const
+
+export function hoursUp({ metrics, http }: MemberView): number | undefined {
+  const start = metrics?.sum(checkedMetrics.startTime)
+  if (start === undefined || http === undefined) return undefined
+  return ((http.memberMs ?? http.localMs) / 1000 - start) / 3600
+}
+
+/** Returns undefined for etcd and for releases before 0.3. */
+export function readRecentLoad(metrics: MetricsText | undefined): RecentLoad | undefined {
+  const diskSyncs = metrics?.sum('keelson_recent_wal_fsyncs_count')
+  if (diskSyncs === undefined) return undefined
+  return {
+    diskSyncs,
+    diskP99Ms: diskSyncs === 0 ? null : 1000 * (metrics?.sum('keelson_recent_wal_fsync_p99_seconds') ?? 0),
+    eventLoopPercent: 100 * (metrics?.sum('keelson_recent_event_loop_utilization_ratio') ?? 0),
+  }
+}
+
+/** Keelson's release, such as `0.3.0`. Undefined for etcd, and without a metrics page. */
+export function readRelease({ metrics }: MemberView): string | undefined {
+  return metrics?.samples(checkedMetrics.memberInfo)[0]?.labels['version']
+}

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict'
+import { generateKeyPairSync, X509Certificate } from 'node:crypto'
+import { test } from 'node:test'
+import { createSecureContext } from 'node:tls'
+import { TestCa } from '../../../test/support/certificates.ts'
+import { normalizePem, pemProblem } from './pem.ts'
+
+const one = new TestCa('one')
+const two = new TestCa('two')
+const pair = two.issue()
+const encrypted = generateKeyPairSync('ed25519', {
+  publicKeyEncoding: { type: 'spki', format: 'pem' },
+  privateKeyEncoding: { type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'x' },
+})
+const pkcs12 = Buffer.from('3082000002010330820000', 'hex')
+
+const rows = [
+  { name: 'a certificate', file: pair.cert, kind: 'certificate', want: undefined },
+  { name: 'a key', file: pair.key, kind: 'private key', want: undefined },
+  { name: 'certificate and key in one file', file: pair.cert + pair.key, kind: 'private key', want: undefined },
+  { name: 'nothing', file: '', kind: 'private key', want: 'is empty, where a private key in PEM belongs' },
+  {
+    name: 'the certificate instead of the key',
+    file: pair.cert,
+    kind: 'private key',
+    want: 'holds a certificate, where a private key belongs',
+  },
+  {
+    name: 'a public key',
+    file: encrypted.publicKey,
+    kind: 'certificate',
+    want: 'holds a public key, where a certificate belongs',
+  },
+  {
+    name: 'a key with a passphrase',
+    file: encrypted.privateKey,
+    kind: 'private key',
+    want: 'holds a private key with a passphrase: save it without one (openssl pkey -in FILE -out NEW)',
+  },
+  {
+    name: 'DER',
+    file: new X509Certificate(pair.cert).raw,
+    kind: 'certificate',
+    want: 'is in DER, where a certificate in PEM belongs',
+  },
+  { name: 'PKCS#12', file: pkcs12, kind: 'certificate', want: 'is a PKCS#12 file, where a certificate in PEM belongs' },
+  {
+    name: 'UTF-16',
+    file: Buffer.from(`\ufeff${pair.cert}`, 'utf16le'),
+    kind: 'certificate',
+    want: 'is saved as UTF-16, where a certificate in PEM belongs',
+  },
+] as const
+for (const { name, file, kind, want } of rows) {
+  test(`a file for a ${kind}: ${name}`, () => assert.equal(pemProblem(Buffer.from(file), kind), want))
+}
+
+test('OpenSSL reads every block of concatenated files, with or without newlines and byte order marks', () => {
+  for (const between of ['', '\n', '\r\n', '\ufeff', ' ']) {
+    const joined = normalizePem(Buffer.from(`\ufeff${one.cert.trim()}${between}${two.cert}`))
+    // Node accepts any list of CAs and does not report the ones that it failed to read.
+    const blocks = joined.toString('latin1').split(/^(?=-----BEGIN )/m)
+    const names = blocks.slice(-2).map((block) => new X509Certificate(block).subject)
+    assert.deepEqual(names, ['CN=one', 'CN=two'], JSON.stringify(between))
+    createSecureContext({ ca: joined })
+  }
+  const whole = Buffer.from(`${one.cert}\n${two.cert}`)
+  assert.deepEqual(normalizePem(whole), whole)
+})
+
+const edits: Record<string, (pem: string) => string> = {
+  'blank lines': (pem) => pem.replaceAll('\n', '\n\n'),
+  'blank lines with CRLF': (pem) => pem.replaceAll('\n', '\r\n \r\n'),
+  'a header': (pem) => pem.replace('-----\n', '-----\nComment: my-cert\n\n'),
+}
+for (const [name, edit] of Object.entries(edits)) {
+  test(`OpenSSL reads blocks that contain ${name}, as Go does`, () => {
+    const read = (pem: string) => normalizePem(Buffer.from(edit(pem)))
+    createSecureContext({ cert: read(pair.cert), key: read(pair.key) })
+    assert.deepEqual(new X509Certificate(read(pair.cert)).raw, new X509Certificate(pair.cert).raw)
+  })
+}

@@ -1,0 +1,121 @@
+/**
+ * The lifecycle service (`proto/keelson/lifecycle.proto`): RPCs that the controller and other members send to the peer
+ * port. A process serves them whether or not it is a member yet.
+ */
+import { RequestError } from '../../base/errors.ts'
+import type { PeerRpc } from '../../consensus/peer/handlers.ts'
+import { type Signing, verifyCall } from '../../consensus/peer/signed-call.ts'
+import {
+  LifecycleLeaveRequest,
+  LifecycleLeaveResponse,
+  LifecycleMembersRequest,
+  LifecycleMembersResponse,
+  LifecycleMoveLeaderRequest,
+  LifecycleMoveLeaderResponse,
+  LifecyclePermitRequest,
+  LifecyclePermitResponse,
+  LifecycleRecoverRequest,
+  LifecycleRecoverResponse,
+  LifecycleStatusResponse,
+  type SlotPhase,
+} from '../../generated/keelson/lifecycle.ts'
+import type { Member } from '../member/member.ts'
+import { AlarmType } from '../../protocols/api/member-port.ts'
+import type { RestartPermits } from './restart-permits.ts'
+
+/** The status fields that a pod can report even while no member is running in it. */
+export interface LocalPodStatus {
+  /** The pod name. */
+  readonly slot: string
+  readonly volumeId: string
+  readonly clusterId: bigint
+  readonly memberId: bigint
+  readonly phase: SlotPhase
+  readonly reason: string
+  readonly version: string
+}
+
+export interface LifecycleOptions {
+  readonly signing: Signing
+  readonly self: () => LocalPodStatus
+  /** Returns undefined while no member is running. */
+  readonly member: () => Member | undefined
+  readonly restartPermits: () => RestartPermits | undefined
+  /**
+   * Bootstraps a cluster on this volume.
+   * @throws RequestError if this volume may not bootstrap now
+   */
+  readonly permit: (volumeId: string, token: string) => Promise<void>
+  /**
+   * Forces a new single-member cluster.
+   * @throws RequestError if the request is for another member
+   */
+  readonly recover: (memberId: bigint, code: string) => Promise<void>
+}
+
+export function lifecycleHandlers(options: LifecycleOptions): Readonly<Record<string, PeerRpc>> {
+  const requireMember = (): Member => {
+    const member = options.member()
+    if (member === undefined) throw new RequestError('Stopped')
+    return member
+  }
+  const rpc = (name: string, handle: (body: Buffer) => Promise<Buffer>): PeerRpc => ({
+    from: 'anyone',
+    handle: async (_from, bytes) => handle(verifyCall(name, bytes, options.signing)),
+  })
+  return {
+    lifecycleStatus: rpc('lifecycleStatus', async () => LifecycleStatusResponse.encode(status(options))),
+    lifecycleMembers: rpc('lifecycleMembers', async (body) =>
+      members(requireMember(), LifecycleMembersRequest.decode(body)),
+    ),
+    lifecyclePermit: rpc('lifecyclePermit', async (body) => {
+      const { volumeId, token } = LifecyclePermitRequest.decode(body)
+      await options.permit(volumeId, token)
+      return LifecyclePermitResponse.encode({})
+    }),
+    lifecycleChange: rpc('lifecycleChange', async (body) => requireMember().cluster.changes.handlePeerRequest(body)),
+    lifecycleMoveLeader: rpc('lifecycleMoveLeader', async (body) => {
+      await requireMember().leadership.transferTo(LifecycleMoveLeaderRequest.decode(body).to, Number.POSITIVE_INFINITY)
+      return LifecycleMoveLeaderResponse.encode({})
+    }),
+    lifecycleLeave: rpc('lifecycleLeave', async (body) => {
+      const view = requireMember().cluster.leaderView()
+      if (view === undefined) throw new RequestError('NotLeader')
+      const { memberId } = LifecycleLeaveRequest.decode(body)
+      const reason = options.restartPermits()?.requestPermit(memberId, view.voters)
+      return LifecycleLeaveResponse.encode({ granted: reason === undefined, reason: reason ?? '' })
+    }),
+    lifecycleRecover: rpc('lifecycleRecover', async (body) => {
+      const { memberId, code } = LifecycleRecoverRequest.decode(body)
+      await options.recover(memberId, code)
+      return LifecycleRecoverResponse.encode({})
+    }),
+  }
+}
+
+function status({ self, member: getMember }: LifecycleOptions): Parameters<typeof LifecycleStatusResponse.encode>[0] {
+  const member = getMember()
+  if (member === undefined) return self()
+  const { leader, term, commit, applied, lastIndex, lastTerm } = member.consensus.fullStatus()
+  const standing = [...(member.cluster.leaderView()?.standing ?? [])].map(([id, replica]) => ({ ...replica, id }))
+  const corrupt = member.maintenance
+    .alarms()
+    .flatMap(({ memberId, alarm }) => (alarm === AlarmType.CORRUPT ? [memberId] : []))
+  const raftStatus = { leader, term, commit, applied, lastIndex, lastTerm, standing, corrupt }
+  return { ...self(), ...raftStatus, members: member.machine.membership.members() }
+}
+
+/** Lists the members after a linearizable read, so a response proves that the responder's cluster has a quorum. */
+async function members(member: Member, { about }: LifecycleMembersRequest): Promise<Buffer> {
+  await new Promise<void>((resolve, reject) => {
+    member.consensus.linearize((error) => (error === undefined ? resolve() : reject(error)))
+  })
+  const { membership } = member.machine
+  return LifecycleMembersResponse.encode({
+    clusterId: member.clusterId,
+    digest: membership.digest,
+    members: membership.members(),
+    aboutRemoved: about !== 0n && membership.isRemoved(about),
+    leader: member.consensus.leader,
+  })
+}

@@ -1,0 +1,427 @@
+/**
+ * Runs this process as a pod of a StatefulSet. The volume alone determines whether a member may start. If none may, the
+ * process waits in quarantine, outside the cluster. On termination it delays exit until stopping is safe.
+ *
+ *   volume                    action
+ *   has a member's WAL        start at once: after a power loss on all nodes, no leader exists to grant permission
+ *   marked as removed         wait for a quorum to confirm the removal, move the data aside, continue as if empty
+ *   corrupt or rolled back    report the problem and do not vote; replace the data once the member is removed
+ *   empty                     write a volume ID and wait for admission
+ */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { hexId } from '../../base/bytes.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { RequestError } from '../../base/errors.ts'
+import { LifecycleClient } from '../../consensus/peer/lifecycle-client.ts'
+import { PeerClient } from '../../consensus/peer/peer-client.ts'
+import type { Signing } from '../../consensus/peer/signed-call.ts'
+import { MemberChangeKind, SlotPhase } from '../../generated/keelson/lifecycle.ts'
+import { sleep } from '../../platform/io/clock.ts'
+import { DirectoryLocked } from '../../platform/io/directory-lock.ts'
+import { errorCode } from '../../platform/io/files.ts'
+import { Host, type HostOptions } from '../member/host.ts'
+import { type DataDirectory, lockDataDirectory } from '../member/start/data-directory.ts'
+import { Wal } from '../../storage/wal/wal.ts'
+import { findPeers } from './find-peers.ts'
+import { fetchIntent, type IntentResponse } from './intent.ts'
+import { type LocalPodStatus, lifecycleHandlers } from './lifecycle-calls.ts'
+import { type Admission, waitInQuarantine } from './quarantine.ts'
+import { RestartPermits } from './restart-permits.ts'
+import { waitUntilSafeToStop } from './safe-stop.ts'
+import { newVolumeRecord, readVolumeRecord, type VolumeRecord, writeVolumeRecord } from './volume-record.ts'
+
+export interface ManagedOptions {
+  /** The pod name. */
+  readonly slot: string
+  /** Tried in order. If empty, the pod does not ask the controller why it is being terminated. */
+  readonly controllerUrls: readonly string[]
+  readonly secret: Buffer | undefined
+  /** The pod's termination grace period. */
+  readonly graceMs: number
+  /** How long a restart waits for the leader's permit. */
+  readonly leaveTimeoutMs: number
+  /** Peer URLs to query in addition to those found in DNS. */
+  readonly peers: readonly string[]
+  /** The backup to restore if this volume bootstraps the cluster. Without one, the cluster starts empty. */
+  readonly backup?: HostOptions['backup']
+  readonly host: HostOptions
+  /** Aborted on process shutdown, which also interrupts quarantine. */
+  readonly signal: AbortSignal
+  /** Requests that the process exit so that its supervisor restarts it. */
+  readonly onRestart: (why: string) => void
+  /**
+   * Called if the pod is terminating but this process missed the signal, which arrived before a handler was installed.
+   */
+  readonly onMissedShutdownSignal: () => void
+}
+
+/** The reason that this process may not run as a member now. */
+export interface Quarantine {
+  readonly phase: SlotPhase
+  readonly reason: string
+}
+
+const rpcTimeoutMs = 2_000
+/** How long startup waits for a leader to report this member's match index before continuing without it. */
+const regressionTimeoutMs = 1_000
+const cleanupIntervalMs = 10_000
+const intentPollMs = 5_000
+/** Starts the name of a directory that holds a removed member's data. */
+const removedPrefix = 'removed-'
+
+export class ManagedPod {
+  readonly #options: ManagedOptions
+  readonly #signing: Signing
+  readonly #client: PeerClient
+  readonly #lifecycle: LifecycleClient
+  #volume: VolumeRecord | undefined
+  #host: Host | undefined
+  #restartPermits: RestartPermits | undefined
+  /** The reason that shutdown is delayed, or undefined before the termination signal. */
+  #shutdownDelayReason: string | undefined
+  #removed = false
+
+  constructor(options: ManagedOptions) {
+    const { clock, tls } = options.host
+    this.#options = options
+    this.#signing = { secret: options.secret, wallMs: () => clock.wallMs() }
+    this.#client = new PeerClient({ clock, tls })
+    this.#lifecycle = new LifecycleClient({ client: this.#client, signing: this.#signing, timeoutMs: rpcTimeoutMs })
+  }
+
+  /**
+   * Waits until a member may run on this volume, then opens it without starting it.
+   * @param initialQuarantine a reason for quarantine that the previous start found
+   */
+  async openMember(initialQuarantine?: Quarantine): Promise<Host> {
+    this.#detectLostSignal().catch(this.#options.host.onFatal)
+    let quarantine = initialQuarantine
+    for (;;) {
+      const { admission, recover } = await this.#inspectVolume(quarantine)
+      quarantine = undefined
+      const isNewMember = admission?.kind === 'permit' || admission?.kind === 'admitted'
+      try {
+        const host = await this.#open(admission, recover)
+        const reason = await this.#checkLogRegression(host)
+        if (reason === undefined) return host
+        await host.stop()
+        quarantine = { phase: SlotPhase.CORRUPT, reason }
+      } catch (error) {
+        if (isNewMember || !isCorruption(error)) throw error
+        quarantine = { phase: SlotPhase.CORRUPT, reason: errorMessage(error) }
+        this.#options.host.logger.error('member data is unusable; staying outside the cluster', { error })
+      }
+    }
+  }
+
+  /** Inspects the volume and waits in quarantine for as long as necessary. */
+  async #inspectVolume(
+    initialQuarantine: Quarantine | undefined,
+  ): Promise<{ admission: Admission | undefined; recover: boolean }> {
+    const { files, config } = this.#options.host
+    const directory = await lockDataDirectory(files, config.dataDir, '')
+    try {
+      for (let quarantine = initialQuarantine; ; ) {
+        const volume = await this.#readVolumeRecord(directory)
+        this.#volume = volume
+        quarantine ??= await this.#checkQuarantine(directory, volume)
+        if (quarantine === undefined) return { admission: undefined, recover: volume.recover !== '' }
+        const admission = await this.#waitInQuarantine(quarantine, volume)
+        if (admission.kind === 'permit' || admission.kind === 'admitted') return { admission, recover: false }
+        if (admission.kind === 'removed') await this.#setAside(directory, volume)
+        else await this.#saveVolume({ ...volume, removed: false })
+        quarantine = undefined
+      }
+    } finally {
+      await directory.release()
+    }
+  }
+
+  async #readVolumeRecord({ path }: DataDirectory): Promise<VolumeRecord> {
+    const { files, entropy } = this.#options.host
+    const found = await readVolumeRecord(files, path)
+    if (found !== undefined) return found
+    const volume = newVolumeRecord(entropy, this.#options.slot)
+    await writeVolumeRecord(files, path, volume)
+    return volume
+  }
+
+  async #checkQuarantine(directory: DataDirectory, volume: VolumeRecord): Promise<Quarantine | undefined> {
+    const { files, entropy } = this.#options.host
+    if (volume.beginning) {
+      // The first start was interrupted. The member never contacted a peer or acknowledged anything, so its data can be
+      // discarded.
+      await rm(directory.member, { recursive: true, force: true })
+      await files.makeDirectory(directory.member)
+      await this.#saveVolume({ ...volume, beginning: false })
+    }
+    if (await Wal.exists(files, directory.wal)) {
+      return volume.removed
+        ? { phase: SlotPhase.REMOVED, reason: 'this member was notified of its removal' }
+        : undefined
+    }
+    if (volume.removed) {
+      // The data was moved aside, but the process exited before updating the volume record.
+      await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
+    } else if (volume.clusterId !== 0n) {
+      return { phase: SlotPhase.CORRUPT, reason: `the log of member ${hexId(volume.memberId)} is missing` }
+    }
+    return { phase: SlotPhase.AWAITING_ADMISSION, reason: 'the volume is empty' }
+  }
+
+  async #waitInQuarantine({ phase, reason }: Quarantine, volume: VolumeRecord): Promise<Admission> {
+    const { host, signal, peers, onRestart } = this.#options
+    const { config, clock, entropy, logger, tls } = host
+    // A quarantined pod holds no data that the cluster needs, so it may exit once its ordinal is no longer desired.
+    const intentPoll = clock.every(intentPollMs, () => {
+      void this.#queryIntent().then((response) => {
+        if (response !== undefined && response.intent !== 'restart') {
+          onRestart(`this pod is no longer needed: ${response.intent}`)
+        }
+      }) // never rejects
+    })
+    return waitInQuarantine({
+      phase,
+      reason,
+      volume,
+      version: config.serverVersion,
+      advertisePeerUrls: config.advertisePeerUrls,
+      listenPeerUrls: config.listenPeerUrls,
+      findPeers: async () => [...new Set([...peers, ...(await findPeers(config.advertisePeerUrls))])],
+      signing: this.#signing,
+      tls,
+      clock,
+      entropy,
+      logger,
+      signal,
+    }).finally(() => intentPoll.cancel())
+  }
+
+  /**
+   * Renames the member directory and gives the volume a new ID. The old data is kept until this pod is a voter again.
+   */
+  async #setAside({ path, member }: DataDirectory, volume: VolumeRecord): Promise<void> {
+    const { files, entropy, logger } = this.#options.host
+    const aside = join(path, `${removedPrefix}${hexId(volume.memberId)}`)
+    await rm(aside, { recursive: true, force: true })
+    await files.rename(member, aside)
+    await files.syncDirectory(path)
+    await this.#saveVolume(newVolumeRecord(entropy, this.#options.slot))
+    await files.makeDirectory(member)
+    logger.warn('moved aside the data of a removed member', { directory: aside, 'member-id': hexId(volume.memberId) })
+  }
+
+  async #saveVolume(volume: VolumeRecord): Promise<void> {
+    const { files, config } = this.#options.host
+    await writeVolumeRecord(files, config.dataDir, volume)
+    this.#volume = volume
+  }
+
+  async #open(admission: Admission | undefined, recover: boolean): Promise<Host> {
+    const { host: options, slot, backup } = this.#options
+    const config = {
+      ...options.config,
+      initialCluster: [{ name: slot, peerUrls: options.config.advertisePeerUrls }],
+      initialClusterState: 'new' as const,
+      join: [],
+      forceNewCluster: recover && ('skipRevisions' as const),
+      ...(admission?.kind === 'permit' ? { initialClusterToken: admission.token } : {}),
+      ...(admission?.kind === 'admitted' ? { admitted: admission } : {}),
+    }
+    const volume = this.#volume ?? newVolumeRecord(options.entropy, slot)
+    if (admission !== undefined) await this.#saveVolume({ ...volume, beginning: true })
+    const host = await Host.open({
+      ...options,
+      config,
+      backup: admission?.kind === 'permit' ? backup : undefined,
+      bootstrapProblem: async () => undefined,
+      lifecycle: this.#handlers(),
+      onRemoved: () => this.#onRemoved(),
+    })
+    this.#host = host
+    const { clock } = options
+    this.#restartPermits = new RestartPermits(
+      () => clock.monotonicMs(),
+      (id) => (id === host.memberId ? 0 : host.peers?.connectedSinceMs(id)),
+    )
+    const { clusterId, memberId } = host
+    const idsDiffer = volume.clusterId !== clusterId || volume.memberId !== memberId
+    if (admission !== undefined || idsDiffer || volume.recover !== '') {
+      await this.#saveVolume({ ...volume, clusterId, memberId, beginning: false, recover: '' })
+    }
+    this.#scheduleCleanup()
+    return host
+  }
+
+  #handlers() {
+    return lifecycleHandlers({
+      signing: this.#signing,
+      self: () => this.#localStatus(),
+      member: () => this.#host?.running,
+      restartPermits: () => this.#restartPermits,
+      permit: () => Promise.reject(new RequestError('MembersChanged')),
+      recover: async (memberId, code) => {
+        const volume = this.#volume
+        if (volume === undefined || memberId !== volume.memberId) throw new RequestError('MemberNotFound')
+        if (this.#host?.hasLeader() === true) throw new RequestError('QuorumAtRisk')
+        await this.#saveVolume({ ...volume, recover: code })
+        this.#options.onRestart('to force a single-member cluster, as the operator requested')
+      },
+    })
+  }
+
+  #localStatus(): LocalPodStatus {
+    const { slot, host } = this.#options
+    const { volumeId = '', clusterId = 0n, memberId = 0n } = this.#volume ?? {}
+    const phase = this.#shutdownDelayReason === undefined ? SlotPhase.RUNNING : SlotPhase.LEAVING
+    const reason = this.#shutdownDelayReason ?? ''
+    return { slot, volumeId, clusterId, memberId, phase, reason, version: host.config.serverVersion }
+  }
+
+  /**
+   * Records the removal on the volume. The next start then asks a quorum to confirm the removal, instead of running as
+   * a member that its peers would reject forever.
+   */
+  #onRemoved(): void {
+    if (this.#removed || this.#volume === undefined) return
+    this.#removed = true
+    const { onFatal, onRemoved } = this.#options.host
+    this.#saveVolume({ ...this.#volume, removed: true }).then(onRemoved, onFatal)
+  }
+
+  /**
+   * Returns a description of the problem if a leader reports that this member acknowledged more entries than its log
+   * now holds.
+   */
+  async #checkLogRegression(host: Host): Promise<string | undefined> {
+    const { clock, logger } = this.#options.host
+    const { lastIndex } = host.member.consensus.status()
+    const others = host.cluster
+      .members()
+      .flatMap(({ id, peerUrls }) => (id === host.memberId ? [] : peerUrls.slice(0, 1)))
+    const matchIndexes = others.map(async (url) => {
+      try {
+        const { clusterId, standing } = await this.#lifecycle.status(url)
+        return clusterId === host.clusterId ? (standing.find(({ id }) => id === host.memberId)?.match ?? 0) : 0
+      } catch (error) {
+        logger.debug("failed to get this member's match index from a peer", { 'peer-url': url, error })
+        return 0
+      }
+    })
+    const timeout = new Promise<number[]>((resolve) => clock.setTimer(regressionTimeoutMs, () => resolve([])))
+    const acknowledgedIndex = Math.max(0, ...(await Promise.race([Promise.all(matchIndexes), timeout])))
+    if (acknowledgedIndex <= lastIndex) return undefined
+    return `the log ends at index ${lastIndex}, but this member acknowledged index ${acknowledgedIndex}: an older copy of its volume was restored`
+  }
+
+  /** Deletes data that was moved aside, once this pod is a voter again. */
+  #scheduleCleanup(): void {
+    const { clock, files, config, logger } = this.#options.host
+    const timer = clock.every(cleanupIntervalMs, () => {
+      const member = this.#host?.running
+      if (member === undefined || member.isLearner || !member.hasLeader()) return
+      timer.cancel()
+      const cleanUp = async (): Promise<void> => {
+        for (const name of await files.list(config.dataDir)) {
+          if (name.startsWith(removedPrefix)) await rm(join(config.dataDir, name), { recursive: true, force: true })
+        }
+      }
+      cleanUp().catch((error: unknown) => logger.warn('failed to delete the data of a removed member', { error }))
+    })
+    this.#options.signal.addEventListener('abort', () => timer.cancel(), { once: true })
+  }
+
+  /** Call after the termination signal. Resolves when the process may exit. */
+  async delayShutdown(): Promise<'stop' | 'removed'> {
+    this.#shutdownDelayReason = ''
+    const { host, graceMs, leaveTimeoutMs } = this.#options
+    await this.#host?.running?.leadership.stepDown()
+    return waitUntilSafeToStop({
+      clock: host.clock,
+      logger: host.logger,
+      graceMs,
+      leaveTimeoutMs,
+      queryIntent: async () => (await this.#queryIntent())?.intent,
+      requestRestartPermit: () => this.#requestRestartPermit(),
+      isRemoved: () => this.#removed,
+      removeSelf: () => this.#removeSelf(),
+      onWait: (why) => {
+        this.#shutdownDelayReason = why
+      },
+    })
+  }
+
+  /**
+   * Detects a missed termination signal. A container's first process ignores SIGTERM until it has installed a handler,
+   * so a pod that is deleted just as it starts never sees the signal. This method polls the controller until the first
+   * response, which states whether the pod is terminating.
+   */
+  async #detectLostSignal(): Promise<void> {
+    const { host, controllerUrls, signal, onMissedShutdownSignal } = this.#options
+    if (controllerUrls.length === 0) return
+    while (!signal.aborted && this.#shutdownDelayReason === undefined) {
+      const response = await this.#queryIntent()
+      if (response !== undefined) {
+        if (response.ending) onMissedShutdownSignal()
+        return
+      }
+      await sleep(host.clock, intentPollMs)
+    }
+  }
+
+  async #queryIntent(): Promise<IntentResponse | undefined> {
+    const { slot, controllerUrls, host } = this.#options
+    const memberId = this.#volume === undefined ? '' : hexId(this.#volume.memberId)
+    for (const url of controllerUrls) {
+      try {
+        return await fetchIntent(url, { slot, memberId }, rpcTimeoutMs)
+      } catch (error) {
+        host.logger.debug('the controller did not respond', { url, error })
+      }
+    }
+    return undefined
+  }
+
+  /** Requests a restart permit. A member without a leader serves no clients, so it need not wait. */
+  async #requestRestartPermit(): Promise<string | undefined> {
+    const member = this.#host?.running
+    if (member === undefined || member.isLearner || !member.hasLeader()) return undefined
+    const view = member.cluster.leaderView()
+    if (view !== undefined) return this.#restartPermits?.requestPermit(member.memberId, view.voters)
+    const leader = member.machine.membership.member(member.consensus.leader)
+    const [url] = leader?.peerUrls ?? []
+    if (url === undefined) return undefined
+    try {
+      const { granted, reason } = await this.#lifecycle.leave(url, member.memberId)
+      return granted ? undefined : reason
+    } catch (error) {
+      this.#options.host.logger.debug('the leader did not respond', { 'peer-url': url, error })
+      return 'the leader did not respond'
+    }
+  }
+
+  async #removeSelf(): Promise<void> {
+    const member = this.#host?.running
+    if (member === undefined) return
+    try {
+      await member.cluster.changes.execute({ kind: MemberChangeKind.REMOVE, memberId: member.memberId })
+    } catch (error) {
+      this.#options.host.logger.warn('cannot remove this member now; it remains a voter', { error })
+    }
+  }
+
+  close(): void {
+    this.#client.close()
+  }
+}
+
+/**
+ * True for errors that a restart would not fix. A held lock, a full disk and a missing permission are host problems,
+ * not corruption.
+ */
+function isCorruption(error: unknown): boolean {
+  if (error instanceof DirectoryLocked) return false
+  const code = errorCode(error) ?? (error instanceof Error ? errorCode(error.cause) : undefined)
+  return code === undefined || code === 'EIO' || code === 'ENOENT'
+}

@@ -1,0 +1,108 @@
+/**
+ * Imports an etcd data directory that was created by `etcdutl snapshot restore` or left by a stopped single-member
+ * etcd.
+ *
+ *   DATA/member/snap/db       etcd's database, which is copied into the storage engine
+ *   DATA/member/wal/*.wal     etcd's WAL, which holds the member's identity; moved to `wal/etcd`
+ *
+ * Neither is modified. The data of a multi-member cluster that has already run is rejected, because its members may
+ * have applied different numbers of entries, and only etcd's own log could reconcile them.
+ */
+import { join } from 'node:path'
+import { hexId } from '../../../base/bytes.ts'
+import { FileLocksUnsupported, type Files } from '../../../platform/io/files.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { type FirstWrite, type MemberIdentity, writeInitialState } from './bootstrap.ts'
+import { copyState } from './import-backup.ts'
+import { filterConfiguredMembers } from '../../../storage/etcd-files/configuration.ts'
+import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
+import { etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
+
+/** The files that etcd left in the data directory. */
+export interface EtcdData {
+  readonly database: string
+  /** Paths of the WAL files. */
+  readonly log: readonly string[]
+}
+
+/**
+ * Returns undefined if there is neither a WAL nor a database. If only one of them exists, `requireCompleteEtcdData`
+ * reports the missing part.
+ */
+export async function findEtcdData(
+  files: Files,
+  { member, wal }: { readonly member: string; readonly wal: string },
+): Promise<EtcdData | undefined> {
+  const database = etcdDatabasePath(member)
+  const log = await etcdLogFiles(files, wal)
+  return log.length > 0 || (await files.stat(database)) !== undefined ? { database, log } : undefined
+}
+
+/** Returns the path of etcd's database in its `member` directory. */
+export function etcdDatabasePath(member: string): string {
+  return join(member, 'snap', 'db')
+}
+
+export interface EtcdImportResult extends MemberIdentity {
+  readonly firstWrite: FirstWrite
+  readonly revision: number
+  readonly members: number
+}
+
+/**
+ * Imports etcd's data into an empty engine.
+ * @throws Error with the reason and the remedy
+ */
+export async function importEtcdData(options: {
+  readonly files: Files
+  readonly data: EtcdData
+  readonly engine: Engine
+}): Promise<EtcdImportResult> {
+  const { files, engine, data } = options
+  await ensureEtcdStopped(files, data.database)
+  const { memberId, clusterId, lastIndex, hasHistory, ...log } = await readEtcdLog(files, data.log)
+  const bytes = (await files.stat(data.database))?.bytes ?? 0
+  await using database = await EtcdDatabase.open(files, data.database, { bytes })
+  const listed = await database.members()
+  const configuration = log.configuration ?? database.configuration
+  const members = configuration === undefined ? listed : filterConfiguredMembers(configuration, listed)
+  const advice =
+    "save a snapshot with 'etcdctl snapshot save', and restore it into a data directory with 'keelsonctl snapshot restore'"
+  if (!members.some(({ id }) => id === memberId)) {
+    throw new Error(`the etcd database ${data.database} does not list its own member ${hexId(memberId)}`)
+  }
+  if (lastIndex > database.appliedIndex) {
+    throw new Error(
+      `etcd was not shut down cleanly: its log ends at index ${lastIndex}, its database at ${database.appliedIndex}. ` +
+        `Start etcd once more and stop it with SIGTERM; or ${advice}`,
+    )
+  }
+  if (members.length > 1 && hasHistory) {
+    throw new Error(`this is the data of one of ${members.length} members of a running etcd cluster: ${advice}`)
+  }
+  const counts = new RowCounter()
+  await copyState(database, engine, counts)
+  // Continue from etcd's term, because clients such as Patroni reject a term lower than one they have already seen.
+  const firstWrite = await writeInitialState({
+    engine,
+    clusterId,
+    members,
+    counts,
+    ...(hasHistory && { term: log.term }),
+  })
+  return { memberId, clusterId, firstWrite, revision: await database.revision(), members: members.length }
+}
+
+/** A running etcd also holds an flock(2) lock on its database. */
+async function ensureEtcdStopped(files: Files, database: string): Promise<void> {
+  try {
+    const lock = await files.lock(database)
+    if (lock === undefined)
+      throw new Error(`etcd is still running on ${database}: stop it with SIGTERM, then start this member again`)
+    await lock.release()
+  } catch (error) {
+    // Without file locks, a running etcd cannot be detected. Startup has already logged a warning.
+    if (!(error instanceof FileLocksUnsupported)) throw error
+  }
+}
