@@ -1,6 +1,6 @@
 /**
  * Enforces the dependency rules between modules. A module is a directory such as `src/base` or `src/consensus/raft`.
- * To add a dependency, change the table below and give the reason.
+ * A group is a directory directly in `src`. To add a dependency, change the table below and give the reason.
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -16,19 +16,33 @@ const common = ['base', 'generated', 'resources']
 const io = 'platform/io'
 const tls = 'platform/tls'
 const telemetry = 'platform/telemetry'
+const commandLine = 'platform/command-line'
+const podConventions = 'platform/kubernetes'
 const processSetup = 'platform/process'
 const raft = 'consensus/raft'
 const peer = 'consensus/peer'
 const wal = 'storage/wal'
 const engine = 'storage/engine'
-const config = 'server/config'
-const member = 'server/member'
+const etcdFiles = 'storage/etcd-files'
+const mvcc = 'state/mvcc'
+const cluster = 'state/cluster'
+const etcdDatabase = 'state/etcd-database'
+const scraping = 'operations/metrics'
+const doctor = 'operations/doctor'
+const keyFiles = 'operations/key-files'
+const backup = 'operations/backup'
+const follower = 'operations/follower'
+const archive = 'operations/archive'
 const api = 'protocols/api'
 const rpc = 'protocols/rpc'
 const http = 'protocols/http'
-const commandLine = 'platform/command-line'
+const config = 'server/config'
+const member = 'server/member'
 
-/** What each module may import, ordered from the lowest layer to the highest. A module imports only modules listed above it. */
+/**
+ * What each module may import, ordered from the lowest layer to the highest. A module imports only modules listed above
+ * it, and the modules of a group are listed together.
+ */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   base: [],
   generated: [],
@@ -36,102 +50,79 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [io]: [],
   [tls]: [io],
   [telemetry]: [io],
-  [processSetup]: [io, telemetry],
+  [commandLine]: [],
+  [podConventions]: [],
+  [processSetup]: [io, telemetry, podConventions],
   client: [io, tls],
   [raft]: [],
   [peer]: [io, telemetry, tls],
   [wal]: [io],
   [engine]: [io],
-  'state/mvcc': [engine],
+  [etcdFiles]: [engine, io],
+  [mvcc]: [engine],
   'state/lease': [engine],
-  'state/auth': ['state/mvcc', engine],
+  'state/auth': [mvcc, engine],
   // The store counts the usage of each quota, and enforces its size limits.
-  'state/quota': ['state/mvcc', engine],
+  'state/quota': [mvcc, engine],
   // Raft provides the quorum arithmetic here, in the controller and in doctor.
-  'state/cluster': [raft, engine],
-  // Raft defines the defaults and maximums of the fast path's limits.
-  [config]: [raft, io, telemetry],
-  [member]: [
-    raft,
-    peer,
-    wal,
-    engine,
-    'state/mvcc',
-    'state/lease',
-    'state/auth',
-    'state/cluster',
-    'state/quota',
-    io,
-    telemetry,
-  ],
-  // The member's interface uses MVCC's result and event types.
-  [api]: [member, 'state/mvcc'],
-  [rpc]: [api, io, tls],
+  [cluster]: [raft, engine],
+  [etcdDatabase]: [mvcc, 'state/lease', cluster, engine, etcdFiles, io],
+  [scraping]: ['client', tls],
+  [doctor]: [scraping, cluster, raft],
+  [keyFiles]: [],
+  [backup]: [commandLine, io],
+  [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
+  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
+  [archive]: ['client', backup, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
+  // The interface to the member uses the state's result and event types.
+  [api]: [mvcc, 'state/quota', telemetry],
+  // `GODEBUG=http2debug=2` prints header fields in Go's format.
+  [rpc]: [api, commandLine, io, telemetry, tls],
   [http]: [api, io],
   // The Clients service asks the other members on their peer port. A block exempts the root user's login.
-  'protocols/activity': [api, member, peer, 'state/auth', io, telemetry],
-  'protocols/stores': [api, http, member, config, io, telemetry],
+  'protocols/activity': [api, peer, 'state/auth', io, telemetry],
+  'protocols/stores': [api, http, commandLine, io, telemetry],
+  'protocols/console': [api, http, doctor, keyFiles, scraping, cluster, peer, io, telemetry],
+  // Raft defines the defaults and maximums of the fast path's limits.
+  [config]: [raft, commandLine, io, podConventions, telemetry],
+  // The member implements the API's `MemberPort`.
+  [member]: [
+    ...[api, raft, peer, wal, engine, etcdFiles, io, podConventions, telemetry],
+    ...[mvcc, 'state/lease', 'state/auth', 'state/quota', cluster, etcdDatabase],
+  ],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
-  'server/regions': [member, raft, wal, 'state/cluster', api, config, io, telemetry],
+  'server/regions': [member, raft, wal, cluster, api, config, io, telemetry],
+  // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
+  'server/replica': [
+    ...[member, config, mvcc, 'state/auth', cluster, etcdDatabase, engine, api, io, telemetry],
+    ...['client', follower],
+  ],
+  'server/managed': [member, api, raft, peer, wal, cluster, io, telemetry],
   'server/tls-policy': [config, peer, rpc, io, tls, telemetry],
+  // The server's composition root.
+  'server/app': [
+    ...[config, member, 'server/regions', 'server/replica', 'server/managed', 'server/tls-policy'],
+    ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
+    ...['client', archive, backup, follower, peer, 'state/auth', cluster, etcdDatabase],
+    ...[commandLine, io, telemetry, processSetup],
+  ],
   // The controller calls members on their peer port.
-  'kubernetes/controller': [raft, peer, io, telemetry],
-  'server/managed': [member, raft, peer, wal, 'state/cluster', io, telemetry],
+  'kubernetes/controller': [raft, peer, io, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
-  'operations/doctor': [raft],
-  'operations/key-files': [],
-  'protocols/console': [api, http, member, peer, 'operations/doctor', 'operations/key-files', io, telemetry],
-  [commandLine]: [config, rpc, telemetry],
-  'operations/backup': [commandLine, io],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io, tls],
-  // The follower downloads snapshots in the member's format, and reads metrics as the proxy does.
-  'operations/follower': ['client', 'operations/backup', 'tools/proxy', member, 'state/mvcc', io],
-  // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
-  'operations/archive': [
-    'client',
-    commandLine,
-    'operations/backup',
-    'operations/follower',
-    member,
-    'state/mvcc',
-    engine,
-    io,
-    telemetry,
-  ],
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
-    ...['client', commandLine, 'operations/backup', 'operations/doctor', 'operations/key-files', 'kubernetes/controller'],
-    ...['operations/archive', 'operations/follower', api, config, member, 'state/mvcc', io, tls, telemetry],
+    ...['client', archive, backup, doctor, follower, keyFiles, scraping, 'kubernetes/controller'],
+    ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
   ],
   'tools/proxy-programs': [
-    ...['tools/proxy', commandLine, 'tools/keelsonctl', 'client', api, rpc, http],
-    ...[config, 'server/tls-policy', io, tls, telemetry, processSetup],
-  ],
-  // A replica plugs into the member, which does not depend on it, and calls the other cluster as a client.
-  'server/replica': [
-    ...[member, config, 'state/mvcc', 'state/auth', 'state/cluster', engine, api, io, telemetry],
-    ...['client', 'operations/follower'],
-  ],
-  // The server's composition root.
-  'server/app': [
-    ...[
-      config,
-      member,
-      'server/regions',
-      'server/replica',
-      'server/tls-policy',
-      'server/managed',
-      peer,
-      'state/auth',
-      'state/cluster',
-    ],
-    ...[api, rpc, http, 'protocols/activity', 'protocols/console', 'protocols/stores'],
-    ...['client', commandLine, 'operations/archive', 'operations/backup', 'operations/follower', io, telemetry, processSetup],
+    ...['tools/proxy', 'tools/keelsonctl', 'client', scraping, api, rpc, http],
+    ...[config, 'server/tls-policy', commandLine, io, tls, telemetry, processSetup],
   ],
   // Runs the composition root inside a test, and controls its members and their connections.
-  testing: ['server/app', config, member, peer, 'client', io, telemetry],
+  testing: ['server/app', config, member, peer, 'client', commandLine, io, telemetry],
   cli: [
     ...['server/app', 'kubernetes/app', 'tools/keelsonctl', 'tools/proxy-programs', 'protocols/stores'],
     ...[config, io, telemetry, processSetup],
@@ -143,10 +134,10 @@ const deterministic = [
   'base',
   'resources',
   raft,
-  'state/mvcc',
+  mvcc,
   'state/lease',
   'state/auth',
-  'state/cluster',
+  cluster,
   'state/quota',
 ]
 
@@ -193,6 +184,15 @@ test('the table has no cycles', () => {
   const upward = Object.entries(allowed).flatMap(([name, dependencies]) =>
     dependencies.filter((other) => order.indexOf(other) >= order.indexOf(name)).map((other) => `${name} -> ${other}`),
   )
+  assert.deepEqual(upward, [])
+})
+
+test('the groups do not import each other in a cycle', () => {
+  const groupOf = (name: string): string => name.replace(/\/.*/, '')
+  const order = [...new Set(Object.keys(allowed).map(groupOf))]
+  const upward = findCrossings(sourceFiles)
+    .filter(({ from, to }) => order.indexOf(groupOf(to)) > order.indexOf(groupOf(from)))
+    .map(({ file, target }) => `${file} -> ${target}`)
   assert.deepEqual(upward, [])
 })
 

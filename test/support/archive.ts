@@ -1,4 +1,5 @@
 /** Runs an archiver in this process, and checks restored points against a cluster. */
+import { openSnapshotDatabase } from '../../src/state/etcd-database/open-snapshot.ts'
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { Client, op } from '../../src/client/index.ts'
@@ -107,7 +108,7 @@ export async function fingerprintArchive(archive: Archive, point: ReplayOptions)
   await writeFile(path, buildSnapshot(replay))
   const file = await SnapshotFile.open(path)
   await file.verify()
-  await using database = await file.database()
+  await using database = await openSnapshotDatabase(file)
   const { revision, hash, compactRevision } = await hashStoredRows(database, 0, async () => undefined)
   assert.equal(revision, replay.reached.revision)
   const leases = (await readBucket(database.bolt, 'lease')).map(({ value }) => LeaseRow.decode(value))

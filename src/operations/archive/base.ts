@@ -1,4 +1,5 @@
 /** Saves the base of a new generation. */
+import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { defined } from '../../base/assert.ts'
@@ -89,7 +90,7 @@ async function storeEncrypted(
   signal: AbortSignal,
 ): Promise<Content & { readonly digest: string }> {
   await using copy = await writeTemporaryCopy(chunks)
-  await using database = await (await SnapshotFile.open(copy.path)).database()
+  await using database = await openSnapshotDatabase(await SnapshotFile.open(copy.path))
   const content = await readContent(database)
   const hash = createHash('sha256')
   async function* encrypted(): AsyncGenerator<Buffer> {

@@ -1,4 +1,5 @@
 /** Reads the base and the changes that lead to a point in an archive. */
+import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +64,7 @@ export class Replay implements AsyncDisposable {
       let copy: LocalCopy | undefined
       try {
         copy = await fetchBase(archive, extent.first, point.signal)
-        return new Replay(archive, extent, point, copy, await (await SnapshotFile.open(copy.path)).database())
+        return new Replay(archive, extent, point, copy, await openSnapshotDatabase(await SnapshotFile.open(copy.path)))
       } catch (error) {
         await copy?.[Symbol.asyncDispose]()
         if (!(error instanceof ArchiveDamaged)) throw error

@@ -1,5 +1,6 @@
 /** The requests that the archiver sends to the source cluster. None of them changes its data. */
 
+import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
@@ -53,7 +54,7 @@ export async function readAuthBuckets(
   // A member serves a snapshot even if it is behind. The read makes it catch up, or moves the client to another member.
   await readStatus(client, signal)
   await using copy = await writeTemporaryCopy(snapshotFileChunks(client.maintenance.snapshot({ signal })))
-  await using database = await (await SnapshotFile.open(copy.path)).database()
+  await using database = await openSnapshotDatabase(await SnapshotFile.open(copy.path))
   const found = await readSnapshotAuthStatus(database)
   if (isOlderAuth(found, status))
     throw new Error(

@@ -1,4 +1,4 @@
-/** The syntax of Go's `flag` package. The other dialect, pflag, is in `platform/command-line/flags.ts`. */
+/** The syntax of Go's `flag` package. The other dialect, pflag, is in `flags.ts`. */
 
 export interface GoFlag {
   /** The whole argument, with its dashes. */

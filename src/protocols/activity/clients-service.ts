@@ -1,4 +1,5 @@
 /** The Clients service. Each method asks all members for their part over the peer port, and merges the responses. */
+import type { PeerTransport } from '../../consensus/peer/transport.ts'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -8,7 +9,6 @@ import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { ClientsService, type MissingMember } from '../../generated/keelson/clients.ts'
 import type { MethodDefinition, RequestOf, ResponseOf } from '../../generated/runtime/service.ts'
 import { isClientId } from '../../resources/clients.ts'
-import type { Host } from '../../server/member/host.ts'
 import type { MemberPort } from '../api/member-port.ts'
 import { authorizeCurrentAdmin } from '../api/authorization.ts'
 import { header } from '../api/header.ts'
@@ -20,7 +20,10 @@ import { windowSeconds } from './traffic-window.ts'
 
 type Methods = typeof ClientsService.methods
 type MethodName = keyof Methods
-type ClientsHost = MemberPort & Pick<Host, 'peers'>
+
+interface ClientsHost extends MemberPort {
+  readonly peers: { readonly transport: Pick<PeerTransport<unknown>, 'call'> } | undefined
+}
 
 const peerTimeoutMs = 2_000
 const defaultLimit = 100

@@ -1,5 +1,5 @@
 /**
- * The interface between the services in `src/protocols/api` and the member below them.
+ * What the services in this directory need from a member. `src/server/member` implements it.
  *
  * A service validates a request and then calls one of these methods. It never deals with Raft, the disk or the peer
  * network. Writes complete through callbacks instead of promises, because one apply batch can complete thousands of
@@ -26,7 +26,6 @@ import type {
 } from '../../state/mvcc/requests.ts'
 import type { WatchSink, WatchStream } from '../../state/mvcc/watch-stream.ts'
 import type { QuotaChange } from '../../state/quota/quotas.ts'
-import type { UserChange } from '../../server/member/state/command-table.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */
 export type CommandRequest = NonNullable<Command['request']>
@@ -116,8 +115,14 @@ export interface AuthPort {
   permissionsOf(role: string, call: Call): readonly Permission[]
 }
 
+/** The commands that change users or roles. */
+type UserCommand =
+  | `auth${'Enable' | 'Disable'}`
+  | `authUser${'Add' | 'Delete' | 'ChangePassword' | 'GrantRole' | 'RevokeRole'}`
+  | `authRole${'Add' | 'Delete' | 'GrantPermission' | 'RevokePermission'}`
+
 /** The result of each command once it is applied on this member. */
-export interface CommandResults extends Record<UserChange['case'], { readonly revision: number }> {
+export interface CommandResults extends Record<UserCommand, { readonly revision: number }> {
   put: PutResult
   deleteRange: DeleteRangeResult
   txn: TxnResult

@@ -4,21 +4,21 @@
  * reach the other members' client URLs.
  */
 
+import type { PeerTransport } from '../../consensus/peer/transport.ts'
+import type { Observation } from './observation.ts'
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
 import { hasReplicaState } from '../../state/cluster/replica-status.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
-import { ReplicaStatus } from '../../generated/keelson/replica.ts'
+import { type ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
-import type { Host } from '../../server/member/host.ts'
 import type { MemberPort } from '../api/member-port.ts'
 import { checkedMetrics } from '../../operations/doctor/member-metrics.ts'
 import { statusResponse } from '../api/maintenance.ts'
 import type { EventLog } from './event-log.ts'
 import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
-import { observeFollowers, observeMember } from './observation.ts'
 import { p99Ms, type SampleRing, sumHistograms } from './sample-ring.ts'
 
 type MemberRequest =
@@ -42,8 +42,31 @@ export interface Report {
   readonly samples: readonly Sample[]
 }
 
+/** What the console needs from the server, in addition to what the services need. */
+interface ConsoleHost extends MemberPort {
+  readonly peers: { readonly transport: Pick<PeerTransport<unknown>, 'call' | 'peers'> } | undefined
+  /** `member` and `summary` throw `Stopped` while no member runs. */
+  readonly member: { readonly replica: ConsoleReplica | undefined }
+  summary(): Record<'revision' | 'compactRevision' | 'keyCount' | 'leaderChanges', number> & { leader: bigint }
+  transferLeadership(target: bigint, timeoutMs: number): Promise<void>
+}
+
+interface ConsoleReplica {
+  status(): ReplicaStatus
+  request(request: NonNullable<ReplicaLeaderRequest['request']>): Promise<ReplicaStatus>
+}
+
+/** The parts of a report that come from the member's internals. */
+export interface MemberInspection {
+  readonly observation: Observation
+  readonly followers: Readonly<Record<string, Replication>>
+  readonly memoryLimitBytes: number
+  readonly applyBacklog: number
+}
+
 export interface MemberPorts {
-  readonly host: MemberPort & Pick<Host, 'summary' | 'transferLeadership' | 'peers' | 'member'>
+  readonly host: ConsoleHost
+  readonly inspect: () => MemberInspection
   readonly metrics: Metrics
   readonly eventLog: EventLog
   readonly ring: SampleRing
@@ -105,10 +128,11 @@ export class MemberCalls {
   }
 
   async #ownReport(afterMs: number): Promise<Report> {
-    const { host, metrics, ring, eventLog, clock } = this.#ports
+    const { host, inspect, metrics, ring, eventLog, clock } = this.#ports
     const doctorMetrics = await this.#doctorMetrics()
     const { member, peers } = host
-    eventLog.record(observeMember(member, peers))
+    const { observation, followers, memoryLimitBytes, applyBacklog } = inspect()
+    eventLog.record(observation)
     const roundTrips = new Map(
       [...metrics.peerRoundTrip.entries()].map(({ values: [id], cell }) => [id, p99Ms(sumHistograms([cell]))]),
     )
@@ -116,7 +140,7 @@ export class MemberCalls {
     return {
       ...(replica && hasReplicaState(replica) && { replica: ReplicaStatus.encode(replica).toString('base64') }),
       metrics: doctorMetrics,
-      followers: observeFollowers(member, peers),
+      followers,
       events: eventLog.events,
       status: StatusResponse.encode(statusResponse(host)).toString('base64'),
       nowMs: clock.wallMs(),
@@ -126,11 +150,8 @@ export class MemberCalls {
         diskP99Ms: p99Ms(sumHistograms([metrics.walFsync])),
         peerP99Ms: p99Ms(sumHistograms([...metrics.peerRoundTrip.entries()].map(({ cell }) => cell))),
         recent: ring.recent,
-        memory: {
-          residentBytes: process.memoryUsage.rss(),
-          limitBytes: member.background.memory.budget.limits.processBytes,
-        },
-        applyBacklog: member.consensus.applyBacklog,
+        memory: { residentBytes: process.memoryUsage.rss(), limitBytes: memoryLimitBytes },
+        applyBacklog,
         peers: [...(peers?.transport.peers() ?? [])]
           .filter(({ known }) => known)
           .map(({ id, active }) => ({ id: hexId(id), connected: active, p99Ms: roundTrips.get(hexId(id)) ?? null })),

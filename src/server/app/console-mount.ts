@@ -2,6 +2,7 @@
  * Mounts the web console on a member's ports. Its code is loaded on first use, but metrics are sampled from the start.
  */
 
+import { inspectMember, observeFollowers, observeMember } from './observe-member.ts'
 import { isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
@@ -12,7 +13,6 @@ import type { ConsoleOptions, WebConsole } from '../../protocols/console/console
 import { EventLog } from '../../protocols/console/event-log.ts'
 import type { ConsolePort, Exposure } from '../../protocols/console/exposure.ts'
 import { sampleMs } from '../../protocols/console/messages.ts'
-import { observeFollowers, observeMember } from '../../protocols/console/observation.ts'
 import { SampleRing, sumHistograms } from '../../protocols/console/sample-ring.ts'
 import { isLoopback } from '../../protocols/http/cross-origin.ts'
 import type { GatewayOptions } from '../../protocols/http/gateway.ts'
@@ -80,11 +80,12 @@ export class ConsoleMount {
   }
 
   #load(): Promise<WebConsole> {
-    const { config } = this.#options
+    const { config, host } = this.#options
     this.#loaded ??= import('../../protocols/console/console.ts').then(
       (loaded) =>
         new loaded.WebConsole({
           ...this.#options,
+          inspect: () => inspectMember(host),
           ring: this.#ring,
           eventLog: this.#eventLog,
           clock: realClock,

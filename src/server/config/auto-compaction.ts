@@ -1,7 +1,8 @@
 /** How much history to keep, from `--auto-compaction-mode` and `--auto-compaction-retention`. */
 
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
+import { invalidConfigError } from './config-error.ts'
 import { parseDuration } from '../../platform/command-line/go-values.ts'
 
 export type AutoCompaction =

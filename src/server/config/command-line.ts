@@ -5,11 +5,12 @@
  * variables. The function is pure: the caller writes the output and exits.
  */
 
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import convict from 'convict'
 import { formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { buildConfig, type Config } from './config.ts'
-import { ConfigError, type DeferredLogLine, invalidConfigError } from './config-error.ts'
+import { ConfigError, invalidConfigError } from './config-error.ts'
 import { readConfigFile } from './config-file.ts'
 import { type Environment, type GivenSetting, readEnvironment } from './environment.ts'
 import type { FlagKind } from './flag-kinds.ts'

@@ -2,13 +2,7 @@
  * Configuration errors, reported as in etcd. An invalid command line prints to stderr and exits with 2. An invalid
  * setting writes a log line and exits with 1.
  */
-
-/** A log line that the caller writes once it has a logger. */
-export interface DeferredLogLine {
-  readonly level: 'info' | 'warn' | 'fatal'
-  readonly msg: string
-  readonly fields: { readonly [name: string]: unknown }
-}
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 
 /** Aborts startup. Caught only by `parseCommandLine`. */
 export class ConfigError extends Error {

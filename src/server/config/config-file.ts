@@ -5,10 +5,11 @@
  * does not become a number. Only `null` and `~` mean "no value". Numeric and boolean flags accept the spellings of
  * etcd's parser (YAML 1.1). Durations are integer nanoseconds, as in etcd, but `1m30s` also works.
  */
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { createRequire } from 'node:module'
 import type * as yaml from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
-import { type DeferredLogLine, invalidConfigError } from './config-error.ts'
+import { invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'

@@ -1,4 +1,5 @@
 /** A member's configuration as the rest of the program uses it: parsed, with all defaults filled in. */
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { completeUrl, localhost } from '../../base/address.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
@@ -7,7 +8,6 @@ import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'
 import { type AutoCompaction, parseAutoCompaction } from './auto-compaction.ts'
 import { type CRaftConfig, cRaftConfig, usesFastPath } from './c-raft.ts'
 import { checkValues, type FlagSource } from './check.ts'
-import type { DeferredLogLine } from './config-error.ts'
 import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
 import { flagNames, flags, type Values } from './flags.ts'

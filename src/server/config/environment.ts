@@ -3,8 +3,9 @@
  * applies only if its flag is absent. Setting both is ambiguous and is rejected.
  */
 
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { ConfigError, type DeferredLogLine, invalidConfigError } from './config-error.ts'
+import { ConfigError, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'

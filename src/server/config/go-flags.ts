@@ -3,9 +3,10 @@
  * `--x false`. The last occurrence of a flag wins, and parsing stops at the first argument that is not a flag.
  */
 
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
-import { type DeferredLogLine, usageError } from './config-error.ts'
+import { usageError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { aliases, controlFlags, flags, isAlias, isFlagName, obsoleteFlags } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'

@@ -3,7 +3,7 @@
  * config file keys. etcd 3.7 rejects such flags, and ignores such variables and keys.
  */
 
-import type { DeferredLogLine } from './config-error.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { isFlagName } from './flags.ts'
 
 /** Flags that became feature gates. */

@@ -10,6 +10,7 @@
  * memory limit. See `MemoryAccount`.
  */
 
+import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
 import { poolSizes } from '../../resources/memory-account.ts'
@@ -127,13 +128,13 @@ export const limits = {
     why: 'snapshots being sent, at most one per peer, as in etcd; the Raft core retries',
   },
   surveys: {
-    bound: 32,
+    bound: explorerCallsMax.surveys,
     unit: 'requests',
     whenFull: 'reject',
     why: 'Explorer calls other than searches; each takes a slice of every event loop iteration',
   },
   searches: {
-    bound: 4,
+    bound: explorerCallsMax.searches,
     unit: 'requests',
     whenFull: 'reject',
     why: 'searches of keys and values; each uses a thread or a process',

@@ -7,8 +7,6 @@
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
-import { realFiles } from '../../platform/io/real-files.ts'
-import { EtcdDatabase } from '../../state/etcd-database/database.ts'
 
 /** The snapshot file failed verification. */
 export class SnapshotDamaged extends Error {
@@ -23,12 +21,12 @@ export class SnapshotFile {
   /** The size of the whole file. */
   readonly bytes: number
   readonly hasDigest: boolean
-  readonly #onRead: (bytes: number) => void
+  readonly onRead: (bytes: number) => void
 
   private constructor(path: string, bytes: number, onRead: (bytes: number) => void) {
     this.path = path
     this.bytes = bytes
-    this.#onRead = onRead
+    this.onRead = onRead
     this.hasDigest = bytes % blockBytes === digestBytes
   }
 
@@ -60,21 +58,13 @@ export class SnapshotFile {
     const chunks = createReadStream(this.path, { end: this.databaseBytes - 1, highWaterMark: 1 << 20 })
     for await (const chunk of chunks) {
       hash.update(chunk)
-      this.#onRead(chunk.length)
+      this.onRead(chunk.length)
     }
     const expected = (await this.#digest()).toString('hex')
     const digest = hash.digest('hex')
     if (digest !== expected) {
       throw new SnapshotDamaged(`expected sha256 ${expected}, got ${digest}: the snapshot file is damaged`)
     }
-  }
-
-  /**
-   * Opens the database in the file. The caller must close it.
-   * @throws BoltCorruptError if it is not an etcd database
-   */
-  database(): Promise<EtcdDatabase> {
-    return EtcdDatabase.open(realFiles, this.path, { bytes: this.databaseBytes, onRead: this.#onRead })
   }
 
   async #digest(): Promise<Buffer> {

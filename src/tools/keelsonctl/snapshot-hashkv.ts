@@ -21,9 +21,10 @@ ${storeHelp}`,
     const path = singleArgument(args, 'snapshot hashkv requires exactly one argument')
     const { hashStoredRows } = await import('../../state/mvcc/hash-kv.ts')
     const { hash, hashRevision, compactRevision } = await withSnapshotFile(path, flags, session, async (file) => {
+      const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
       await file.verify()
       const yieldToLoop = () => new Promise<void>((resolve) => setImmediate(resolve))
-      await using database = await file.database()
+      await using database = await openSnapshotDatabase(file)
       return await hashStoredRows(database, flags.rev, yieldToLoop)
     }).catch((error: Error) => {
       // The requested revision is invalid, not the file.

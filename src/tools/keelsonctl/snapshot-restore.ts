@@ -82,10 +82,11 @@ ${storeHelp}`,
         openState: async () => {
           const checked = !flags['skip-hash-check']
           copy = await openLocalCopy(path, flags, session.environment)
+          const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
           const file = await SnapshotFile.open(copy.path, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)
           if (checked) await file.verify()
-          return file.database()
+          return openSnapshotDatabase(file)
         },
         dataDir,
         walDir: flags['wal-dir'],

@@ -31,8 +31,9 @@ ${storeHelp}`,
     const path = singleArgument(args, 'snapshot status requires exactly one argument')
     const status = await withSnapshotFile(path, flags, session, async (file) => {
       const { describeDatabase } = await import('../../state/etcd-database/describe.ts')
+      const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
       await file.verify()
-      await using database = await file.database()
+      await using database = await openSnapshotDatabase(file)
       const { hash, revision, keys } = await describeDatabase(database)
       return { hash, revision, keys, bytes: file.databaseBytes, version: database.storageVersion }
     })

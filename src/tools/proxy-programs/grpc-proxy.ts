@@ -1,5 +1,6 @@
 /** `keelson grpc-proxy start`: serves the etcd API to clients and forwards their requests to a cluster. */
 
+import { scrapeAnyMember } from '../../operations/metrics/scrape.ts'
 import { X509Certificate } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +20,7 @@ import { type ClientTls, openPortTls } from '../../server/tls-policy/client-tls.
 import { endpointOf } from '../../platform/command-line/discovery.ts'
 import { createHeaderPrinter } from '../../protocols/rpc/http2-debug.ts'
 import { readTlsFiles } from '../keelsonctl/shared/global-flags.ts'
-import { checkClusterHealth, checkWatchHealth, hasRootRole, scrapeAnyMember } from '../proxy/checks.ts'
+import { checkClusterHealth, checkWatchHealth, hasRootRole } from '../proxy/checks.ts'
 import { createProxyHttpHandler } from '../proxy/http.ts'
 import { ProxyRegistry } from '../proxy/registry.ts'
 import { createProxyServices } from '../proxy/services.ts'

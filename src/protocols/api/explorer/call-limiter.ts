@@ -3,11 +3,12 @@
  * work. All such users together may use three quarters, so an administrator can always investigate.
  */
 import { Code } from '../../../base/errors.ts'
-import { limits } from '../../../server/member/limits.ts'
 import { failure } from '../service.ts'
 
-/** The number of calls in progress, keyed by their row in the `limits` table. `surveys` is all calls except Search. */
+/** The number of calls in progress, keyed by their row in the member's `limits` table. `surveys` is all calls except Search. */
 export type ExplorerCallCounts = Record<'surveys' | 'searches', number>
+
+export const explorerCallsMax: Readonly<ExplorerCallCounts> = { surveys: 32, searches: 4 }
 
 const oneUserShare = 1 / 2
 const restrictedUsersShare = 3 / 4
@@ -28,7 +29,7 @@ export class ExplorerCallLimiter {
    * @throws Failure if a limit is reached
    */
   acquire(kind: keyof ExplorerCallCounts, restrictedUser: string | undefined): () => void {
-    const { bound } = limits[kind]
+    const bound = explorerCallsMax[kind]
     const users = this.#restricted[kind]
     const check = (count: number, max: number, scope: string): void => {
       if (count < max) return

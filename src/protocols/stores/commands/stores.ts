@@ -2,7 +2,7 @@
  * `keelson vault`, `meta`, `mini` and `rbkv` start a member with another store's command line. The arguments are
  * translated to Keelson's flags, and the result is logged.
  */
-import type { DeferredLogLine } from '../../../server/config/config-error.ts'
+import type { DeferredLogLine } from '../../../platform/telemetry/log.ts'
 import { meta } from './meta.ts'
 import { mini } from './mini.ts'
 import { rbkv } from './rbkv.ts'

@@ -5,43 +5,16 @@
  * The new cluster's revision starts far above the backup's, and everything below it counts as compacted. No revision
  * that a client has seen since the backup is reused, and watchers are forced to relist.
  */
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { defined } from '../../../base/assert.ts'
-import type { ReplicaState } from '../../../generated/keelson/replica.ts'
 import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
-import { SnapshotDamaged, SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
+import { SnapshotDamaged } from '../../../storage/etcd-files/snapshot-file.ts'
 
 /** More revisions than any cluster writes between two backups. */
 export const defaultRevisionBump = 1_000_000_000
-
-/** The state of an old cluster, without its members. */
-export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
-  revision(): Promise<number>
-  /** Set if the new cluster follows the old one. It then keeps the old cluster's revision. */
-  readonly replica?: ReplicaState
-}
-
-/** Verifies and opens a snapshot file. `copy` is disposed of with the result, or if opening fails. */
-export async function openSnapshotCopy(copy: AsyncDisposable & { readonly path: string }): Promise<BackupState> {
-  try {
-    const file = await SnapshotFile.open(copy.path)
-    await file.verify()
-    const state = await file.database()
-    return {
-      scan: (range) => state.scan(range),
-      revision: () => state.revision(),
-      async [Symbol.asyncDispose]() {
-        await state[Symbol.asyncDispose]()
-        await copy[Symbol.asyncDispose]()
-      },
-    }
-  } catch (error) {
-    await copy[Symbol.asyncDispose]()
-    throw error
-  }
-}
 
 /**
  * Fills an empty engine. `counts` receives the row counts for the first applied record.

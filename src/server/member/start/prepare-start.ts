@@ -2,6 +2,7 @@
  * Prepares the data directory before a member opens it. The first start creates the state and the WAL from the
  * bootstrap flags, a backup, a cluster to join, or etcd's files. Later starts complete any interrupted state swap.
  */
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import type { Files } from '../../../platform/io/files.ts'
@@ -21,7 +22,7 @@ import { bootstrapEngine, type InitialMember } from './bootstrap.ts'
 import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
-import { type BackupState, defaultRevisionBump, importBackup } from './import-backup.ts'
+import { defaultRevisionBump, importBackup } from './import-backup.ts'
 import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
 import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'

@@ -1,3 +1,4 @@
+import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot.ts'
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -75,7 +76,7 @@ async function bytesOf({ chunks }: { readonly chunks: AsyncIterable<Buffer> }): 
 async function verified(path: string): Promise<EtcdDatabase> {
   const snapshot = await SnapshotFile.open(path)
   await snapshot.verify()
-  return snapshot.database()
+  return openSnapshotDatabase(snapshot)
 }
 
 function withDigest(content: Buffer): Buffer {

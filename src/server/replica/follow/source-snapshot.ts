@@ -3,6 +3,7 @@
  * the password hashes.
  */
 
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
@@ -15,7 +16,6 @@ import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import type { Network } from '../../../operations/follower/connection.ts'
 import { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import { messageBytesMax } from '../../../operations/follower/revision-stream.ts'
-import type { BackupState } from '../../member/start/import-backup.ts'
 import { checkEndpoints } from '../check-remote.ts'
 import { explainRemoteError } from '../errors.ts'
 import { newFenceId } from './fence.ts'

@@ -1,0 +1,48 @@
+/** Fetches the Prometheus metrics of members. */
+
+import { type IncomingMessage, request as requestHttp } from 'node:http'
+import { request as requestHttps } from 'node:https'
+import { text } from 'node:stream/consumers'
+import { parseEndpoint, type TlsOptions } from '../../client/endpoint.ts'
+import { dialTlsOptions, TlsAgent } from '../../platform/tls/connect.ts'
+
+const scrapeTimeoutMs = 10_000
+
+/** Returns `/metrics` from the first member that responds. If none responds, throws the last error. */
+export async function scrapeAnyMember(endpoints: readonly string[], tls: TlsOptions | undefined): Promise<string> {
+  let lastError: unknown
+  for (const endpoint of endpoints) {
+    try {
+      return await scrapeMetrics(endpoint, tls)
+    } catch (error) {
+      lastError = error
+    }
+  }
+  throw lastError
+}
+
+/** Returns one member's `/metrics`. */
+export async function scrapeMetrics(endpoint: string, tls: TlsOptions | undefined): Promise<string> {
+  const { target, secure } = parseEndpoint(endpoint, tls)
+  const options = { path: '/metrics', timeout: scrapeTimeoutMs, agent: false }
+  const socketPath = target.startsWith('unix:') ? { socketPath: target.slice('unix:'.length) } : {}
+  const host = target.startsWith('unix:') ? 'localhost' : target
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const request = secure
+      ? requestHttps(
+          `https://${host}`,
+          { ...options, ...socketPath, ...dialTlsOptions(tls), agent: new TlsAgent() },
+          resolve,
+        )
+      : requestHttp(`http://${host}`, { ...options, ...socketPath }, resolve)
+    request.on('timeout', () =>
+      request.destroy(new Error(`timed out fetching metrics from ${endpoint} after ${scrapeTimeoutMs} ms`)),
+    )
+    request.on('error', reject)
+    request.end()
+  })
+  const body = await text(response)
+  if (response.statusCode !== 200)
+    throw new Error(`cannot fetch metrics from ${endpoint}: HTTP status ${response.statusCode}`)
+  return body
+}

@@ -1,0 +1,41 @@
+/** Opens the state in a snapshot file. */
+import type { ReplicaState } from '../../generated/keelson/replica.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import type { Engine } from '../../storage/engine/engine.ts'
+import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
+import { EtcdDatabase } from './database.ts'
+
+/**
+ * Opens the database in a snapshot file. The caller must close it.
+ * @throws BoltCorruptError if it is not an etcd database
+ */
+export function openSnapshotDatabase({ path, databaseBytes, onRead }: SnapshotFile): Promise<EtcdDatabase> {
+  return EtcdDatabase.open(realFiles, path, { bytes: databaseBytes, onRead })
+}
+
+/** The state of an old cluster, without its members. */
+export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
+  revision(): Promise<number>
+  /** Set if the new cluster follows the old one. It then keeps the old cluster's revision. */
+  readonly replica?: ReplicaState
+}
+
+/** Verifies and opens a snapshot file. `copy` is disposed of with the result, or if opening fails. */
+export async function openSnapshotCopy(copy: AsyncDisposable & { readonly path: string }): Promise<BackupState> {
+  try {
+    const file = await SnapshotFile.open(copy.path)
+    await file.verify()
+    const state = await openSnapshotDatabase(file)
+    return {
+      scan: (range) => state.scan(range),
+      revision: () => state.revision(),
+      async [Symbol.asyncDispose]() {
+        await state[Symbol.asyncDispose]()
+        await copy[Symbol.asyncDispose]()
+      },
+    }
+  } catch (error) {
+    await copy[Symbol.asyncDispose]()
+    throw error
+  }
+}
