@@ -160,15 +160,26 @@ function findOwner(file: string): string {
   return first in allowed ? first : `${first}/${second}`
 }
 
+/** The files that `file` imports by a relative path, including those that only provide types. */
+function findImports(file: string): string[] {
+  const matches = read(file).matchAll(/(?:from|import)\s*\(?\s*'(\.[^']+)'/g)
+  return [...matches].map(([, specifier = '']) => join(dirname(file), specifier))
+}
+
+/** Returns at least one cycle of each set of `files` that import each other. */
+function findCycles(files: readonly string[]): string[] {
+  const unvisited = new Set(files)
+  const visit = (file: string, path: readonly string[]): string[] => {
+    if (path.includes(file)) return [[...path.slice(path.indexOf(file)), file].join(' -> ')]
+    return unvisited.delete(file) ? findImports(file).flatMap((target) => visit(target, [...path, file])) : []
+  }
+  return files.flatMap((file) => visit(file, []))
+}
+
 /** The relative imports of `files` that leave their module or area. */
 function findCrossings(files: readonly string[]): { file: string; target: string; from: string; to: string }[] {
   return files
-    .flatMap((file) =>
-      [...read(file).matchAll(/(?:from|import)\s*\(?\s*'(\.[^']+)'/g)].map(([, specifier = '']) => {
-        const target = join(dirname(file), specifier)
-        return { file, target, from: findOwner(file), to: findOwner(target) }
-      }),
-    )
+    .flatMap((file) => findImports(file).map((target) => ({ file, target, from: findOwner(file), to: findOwner(target) })))
     .filter(({ from, to }) => from !== to)
 }
 
@@ -194,6 +205,10 @@ test('the groups do not import each other in a cycle', () => {
     .filter(({ from, to }) => order.indexOf(groupOf(to)) > order.indexOf(groupOf(from)))
     .map(({ file, target }) => `${file} -> ${target}`)
   assert.deepEqual(upward, [])
+})
+
+test('the files of the member do not import each other in a cycle', () => {
+  assert.deepEqual(findCycles(sourceFiles.filter((file) => findOwner(file) === member)), [])
 })
 
 test('modules import only what the table allows', () => {

@@ -4,11 +4,11 @@
  * it also provides two proxies, `keelson gateway` and `keelson grpc-proxy`. Subcommands such as `keelson vault` accept
  * the command lines of the other stores that it can replace.
  */
-import type { DeferredLogLine } from '../platform/telemetry/log.ts'
 import '../platform/process/early-signals.ts'
 import '../platform/process/process-defaults.ts'
 import { readText } from '../platform/io/text-file.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
+import type { DeferredLogLine } from '../platform/telemetry/log.ts'
 
 requireUtf8Arguments(['ETCD_', 'KEELSON_'], 1)
 const [first = ''] = process.argv.slice(2)

@@ -9,13 +9,15 @@ import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../pro
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 
+type MaintenanceParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'machine' | 'consensus' | 'regions'>
+
 export class Maintenance implements MaintenancePort {
-  readonly #parts: MemberParts
+  readonly #parts: MaintenanceParts
   readonly #background: BackgroundTasks
   readonly #leadership: Leadership
   readonly #versions: VersionMonitor
 
-  constructor(parts: MemberParts, background: BackgroundTasks, leadership: Leadership, versions: VersionMonitor) {
+  constructor(parts: MaintenanceParts, background: BackgroundTasks, leadership: Leadership, versions: VersionMonitor) {
     this.#parts = parts
     this.#background = background
     this.#leadership = leadership

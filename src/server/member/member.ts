@@ -1,3 +1,4 @@
+import type { MemberConfig } from './member-config.ts'
 import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -20,7 +21,7 @@ import type { Finish, Proposals } from './loop/proposals.ts'
 import type { LinearizableReads, ReadOptions } from './loop/reads.ts'
 import { WriteAdmission } from './loop/write-admission.ts'
 import type { Maintenance } from './maintenance.ts'
-import type { MemberConfig, MemberParts } from './member-parts.ts'
+import type { MemberParts } from './member-parts.ts'
 import {
   type Call,
   type CommandRequest,
@@ -64,6 +65,8 @@ export interface MemberServices
   readonly catchUp: CatchUpPins
   readonly firstElection: FirstElection
   readonly stalled: DiskStallHandler
+  /** If undefined, the member cannot follow or feed another cluster. */
+  readonly openReplica?: ((member: Member) => ReplicaPort) | undefined
 }
 
 /** One running member. It routes requests to its components, and runs their timers. */
@@ -135,7 +138,7 @@ export class Member implements MemberPort {
     this.published = new Promise((resolve) => {
       this.#published = resolve
     })
-    this.replica = parts.openReplica?.(this)
+    this.replica = services.openReplica?.(this)
   }
 
   get stopping(): boolean {

@@ -2,6 +2,7 @@
  * Assembles a member from its data directory: the engine and the WAL, then the state machine and the Raft core on top.
  */
 
+import { type MemberConfig, memberRequestTimeoutMs } from './member-config.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { FastPathLimits, FastPathOptions } from '../../consensus/raft/fast/options.ts'
@@ -36,14 +37,14 @@ import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
 import { Maintenance } from './maintenance.ts'
 import { Member, type MemberServices } from './member.ts'
-import { type MemberConfig, type MemberParts, memberRequestTimeoutMs } from './member-parts.ts'
+import type { MemberParts } from './member-parts.ts'
 import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
 import { VersionMonitor } from './members/version-monitor.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { MemberQuotas } from './quotas/member-quotas.ts'
-import { type RegionsParts, type RegionsPort, rejectRegionMember } from './regions-port.ts'
+import { type RegionsPort, rejectRegionMember } from './regions-port.ts'
 import type { ReplicaPort } from './replica-port.ts'
 import { decodeIdentity, loadStorage, type MemberIdentity } from './start/bootstrap.ts'
 import type { DataDirectory } from './start/data-directory.ts'
@@ -94,9 +95,8 @@ export interface OpenMemberOptions
     | 'tracer'
     | 'onRemoved'
     | 'onReadOnly'
-    | 'openReplica'
     | 'resources'
-  > {
+  >, Pick<MemberServices, 'openReplica'> {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
   readonly entropy: Entropy
@@ -111,6 +111,17 @@ export interface OpenMemberOptions
   readonly onApplied: StateMachineHooks['onApplied']
   /** Called on a bug or corruption that requires the member to stop. */
   readonly onFatal: (error: unknown) => void
+}
+
+/** What C-Raft needs to build its Raft core. */
+export interface RegionsParts {
+  readonly options: OpenMemberOptions
+  /** The configuration that a plain member's Raft core would get. */
+  readonly core: RaftConfig
+  readonly machine: StateMachine
+  readonly peers: PeerLink
+  /** For use in callbacks only, because the member is created after its components. */
+  readonly running: () => Member
 }
 
 /**
@@ -464,6 +475,7 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     auth,
     background,
     versions,
+    openReplica: options.openReplica,
     keys: new KeyReads(parts, auth, requestSpans, background.memory),
     leases: new MemberLeases(parts, { auth, leadership, requestSpans, confirmLeader, stopping, source }),
     cluster: new ClusterMembers(parts, auth, leadership),

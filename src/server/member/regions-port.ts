@@ -4,18 +4,23 @@
  * is the member that represents the leading region.
  */
 
+import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
-import type { RaftConfig } from '../../consensus/raft/ready.ts'
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
-import type { Member } from './member.ts'
-import type { MemberChanger } from './members/cluster-members.ts'
-import type { OpenMemberOptions } from './open-member.ts'
-import type { PeerLink } from './peers/peer-link.ts'
 import { StartupError } from './start/startup-error.ts'
-import type { StateMachine } from './state/state-machine.ts'
 import type { ReceiverProgress } from './transfer/catch-up.ts'
+
+/**
+ * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already
+ * authorized.
+ */
+export interface MemberChanger {
+  add(peerUrls: readonly string[], isLearner: boolean): ReturnType<ClusterPort['addMember']>
+  remove(id: bigint): Promise<readonly MemberInfo[]>
+  promote(id: bigint): Promise<readonly MemberInfo[]>
+}
 
 export interface RegionsPort {
   readonly node: RawNode
@@ -31,16 +36,6 @@ export interface RegionsPort {
   /** Transfers region leadership to another member. Resolves even if that fails. */
   stepDown(): Promise<void>
   close(): Promise<void>
-}
-
-export interface RegionsParts {
-  readonly options: OpenMemberOptions
-  /** The configuration that a plain member's Raft core would get. */
-  readonly core: RaftConfig
-  readonly machine: StateMachine
-  readonly peers: PeerLink
-  /** For use in callbacks only, because the member is created after its components. */
-  readonly running: () => Member
 }
 
 /**

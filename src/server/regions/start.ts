@@ -2,6 +2,7 @@
  * C-Raft startup: assigns a new cluster's members to regions, checks the flags against the stored values, and opens the
  * local log.
  */
+import type { RegionsParts } from '../member/open-member.ts'
 import { join } from 'node:path'
 import { formatTopology, topologyProblem } from '../config/topology.ts'
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
@@ -13,7 +14,6 @@ import type { SnapshotMarker } from '../../storage/wal/entry.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
 import { walOptions } from '../member/open-member.ts'
-import type { RegionsParts } from '../member/regions-port.ts'
 import { bootstrapIndex, bootstrapTerm } from '../member/start/bootstrap.ts'
 import { StartupError } from '../member/start/startup-error.ts'
 import { deriveRegions, initialMemberPlacement } from './layout.ts'

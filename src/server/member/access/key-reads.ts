@@ -20,7 +20,7 @@ export class KeyReads implements KeysPort {
   readonly #resources: Resources
 
   constructor(
-    { machine, config, resources }: MemberParts,
+    { machine, config, resources }: Pick<MemberParts, 'machine' | 'config' | 'resources'>,
     auth: Access,
     requestSpans: RequestSpans,
     memory: MemoryGuard,

@@ -1,7 +1,8 @@
+import { memberRequestTimeoutMs } from '../member-config.ts'
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
-import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
+import type { MemberParts } from '../member-parts.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { getCompactionLimit } from './compaction-hold.ts'
 import { CorruptionCheck } from './corruption-check.ts'
@@ -13,6 +14,8 @@ import { SpaceReclaimer } from './space-reclaimer.ts'
 /** The memory limit is read again after this many ticks, which is two seconds. */
 const memoryLimitTicks = 20
 
+type BackgroundParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'logger' | 'resources' | 'memoryBudget' | 'engine' | 'machine' | 'consensus' | 'truncator' | 'peers' | 'regions' | 'observe'>
+
 /** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {
   readonly fullScans: FullScanOperations
@@ -21,11 +24,11 @@ export class BackgroundTasks {
   readonly corruption: CorruptionCheck
   readonly #reclaimer: SpaceReclaimer
   readonly #compactor: AutoCompactor
-  readonly #parts: MemberParts
+  readonly #parts: BackgroundParts
   #engineSizes: EngineSizes
   #ticks = 0
 
-  constructor(parts: MemberParts, isLeader: () => boolean) {
+  constructor(parts: BackgroundParts, isLeader: () => boolean) {
     this.#parts = parts
     this.#engineSizes = parts.machine.engine.sizes()
     this.fullScans = new FullScanOperations(parts)
@@ -119,7 +122,7 @@ export class BackgroundTasks {
   }
 }
 
-function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: MemoryGuard): SpaceQuota {
+function createSpaceQuota(parts: BackgroundParts, isLeader: () => boolean, memory: MemoryGuard): SpaceQuota {
   const { config, clock, machine, consensus } = parts
   const isMember = (id: bigint): boolean => machine.membership.member(id) !== undefined
   return new SpaceQuota({
@@ -139,7 +142,7 @@ function createSpaceQuota(parts: MemberParts, isLeader: () => boolean, memory: M
 }
 
 function createCompactor(
-  { config, clock, machine, consensus, logger }: MemberParts,
+  { config, clock, machine, consensus, logger }: BackgroundParts,
   limit: () => number,
 ): AutoCompactor {
   return new AutoCompactor({
@@ -154,7 +157,7 @@ function createCompactor(
 }
 
 function createCorruptionCheck(
-  parts: MemberParts,
+  parts: BackgroundParts,
   isLeader: () => boolean,
   fullScans: FullScanOperations,
 ): CorruptionCheck {
@@ -176,7 +179,7 @@ function createCorruptionCheck(
   })
 }
 
-function raiseCorrupt({ consensus, logger }: MemberParts, memberId: bigint): void {
+function raiseCorrupt({ consensus, logger }: BackgroundParts, memberId: bigint): void {
   const value = { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.CORRUPT }
   consensus.propose({ case: 'alarm', value }, (error) => {
     if (error !== undefined) logger.warn('failed to raise alarm', { error })

@@ -19,13 +19,15 @@ const droppedShareMin = 0.2
 /** The approximate size of one engine compaction call. */
 const chunkBytes = 64 * MiB
 
+type ReclaimerParts = Pick<MemberParts, 'engine' | 'logger' | 'machine' | 'consensus'>
+
 export class SpaceReclaimer {
-  readonly #parts: MemberParts
+  readonly #parts: ReclaimerParts
   #reclaimedBytes = 0
   #running: Promise<void> | undefined
   #stopped = false
 
-  constructor(parts: MemberParts) {
+  constructor(parts: ReclaimerParts) {
     this.#parts = parts
   }
 

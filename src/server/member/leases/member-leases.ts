@@ -1,7 +1,8 @@
+import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { writtenRevision } from '../loop/written-revision.ts'
-import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
+import type { MemberParts } from '../member-parts.ts'
 import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
@@ -18,19 +19,21 @@ export interface MemberLeasesOptions {
   readonly source: LeaseSource
 }
 
+type LeaseParts = Pick<MemberParts, 'config' | 'clock' | 'leaseClock' | 'resources' | 'machine' | 'consensus' | 'proposals' | 'regions' | 'tracer'>
+
 export class MemberLeases implements LeasesPort {
   readonly lessor: Lessor
   readonly calls: LeaseCalls
   /** The number of leases that expired while this member was the primary. */
   expired = 0
-  readonly #parts: MemberParts
+  readonly #parts: LeaseParts
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #source: LeaseSource
   readonly #catchUpAsNewLeader: () => Promise<void> | undefined
 
   constructor(
-    parts: MemberParts,
+    parts: LeaseParts,
     { auth, leadership, requestSpans, confirmLeader, stopping, source }: MemberLeasesOptions,
   ) {
     const { config, clock, machine, consensus } = parts

@@ -8,9 +8,13 @@
  * The check is needed because an isolated leader takes up to two election timeouts to step down, and after a leadership
  * transfer the successor starts immediately.
  */
-import type { LessorOptions } from './lessor.ts'
+import type { Clock } from '../../../platform/io/clock.ts'
 
-type RecentQuorumOptions = Pick<LessorOptions, 'clock' | 'electionTimeoutMs' | 'confirmLeader'>
+interface RecentQuorumOptions {
+  readonly clock: Clock
+  readonly electionTimeoutMs: number
+  readonly confirmLeader: (options?: { readonly quorumOnly: boolean }) => Promise<void>
+}
 
 export class RecentQuorum {
   readonly #options: RecentQuorumOptions

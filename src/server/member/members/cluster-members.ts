@@ -1,25 +1,17 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
+import { memberRequestTimeoutMs } from '../member-config.ts'
+import type { MemberChanger } from '../regions-port.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { type Reason, throwIfFailed } from '../../../base/errors.ts'
 import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
 import { checkPeerUrls } from '../../../state/cluster/conf-changes.ts'
 import type { Access } from '../access/access.ts'
-import { type MemberParts, memberRequestTimeoutMs } from '../member-parts.ts'
+import type { MemberParts } from '../member-parts.ts'
 import type { Call, ClusterPort, MemberInfo } from '../../../protocols/api/member-port.ts'
 import { checkQuorumGuard, type LeaderView, leaderView } from './leader-view.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberChanges } from './member-changes.ts'
-
-/**
- * The membership changes that differ between a plain cluster and a multi-region cluster. The caller is already
- * authorized.
- */
-export interface MemberChanger {
-  add(peerUrls: readonly string[], isLearner: boolean): ReturnType<ClusterPort['addMember']>
-  remove(id: bigint): Promise<readonly MemberInfo[]>
-  promote(id: bigint): Promise<readonly MemberInfo[]>
-}
 
 function plainChanger(changes: MemberChanges): MemberChanger {
   return {
@@ -29,13 +21,15 @@ function plainChanger(changes: MemberChanges): MemberChanger {
   }
 }
 
+type ClusterParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'logger' | 'machine' | 'consensus' | 'proposals' | 'peers' | 'regions' | 'tracer' | 'onRemoved'>
+
 export class ClusterMembers implements ClusterPort {
   readonly changes: MemberChanges
   readonly #changer: MemberChanger
-  readonly #parts: MemberParts
+  readonly #parts: ClusterParts
   readonly #auth: Access
 
-  constructor(parts: MemberParts, auth: Access, leadership: Leadership) {
+  constructor(parts: ClusterParts, auth: Access, leadership: Leadership) {
     const { config, clock, machine, consensus } = parts
     this.#parts = parts
     this.#auth = auth

@@ -19,8 +19,10 @@ export interface LeaderView extends LeaderLog {
   readonly standing: ReadonlyMap<bigint, MemberProgress>
 }
 
+type LeaderParts = Pick<MemberParts, 'machine' | 'consensus' | 'peers'>
+
 /** Returns undefined if this member is not the leader. */
-export function leaderView({ consensus, machine, peers }: MemberParts): LeaderView | undefined {
+export function leaderView({ consensus, machine, peers }: LeaderParts): LeaderView | undefined {
   const { role, progress, commit, id: own, lastIndex } = consensus.fullStatus()
   if (role !== 'leader') return undefined
   const members = machine.membership.members()
@@ -34,7 +36,7 @@ export function leaderView({ consensus, machine, peers }: MemberParts): LeaderVi
 }
 
 /** Returns a human-readable reason if the quorum guard blocks the change. */
-export function checkQuorumGuard(parts: MemberParts, change: Reconfiguration): string | undefined {
+export function checkQuorumGuard(parts: LeaderParts, change: Reconfiguration): string | undefined {
   const { machine, consensus } = parts
   const view = leaderView(parts)
   if (view === undefined) return 'this member is not the leader'

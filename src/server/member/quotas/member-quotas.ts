@@ -26,13 +26,15 @@ export interface MemberQuotasOptions {
   readonly propose: MemberPort['propose']
 }
 
+type QuotaParts = Pick<MemberParts, 'clock' | 'machine' | 'consensus'>
+
 export class MemberQuotas implements QuotasPort {
   readonly rates: WriteRateLimiter
-  readonly #parts: MemberParts
+  readonly #parts: QuotaParts
   readonly #options: MemberQuotasOptions
   readonly #rejections = new Map<string, Rejections>()
 
-  constructor(parts: MemberParts, options: MemberQuotasOptions) {
+  constructor(parts: QuotaParts, options: MemberQuotasOptions) {
     const { machine, clock } = parts
     this.#parts = parts
     this.#options = options

@@ -2,6 +2,10 @@
  * Applies the commands of cross-cluster replication, on a replica or on its source, and rejects the commands that the
  * cluster's replication phase forbids.
  */
+import type { Membership } from '../../../state/cluster/membership.ts'
+import type { AuthStore } from '../../../state/auth/auth-store.ts'
+import type { Leases } from '../../../state/lease/leases.ts'
+import type { Store } from '../../../state/mvcc/store.ts'
 import type { Reason } from '../../../base/errors.ts'
 import {
   ReplicaPhase,
@@ -20,9 +24,13 @@ import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
 import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { isDataWrite, rulesOf } from './command-table.ts'
 import type { StateMachineHooks } from './hooks.ts'
-import type { StateMachine } from './state-machine.ts'
 
-type ReplicatedState = Pick<StateMachine, 'store' | 'leases' | 'auth' | 'membership'>
+interface ReplicatedState {
+  readonly store: Store
+  readonly leases: Leases
+  readonly auth: AuthStore
+  readonly membership: Membership
+}
 
 /** The result of a `sourceChanges` command. */
 export interface CopyResult {

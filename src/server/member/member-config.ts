@@ -1,0 +1,51 @@
+/** A member's configuration, and the timeouts that follow from it. */
+import type { AutoCompaction } from './background/auto-compactor.ts'
+import type { MemoryLimits } from './background/memory-budget.ts'
+import type { TraceKeys } from './tracing/request-attributes.ts'
+
+export interface MemberConfig {
+  readonly name: string
+  readonly advertiseClientUrls: readonly string[]
+  readonly heartbeatIntervalMs: number
+  readonly electionTimeoutMs: number
+  /** A value of 0 or less disables the quota. */
+  readonly quotaBackendBytes: number
+  readonly autoDisarmNoSpace: boolean
+  readonly valueCacheBytes: number
+  /** Reads the current limits, which may change while the member runs. If undefined, memory is not limited. */
+  readonly readMemoryLimits?: () => MemoryLimits
+  readonly maxRequestBytes: number
+  readonly maxTxnOps: number
+  readonly watchProgressNotifyMs: number
+  readonly warningApplyMs: number
+  readonly autoCompaction: AutoCompaction
+  readonly leaseCheckpoints: boolean
+  /** How often the leader compares hashes with its peers. 0 disables the check. */
+  readonly corruptCheckMs: number
+  /** How often the leader compares compaction hashes. 0 disables both the check and the hashing. */
+  readonly compactHashCheckMs: number
+  readonly initialElectionTickAdvance: boolean
+  readonly strictReconfigCheck: boolean
+  readonly maxLearners: number
+  /** True if a controller manages membership. Changes then go through the leader and its quorum guard. */
+  readonly managed: boolean
+  /** How often to check whether a downgrade has finished. 0 disables the check. */
+  readonly downgradeCheckMs: number
+  /** The etcd version that this member implements, such as `3.7.1`. */
+  readonly serverVersion: string
+  /** How keys appear in request spans. */
+  readonly traceKeys: TraceKeys
+}
+
+/** etcd's server-side request timeout: 5 s plus two election timeouts. */
+export function requestTimeoutMs(electionTimeoutMs: number): number {
+  return 5_000 + 2 * electionTimeoutMs
+}
+
+/** A request must outlast an election, which takes longer between regions. */
+export function memberRequestTimeoutMs({ config, regions }: {
+  readonly config: MemberConfig
+  readonly regions?: { readonly electionTimeoutMs: number } | undefined
+}): number {
+  return requestTimeoutMs((regions ?? config).electionTimeoutMs)
+}
