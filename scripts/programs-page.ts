@@ -1,8 +1,9 @@
 /** Renders `docs/reference/programs.md`: the flags of the controller, the proxies and the other stores' command lines. */
+
+import { describeFlags } from '../src/platform/command-line/flags.ts'
 import { translate } from '../src/protocols/stores/commands/stores.ts'
 import { controllerFlags } from '../src/server/config/controller-config.ts'
 import type { FlagKind } from '../src/server/config/flag-kinds.ts'
-import { describeFlags } from '../src/platform/command-line/flags.ts'
 import { gateway } from '../src/tools/proxy-programs/gateway.ts'
 import { grpcProxy } from '../src/tools/proxy-programs/grpc-proxy.ts'
 import type { ProxyCommand } from '../src/tools/proxy-programs/proxy-command.ts'

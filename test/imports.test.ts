@@ -110,7 +110,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'kubernetes/controller': [raft, peer, io, podConventions, telemetry],
   'kubernetes/app': ['kubernetes/controller', config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
-  'tools/proxy': [api, http, 'client', io, tls],
+  'tools/proxy': [api, http, 'client', io],
   // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
   // its transactions with the API's.
   'tools/keelsonctl': [
@@ -130,16 +130,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = [
-  'base',
-  'resources',
-  raft,
-  mvcc,
-  'state/lease',
-  'state/auth',
-  cluster,
-  'state/quota',
-]
+const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota']
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
@@ -179,7 +170,9 @@ function findCycles(files: readonly string[]): string[] {
 /** The relative imports of `files` that leave their module or area. */
 function findCrossings(files: readonly string[]): { file: string; target: string; from: string; to: string }[] {
   return files
-    .flatMap((file) => findImports(file).map((target) => ({ file, target, from: findOwner(file), to: findOwner(target) })))
+    .flatMap((file) =>
+      findImports(file).map((target) => ({ file, target, from: findOwner(file), to: findOwner(target) })),
+    )
     .filter(({ from, to }) => from !== to)
 }
 

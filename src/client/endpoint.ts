@@ -12,8 +12,8 @@ import {
   localhost,
   parseAddress,
 } from '../base/address.ts'
-import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
 import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
+import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
 import { checkOptions, must } from './arguments.ts'
 
 export interface TlsOptions {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
-import { TestServer } from '../../src/testing/index.ts'
 import { verifyArchive } from '../../src/operations/archive/verify.ts'
+import { TestServer } from '../../src/testing/index.ts'
 import {
   changeEverything,
   fingerprintArchive,

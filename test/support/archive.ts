@@ -1,13 +1,9 @@
 /** Runs an archiver in this process, and checks restored points against a cluster. */
-import { openSnapshotDatabase } from '../../src/state/etcd-database/open-snapshot.ts'
+
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { Client, op } from '../../src/client/index.ts'
 import { LeaseRow } from '../../src/generated/keelson/etcd_files.ts'
-import { silentLogger } from '../../src/platform/telemetry/log.ts'
-import { readBucket } from '../../src/state/etcd-database/database.ts'
-import { SnapshotFile } from '../../src/storage/etcd-files/snapshot-file.ts'
-import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
 import { Archive } from '../../src/operations/archive/archive.ts'
 import { Archiver, type ArchiverOptions } from '../../src/operations/archive/archiver.ts'
 import { storeSegment } from '../../src/operations/archive/chain-writer.ts'
@@ -20,6 +16,11 @@ import {
   type SegmentHeader,
 } from '../../src/operations/archive/segment.ts'
 import { defaultStoreFlags, type SnapshotStore } from '../../src/operations/backup/snapshot-store.ts'
+import { silentLogger } from '../../src/platform/telemetry/log.ts'
+import { readBucket } from '../../src/state/etcd-database/database.ts'
+import { openSnapshotDatabase } from '../../src/state/etcd-database/open-snapshot.ts'
+import { hashStoredRows } from '../../src/state/mvcc/hash-kv.ts'
+import { SnapshotFile } from '../../src/storage/etcd-files/snapshot-file.ts'
 import { eventually } from './eventually.ts'
 import { temporaryDirectory } from './temporary-directory.ts'
 

@@ -6,10 +6,10 @@
 
 import { BrokenInvariant } from '../../base/assert.ts'
 import { backOffMs } from '../../base/back-off.ts'
-import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
+import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { controllerMetricTable } from '../../platform/telemetry/controller-table.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { CellsOf } from '../../platform/telemetry/metrics.ts'

@@ -9,8 +9,8 @@ import type {
   V1StatefulSet,
 } from '@kubernetes/client-node'
 import { defined } from '../../base/assert.ts'
-import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
+import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { ApiConnection, type ApiConnectionOptions, ignoreStatus, succeedsUnlessConflict } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'

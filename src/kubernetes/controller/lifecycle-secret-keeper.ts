@@ -8,9 +8,9 @@
  *  2. A deleted Secret is restored with the value that this controller last read.
  */
 import { BrokenInvariant } from '../../base/assert.ts'
-import { parseLifecycleSecret } from '../../platform/kubernetes/lifecycle-secret.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
+import { parseLifecycleSecret } from '../../platform/kubernetes/lifecycle-secret.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Notice } from './actions.ts'
 import type { Kube, KubeSecrets } from './kube.ts'

@@ -3,12 +3,12 @@
  * list from the leader.
  */
 
-import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { type LifecycleStatusResponse, SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import type { MemberRow } from '../../generated/keelson/raft.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
+import { parsePodName, podFromPeerUrl } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { rejectionKey, type Step } from './actions.ts'
 import type { Kube, KubeClaim, KubePod, KubeSet, MembershipConfigMap, VolumeSpec } from './kube.ts'

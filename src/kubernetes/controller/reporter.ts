@@ -3,8 +3,9 @@
  * annotation, and a role label on each pod. Each report is derived from the observation and written only when it
  * changes. A failed write is harmless.
  */
-import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
+
 import type { Clock } from '../../platform/io/clock.ts'
+import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Condition, Notice, NoticeReason, Plan, Step } from './actions.ts'
 import type { Kube } from './kube.ts'

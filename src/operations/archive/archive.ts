@@ -18,6 +18,7 @@ import { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import type { Decrypter } from 'age-encryption'
 import { errorMessage } from '../../base/error-message.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import {
@@ -28,7 +29,6 @@ import {
   type SnapshotStore,
   type StoreFlags,
 } from '../backup/snapshot-store.ts'
-import { badArguments } from '../../platform/command-line/failure.ts'
 import { decrypt, IdentityNeeded, readIdentities } from './encryption.ts'
 import { decodeSegment, type Segment, type SegmentHeader } from './segment.ts'
 

@@ -1,8 +1,8 @@
 /** Reads the base of a generation, and checks it against segment 0. */
 import { createHash } from 'node:crypto'
 import { digestBytes } from '../../client/snapshot.ts'
-import { type LocalCopy, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
+import { type LocalCopy, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type Archive, ArchiveDamaged } from './archive.ts'
 import { withLastRestorablePoint } from './chain.ts'
 import { decryptStream } from './encryption.ts'

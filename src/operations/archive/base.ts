@@ -1,15 +1,16 @@
 /** Saves the base of a new generation. */
-import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
+
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { defined } from '../../base/assert.ts'
 import type { Client } from '../../client/index.ts'
 import { digestBytes } from '../../client/snapshot.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { EtcdDatabase } from '../../state/etcd-database/database.ts'
+import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
-import { showProgress } from '../../platform/command-line/progress.ts'
 import { type Archive, newBaseName } from './archive.ts'
 import { ArchiveClock, type SystemClock } from './clock.ts'
 import { encryptStream } from './encryption.ts'

@@ -1,11 +1,11 @@
 /** The requests that the archiver sends to the source cluster. None of them changes its data. */
 
-import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import { authKeys } from '../../state/etcd-database/buckets.ts'
 import { type EtcdDatabase, readBucket } from '../../state/etcd-database/database.ts'
+import { openSnapshotDatabase } from '../../state/etcd-database/open-snapshot.ts'
 import { SnapshotFile } from '../../storage/etcd-files/snapshot-file.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
 import { type AuthStatus, isOlderAuth } from '../follower/remote-member.ts'

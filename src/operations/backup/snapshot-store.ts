@@ -3,11 +3,11 @@ import { createHash, randomBytes } from 'node:crypto'
 import { link, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname } from 'node:path'
-import { errorCode, type OpenFile } from '../../platform/io/files.ts'
-import { realFiles } from '../../platform/io/real-files.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { type FlagSpecs, type FlagValues, text } from '../../platform/command-line/flags.ts'
 import { type Progress, showProgress } from '../../platform/command-line/progress.ts'
+import { errorCode, type OpenFile } from '../../platform/io/files.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
 import { createTemporaryFile } from './temporary-file.ts'
 
 /** The size of one read. For S3, each read is a request. */

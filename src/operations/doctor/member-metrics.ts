@@ -1,6 +1,7 @@
 /** Reads what `doctor`, `top` and the console need from a member's metrics page. */
-import type { MemberView, RecentLoad } from './cluster-view.ts'
+
 import type { MetricsText } from '../metrics/metrics-text.ts'
+import type { MemberView, RecentLoad } from './cluster-view.ts'
 
 /** All metrics that the checks read. Members send only these to the console. */
 export const checkedMetrics = {

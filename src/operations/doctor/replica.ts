@@ -1,4 +1,6 @@
 /** Assesses a replica's status. `doctor`, the console and `keelsonctl replica status` all report these findings. */
+
+import { ReplicaPhase, type ReplicaStatus, type SourceClients } from '../../generated/keelson/replica.ts'
 import {
   countLostRevisions,
   getLag,
@@ -6,7 +8,6 @@ import {
   isRemoteReachable,
   isWaitingForTarget,
 } from '../../state/cluster/replica-status.ts'
-import { ReplicaPhase, type ReplicaStatus, type SourceClients } from '../../generated/keelson/replica.ts'
 import { clusterFinding, type Finding, type Severity } from './finding.ts'
 
 /** Promotion and demotion need a lag under a second, but a busy cluster exceeds that briefly. */

@@ -1,6 +1,7 @@
 /** The network connection to one member of the remote cluster. A simulation can replace it. */
-import type { BackupState } from '../../state/etcd-database/open-snapshot.ts'
+
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
+import type { BackupState } from '../../state/etcd-database/open-snapshot.ts'
 
 /** Errors are a `RequestError` or an `RpcError` from the remote member, or `NotSent`. No call is retried. */
 export interface Connection {

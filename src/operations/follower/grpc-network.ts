@@ -1,6 +1,5 @@
 /** Connects to the remote cluster through the client's transport. Import it on first use, because it loads gRPC. */
-import { scrapeMetrics } from '../metrics/scrape.ts'
-import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
+
 import { mkdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { connectivityState } from '@grpc/grpc-js'
@@ -17,7 +16,9 @@ import { Transport } from '../../client/transport.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
 import { errorCode } from '../../platform/io/files.ts'
+import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
 import { snapshotFileChunks, writeTemporaryCopy } from '../backup/snapshot-store.ts'
+import { scrapeMetrics } from '../metrics/scrape.ts'
 import {
   bulkWindowBytes,
   type CallOptions,

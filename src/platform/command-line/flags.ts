@@ -5,10 +5,10 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { boolRemedy, formatGoDuration, parseBool, parseDuration } from './go-values.ts'
-import { suggestName } from './suggest-name.ts'
 import { ExitCode, Failure } from './failure.ts'
 import { parseInt64, quote } from './go-text.ts'
+import { boolRemedy, formatGoDuration, parseBool, parseDuration } from './go-values.ts'
+import { suggestName } from './suggest-name.ts'
 
 export interface FlagSpec<T> {
   /** The type shown in help. Empty for a boolean, which takes no argument. */

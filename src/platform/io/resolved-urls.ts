@@ -3,8 +3,8 @@
  * same member.
  */
 import { bracketHost, stripBrackets, stripPort } from '../../base/address.ts'
-import { canonicalUrl } from './canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { canonicalUrl } from './canonical-url.ts'
 import { realClock, sleep } from './clock.ts'
 import { lookupAll } from './dns/lookup.ts'
 

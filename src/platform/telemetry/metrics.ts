@@ -9,12 +9,12 @@
  */
 import * as prom from 'prom-client'
 import { assert, unreachable } from '../../base/assert.ts'
-import { traceIds } from './trace-ids.ts'
 import { GrpcMethodCells, type GrpcMethodName } from './grpc-metrics.ts'
 import { Counter, type Exemplar, Family, Gauge, Histogram } from './metric-cells.ts'
 import { type CounterRow, extensiveMetricTable, type GaugeRow, type MetricRow, metricTable } from './metric-table.ts'
 import { renderOpenMetrics } from './open-metrics.ts'
 import { registerProcessMetrics } from './process-metrics.ts'
+import { traceIds } from './trace-ids.ts'
 
 /** The content type of `/metrics`, identical to etcd's. */
 export const metricsContentType = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores'

@@ -10,8 +10,8 @@ import type {
   AuthUserChangePasswordResponseInit,
 } from '../../generated/etcdserverpb/auth.ts'
 import type { ResponseHeaderInit } from '../../generated/etcdserverpb/header.ts'
-import type { CommandRequest, CommandResults, MemberPort } from './member-port.ts'
 import { header } from './header.ts'
+import type { CommandRequest, CommandResults, MemberPort } from './member-port.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'
 
 /** The maximum length of a new user or role name. etcd has the same limit, so a backup can be restored into etcd. */

@@ -1,8 +1,8 @@
 /** The Cluster service: membership. Its response headers carry no revision. */
 import type { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
-import type { MemberInfo, MemberPort } from './member-port.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
+import type { MemberInfo, MemberPort } from './member-port.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 
 export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterService> {

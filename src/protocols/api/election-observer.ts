@@ -6,12 +6,12 @@
  */
 import { prefixEnd } from '../../base/bytes.ts'
 import type { LeaderResponseInit } from '../../generated/v3electionpb/v3election.ts'
-import type { MemberPort } from './member-port.ts'
 import type { Event, KeyValue } from '../../state/mvcc/key-value.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
 import { toConcurrencyError } from './concurrency-error.ts'
 import { header } from './header.ts'
 import { type LockQueue, queuePrefix, watchDefaults } from './lock-queue.ts'
+import type { MemberPort } from './member-port.ts'
 import type { ResponseStream } from './service.ts'
 
 export class ElectionObserver {

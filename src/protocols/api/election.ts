@@ -13,10 +13,10 @@ import type {
   ProclaimResponseInit,
   ResignResponseInit,
 } from '../../generated/v3electionpb/v3election.ts'
-import type { MemberPort } from './member-port.ts'
 import { respondAsync } from './concurrency-error.ts'
 import { ElectionObserver } from './election-observer.ts'
 import type { LockQueue, QueuePosition } from './lock-queue.ts'
+import type { MemberPort } from './member-port.ts'
 import { type CallContext, failure, type Handlers, type UnaryCall } from './service.ts'
 
 export function electionHandlers(backend: MemberPort, queue: LockQueue): Handlers<typeof ElectionService> {

@@ -11,10 +11,10 @@ import { ManualLoop } from '../../../test/support/fakes/event-loop.ts'
 import { RequestError } from '../../base/errors.ts'
 import { PutRequest, RangeRequest, type RangeStreamResponseInit, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MemberPort } from './member-port.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
 import type { RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { kvHandlers } from './kv.ts'
+import type { MemberPort } from './member-port.ts'
 
 const header = (revision: number) => ({ clusterId: 12n, memberId: 10n, revision, raftTerm: 3 })
 const kv = (key: string): KeyValue => ({

@@ -18,10 +18,9 @@ import type {
   TxnResponseInit,
 } from '../../generated/etcdserverpb/kv.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import type { Call, MemberPort } from './member-port.ts'
-import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import type { DeleteRangeResult, OpResult, PutResult, RangeResult, TxnResult } from '../../state/mvcc/requests.ts'
 import { sumKvBytes } from '../../state/mvcc/result-size.ts'
+import { putCost, txnPutCost } from '../../state/quota/backend-cost.ts'
 import { ClientRead } from './client-read.ts'
 import { header } from './header.ts'
 import {
@@ -34,6 +33,7 @@ import {
   isSerializable,
 } from './kv-check.ts'
 import { LargeResponseSender } from './large-responses.ts'
+import type { Call, MemberPort } from './member-port.ts'
 import { isStreamableRange, rangeReturnsValues, txnReturnsValues, writeReturnsValues } from './response-shape.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, runOrFail, type UnaryCall } from './service.ts'

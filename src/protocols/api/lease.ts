@@ -11,10 +11,10 @@ import type {
   LeaseKeepAliveResponseInit,
   LeaseService,
 } from '../../generated/etcdserverpb/lease.ts'
-import type { MemberPort } from './member-port.ts'
 import { leaseGrantCost } from '../../state/quota/backend-cost.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
+import type { MemberPort } from './member-port.ts'
 import { type BidiStream, type Handlers, replyWhenResolved, type UnaryCall } from './service.ts'
 
 /** The maximum lease TTL in seconds. Clients rely on this value. */

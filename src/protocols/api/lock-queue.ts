@@ -30,9 +30,9 @@ import {
 } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseGrantRequest, type LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { KeyValueInit } from '../../generated/mvccpb/kv.ts'
-import type { MemberPort } from './member-port.ts'
 import type { WatchStream } from '../../state/mvcc/watch-stream.ts'
 import { callHandler, callHandlerDetached } from './inner-call.ts'
+import type { MemberPort } from './member-port.ts'
 import type { CallContext, Handlers, UnaryCall } from './service.ts'
 
 /** TTL of the lease created for a client that provides none. This lease is never renewed. */

@@ -11,8 +11,8 @@ import type {
 import { AlarmAction, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import { type Alarm, AlarmType, type Call, type MemberPort } from './member-port.ts'
 import { header } from './header.ts'
+import { type Alarm, AlarmType, type Call, type MemberPort } from './member-port.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 

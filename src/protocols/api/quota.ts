@@ -1,8 +1,8 @@
 /** The Quotas service. Only root changes quotas, and any user lists the quotas of the prefixes that they may read. */
 import type { QuotasService } from '../../generated/keelson/quota.ts'
-import type { MemberPort } from './member-port.ts'
 import { whenAuthorized } from './authorization.ts'
 import { header } from './header.ts'
+import type { MemberPort } from './member-port.ts'
 import { type Handlers, runOrFail } from './service.ts'
 
 export function quotaHandlers(backend: MemberPort): Handlers<typeof QuotasService> {

@@ -9,11 +9,11 @@
 import { BrokenInvariant } from '../../base/assert.ts'
 import { errorStack } from '../../base/error-message.ts'
 import { Code, RequestError } from '../../base/errors.ts'
-import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf, ServiceDefinition } from '../../generated/runtime/service.ts'
-import type { Call } from './member-port.ts'
+import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import { isStoreClosed } from '../../state/mvcc/store-closed.ts'
 import type { ClientSocket } from './call-record.ts'
+import type { Call } from './member-port.ts'
 
 /** The status code and message sent to the client for a failed call. `RequestError` implements it. */
 export interface Failure {

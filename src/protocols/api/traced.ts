@@ -7,8 +7,8 @@
 
 import { toError } from '../../base/error-message.ts'
 import { Code, codeNames } from '../../base/errors.ts'
-import type { Call } from './member-port.ts'
 import { DelegatingCall } from './inner-call.ts'
+import type { Call } from './member-port.ts'
 import type { BidiStream, HostedMethod, HostedService, ResponseStream, UnaryCall } from './service.ts'
 
 type CallSpan = NonNullable<Call['span']>

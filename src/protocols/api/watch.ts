@@ -9,11 +9,11 @@ import type { WatchRequest, WatchResponseInit, WatchService } from '../../genera
 import { FilterType, WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Client } from '../../resources/clients.ts'
 import type { Reservation } from '../../resources/memory-pool.ts'
-import type { MemberPort } from './member-port.ts'
 import type { Event } from '../../state/mvcc/key-value.ts'
 import type { WatchMessage, WatchStream } from '../../state/mvcc/watch-stream.ts'
 import type { WatchRequest as HubRequest } from '../../state/mvcc/watcher.ts'
 import { header } from './header.ts'
+import type { MemberPort } from './member-port.ts'
 import type { BidiStream, Handlers, Observer, Timer, Timers } from './service.ts'
 import { encodeEventList, eventValueBytes, toSharedEvents } from './shared-events.ts'
 

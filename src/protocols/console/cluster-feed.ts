@@ -4,12 +4,10 @@
  */
 import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
-import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
 import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { type AlarmType, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import { ReplicaStatus } from '../../generated/keelson/replica.ts'
-import type { MemberInfo } from '../api/member-port.ts'
 import { checks } from '../../operations/doctor/checks.ts'
 import {
   type ClusterView,
@@ -19,8 +17,10 @@ import {
 } from '../../operations/doctor/cluster-view.ts'
 import type { Finding } from '../../operations/doctor/finding.ts'
 import { readRelease } from '../../operations/doctor/member-metrics.ts'
-import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { describeClients } from '../../operations/doctor/replica.ts'
+import { MetricsText } from '../../operations/metrics/metrics-text.ts'
+import { getLag, getPhaseName, getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-status.ts'
+import type { MemberInfo } from '../api/member-port.ts'
 import type { MemberCalls, MemberPorts, Report } from './member-calls.ts'
 import type {
   ClusterMember,

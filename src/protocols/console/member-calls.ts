@@ -4,21 +4,21 @@
  * reach the other members' client URLs.
  */
 
-import type { PeerTransport } from '../../consensus/peer/transport.ts'
-import type { Observation } from './observation.ts'
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
-import { hasReplicaState } from '../../state/cluster/replica-status.ts'
+import type { PeerTransport } from '../../consensus/peer/transport.ts'
 import { StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
 import { type ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
+import { checkedMetrics } from '../../operations/doctor/member-metrics.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
-import type { MemberPort } from '../api/member-port.ts'
-import { checkedMetrics } from '../../operations/doctor/member-metrics.ts'
+import { hasReplicaState } from '../../state/cluster/replica-status.ts'
 import { statusResponse } from '../api/maintenance.ts'
+import type { MemberPort } from '../api/member-port.ts'
 import type { EventLog } from './event-log.ts'
 import type { MemberEvent, MemberStatus, Replication, Sample } from './messages.ts'
+import type { Observation } from './observation.ts'
 import { p99Ms, type SampleRing, sumHistograms } from './sample-ring.ts'
 
 type MemberRequest =

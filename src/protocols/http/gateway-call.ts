@@ -4,8 +4,8 @@
  */
 
 import { Code } from '../../base/errors.ts'
-import { parseTimeout } from '../api/grpc-timeout.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
+import { parseTimeout } from '../api/grpc-timeout.ts'
 import {
   type BidiStream,
   type CallContext,

@@ -5,9 +5,9 @@
  *   2026/11/20 22:24:08 http2: decoded hpack field header field ":authority" = "localhost:2379"
  */
 
+import { quote } from '../../platform/command-line/go-text.ts'
 import { openStandardStream } from '../../platform/telemetry/log-sink.ts'
 import type { FieldsListener } from './http2/header-reader.ts'
-import { quote } from '../../platform/command-line/go-text.ts'
 
 /**
  * Returns a listener that prints header fields, or undefined if debugging is off.

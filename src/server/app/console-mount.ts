@@ -2,7 +2,6 @@
  * Mounts the web console on a member's ports. Its code is loaded on first use, but metrics are sampled from the start.
  */
 
-import { inspectMember, observeFollowers, observeMember } from './observe-member.ts'
 import { isSecureScheme } from '../../base/address.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { PeerRpc } from '../../consensus/peer/handlers.ts'
@@ -22,6 +21,7 @@ import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
 import type { Host } from '../member/host.ts'
 import { requiresClientCertificate } from '../tls-policy/credentials.ts'
+import { inspectMember, observeFollowers, observeMember } from './observe-member.ts'
 
 interface MountOptions {
   readonly config: Config

@@ -1,6 +1,5 @@
 /** Opens a snapshot or an archive as the initial state of a new cluster (`--restore-from`). */
 
-import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
 import { parseTime } from '../../base/human-time.ts'
 import { Archive } from '../../operations/archive/archive.ts'
 import { Replay } from '../../operations/archive/replay.ts'
@@ -11,6 +10,7 @@ import {
   openLocalCopy,
   writeTemporaryCopy,
 } from '../../operations/backup/snapshot-store.ts'
+import { type BackupState, openSnapshotCopy } from '../../state/etcd-database/open-snapshot.ts'
 
 /**
  * @param name a file path or `s3://BUCKET/KEY`

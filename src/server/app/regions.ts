@@ -3,13 +3,13 @@
  * loaded.
  */
 
-import type { RegionsParts } from '../member/open-member.ts'
 import { defined } from '../../base/assert.ts'
 import { type Region, RegionsService } from '../../generated/keelson/region_admin.ts'
 import type { Metrics } from '../../platform/telemetry/metrics.ts'
+import type { MemberPort } from '../../protocols/api/member-port.ts'
 import { type CallInterceptor, type HostedService, hostService } from '../../protocols/api/service.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
-import type { MemberPort } from '../../protocols/api/member-port.ts'
+import type { RegionsParts } from '../member/open-member.ts'
 import { RegionMember } from '../regions/region-member.ts'
 import { describeRegions, regionHandlers } from '../regions/service.ts'
 import { openRegionPlacement } from '../regions/start.ts'

@@ -4,8 +4,8 @@
  * unknown options are ignored.
  */
 
-import { invalidConfigError } from './config-error.ts'
 import { durationRemedy, parseDuration } from '../../platform/command-line/go-values.ts'
+import { invalidConfigError } from './config-error.ts'
 
 export type AuthTokenConfig =
   | { readonly type: 'none' }

@@ -1,9 +1,9 @@
 /** How much history to keep, from `--auto-compaction-mode` and `--auto-compaction-retention`. */
 
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { invalidConfigError } from './config-error.ts'
 import { parseDuration } from '../../platform/command-line/go-values.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
+import { invalidConfigError } from './config-error.ts'
 
 export type AutoCompaction =
   | { readonly mode: 'off' }

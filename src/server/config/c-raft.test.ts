@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatTopology } from './topology.ts'
 import { buildConfig } from './config.ts'
 import { readConfigFile } from './config-file.ts'
 import { flags, type Values } from './flags.ts'
+import { formatTopology } from './topology.ts'
 
 const defaults = Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, flag.default])) as Values
 

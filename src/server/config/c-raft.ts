@@ -1,9 +1,10 @@
 /** The `--c-raft-*` flags, validated against each other and the remaining flags. */
-import { isRegionName, regionNameRule, type Topology, topologyProblem } from './topology.ts'
+
 import type { FlagSource } from './check.ts'
 import { invalidConfigError } from './config-error.ts'
 import type { Values } from './flags.ts'
 import type { InitialMember } from './initial-cluster.ts'
+import { isRegionName, regionNameRule, type Topology, topologyProblem } from './topology.ts'
 
 export interface CRaftConfig {
   readonly region: string

@@ -3,10 +3,10 @@
  * when two conflict.
  */
 
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { completeUrl, isSecureScheme, localhost } from '../../base/address.ts'
-import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import { parsePodName } from '../../platform/kubernetes/stateful-set-pod.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
+import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import { invalidConfigError, startupConfigError } from './config-error.ts'
 import { parseFeatureGates } from './feature-gates.ts'
 import type { FlagName, Values } from './flags.ts'

@@ -5,10 +5,10 @@
  * variables. The function is pure: the caller writes the output and exits.
  */
 
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import convict from 'convict'
 import { formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { buildConfig, type Config } from './config.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
 import { readConfigFile } from './config-file.ts'

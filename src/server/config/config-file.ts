@@ -5,15 +5,16 @@
  * does not become a number. Only `null` and `~` mean "no value". Numeric and boolean flags accept the spellings of
  * etcd's parser (YAML 1.1). Durations are integer nanoseconds, as in etcd, but `1m30s` also works.
  */
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
+
 import { createRequire } from 'node:module'
 import type * as yaml from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
-import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 /** Loaded lazily, because the YAML parser accounts for a tenth of the startup time. */
 const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')

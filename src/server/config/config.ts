@@ -1,7 +1,8 @@
 /** A member's configuration as the rest of the program uses it: parsed, with all defaults filled in. */
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
+
 import { completeUrl, localhost } from '../../base/address.ts'
 import type { FastPathLimits } from '../../consensus/raft/fast/options.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { type AuditConfig, buildAuditConfig } from './audit.ts'
 import { type AuthTokenConfig, parseAuthToken } from './auth-token.ts'

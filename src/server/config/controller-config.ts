@@ -4,9 +4,9 @@ import { isIPv6 } from 'node:net'
 import { type Address, completeUrl, type HostPort, localhost, parseTcpAddress } from '../../base/address.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { TracingOptions } from '../../platform/telemetry/tracing.ts'
 import { bool, choice, duration, type FlagKind, list, text, uint } from './flag-kinds.ts'
-import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import { keelsonVersion } from './version.ts'
 
 interface ControllerFlag<T> {

@@ -3,14 +3,14 @@
  * applies only if its flag is absent. Setting both is ambiguous and is rejected.
  */
 
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { findFlagKind, knownNames } from './go-flags.ts'
 import { deprecatedNameWarning, findReplacementGate, toCurrentName } from './old-names.ts'
 import { redact } from './secrets.ts'
-import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 /** A setting as it was written in a flag, a variable or the config file. */
 export interface GivenSetting {

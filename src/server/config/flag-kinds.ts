@@ -6,8 +6,14 @@
  */
 import { errorMessage } from '../../base/error-message.ts'
 import { parseTime } from '../../base/human-time.ts'
+import {
+  durationRemedy,
+  formatGoDuration,
+  parseBool,
+  parseDuration,
+  parseInteger,
+} from '../../platform/command-line/go-values.ts'
 import { parseFeatureGates } from './feature-gates.ts'
-import { durationRemedy, formatGoDuration, parseBool, parseDuration, parseInteger } from '../../platform/command-line/go-values.ts'
 import { formatUrlList, parseUrls, type Url, type UrlUse } from './urls.ts'
 
 export interface FlagKind<T> {

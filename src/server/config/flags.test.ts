@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { configurationPage } from './configuration-page.ts'
-import { aliases, type Flag, flags } from './flags.ts'
 import { formatGoDuration, parseDuration, parseInteger } from '../../platform/command-line/go-values.ts'
 import { editDistance, suggestName } from '../../platform/command-line/suggest-name.ts'
+import { configurationPage } from './configuration-page.ts'
+import { aliases, type Flag, flags } from './flags.ts'
 import { parseUrl, parseUrls } from './urls.ts'
 
 for (const [name, flag] of Object.entries(flags) as [string, Flag<unknown>][]) {

@@ -3,14 +3,14 @@
  * `--x false`. The last occurrence of a flag wins, and parsing stops at the first argument that is not a flag.
  */
 
-import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { scanGoFlags } from '../../platform/command-line/go-flag-scanner.ts'
+import { suggestName } from '../../platform/command-line/suggest-name.ts'
+import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { usageError } from './config-error.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { aliases, controlFlags, flags, isAlias, isFlagName, obsoleteFlags } from './flags.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
-import { suggestName } from '../../platform/command-line/suggest-name.ts'
 
 export interface ScannedFlags {
   /** Each flag's validated string value, keyed by the name that was used (possibly an alias). */

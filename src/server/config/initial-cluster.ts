@@ -5,8 +5,8 @@
  * never fails, and a member calls `checkInitialCluster` before it bootstraps a cluster.
  */
 import { completeUrl, localhost } from '../../base/address.ts'
-import { canonicalUrl } from '../../platform/io/canonical-url.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { canonicalUrl } from '../../platform/io/canonical-url.ts'
 import { parseUrl, type Url, urlStrings } from './urls.ts'
 
 export interface InitialMember {

@@ -19,8 +19,8 @@ import {
   LifecycleStatusResponse,
   type SlotPhase,
 } from '../../generated/keelson/lifecycle.ts'
-import type { Member } from '../member/member.ts'
 import { AlarmType } from '../../protocols/api/member-port.ts'
+import type { Member } from '../member/member.ts'
 import type { RestartPermits } from './restart-permits.ts'
 
 /** The status fields that a pod can report even while no member is running in it. */

@@ -17,12 +17,20 @@ import { toError } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
 import type { BoundAddress } from '../../consensus/peer/peer-server.ts'
 import type { Message } from '../../consensus/raft/message.ts'
+import type {
+  Call,
+  CommandRequest,
+  CommandResults,
+  Done,
+  MemberPort,
+  ReadScope,
+} from '../../protocols/api/member-port.ts'
 import { Resources } from '../../resources/resources.ts'
+import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
 import { supportedLevel } from '../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
 import type { Member } from './member.ts'
-import type { Call, CommandRequest, CommandResults, Done, MemberPort, ReadScope } from '../../protocols/api/member-port.ts'
 import { type OpenMemberOptions, openMember, openStateEngine } from './open-member.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import { type PeerObserver, Peers, type PeersOptions } from './peers/peers.ts'
@@ -30,7 +38,6 @@ import type { MemberIdentity } from './start/bootstrap.ts'
 import { type DataDirectory, lockDataDirectory } from './start/data-directory.ts'
 import { prepareStart, type StartConfig, type StartSources } from './start/prepare-start.ts'
 import { checkSameCluster } from './start/same-cluster.ts'
-import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
 import { countChunks, startSnapshotInstallSpan } from './tracing/snapshot-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
 import { stateDirectories, swapInNextState } from './transfer/incoming-state.ts'

@@ -10,10 +10,10 @@
  * memory limit. See `MemoryAccount`.
  */
 
-import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
-import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import type { PeerLimits } from '../../consensus/peer/peer-limits.ts'
+import { explorerCallsMax } from '../../protocols/api/explorer/call-limiter.ts'
 import { poolSizes } from '../../resources/memory-account.ts'
+import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 
 export interface Limit {
   readonly bound: number

@@ -1,11 +1,11 @@
 import { RequestError } from '../../base/errors.ts'
 import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase } from '../../generated/keelson/replica.ts'
+import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/member-port.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'
 import { fastPathStatus } from './loop/fast-path-report.ts'
 import type { MemberParts } from './member-parts.ts'
-import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/member-port.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'
 

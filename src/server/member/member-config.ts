@@ -43,7 +43,10 @@ export function requestTimeoutMs(electionTimeoutMs: number): number {
 }
 
 /** A request must outlast an election, which takes longer between regions. */
-export function memberRequestTimeoutMs({ config, regions }: {
+export function memberRequestTimeoutMs({
+  config,
+  regions,
+}: {
   readonly config: MemberConfig
   readonly regions?: { readonly electionTimeoutMs: number } | undefined
 }): number {

@@ -1,5 +1,5 @@
 /** The components on which a member's services are built. Each service picks the ones that it uses. */
-import type { MemberConfig } from './member-config.ts'
+
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
@@ -12,6 +12,7 @@ import type { Consensus } from './loop/consensus.ts'
 import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
 import type { LinearizableReads } from './loop/reads.ts'
+import type { MemberConfig } from './member-config.ts'
 import type { MemberObserver } from './observer.ts'
 import type { PeerLink } from './peers/peer-link.ts'
 import type { RegionsPort } from './regions-port.ts'

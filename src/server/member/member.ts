@@ -1,4 +1,3 @@
-import type { MemberConfig } from './member-config.ts'
 import { assert } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -6,6 +5,15 @@ import type { Role } from '../../consensus/raft/ready.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
+import {
+  type Call,
+  type CommandRequest,
+  type CommandResults,
+  type Done,
+  type MemberPort,
+  type ReadScope,
+  toPromise,
+} from '../../protocols/api/member-port.ts'
 import type { Resources } from '../../resources/resources.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../state/cluster/replica-state.ts'
@@ -21,16 +29,8 @@ import type { Finish, Proposals } from './loop/proposals.ts'
 import type { LinearizableReads, ReadOptions } from './loop/reads.ts'
 import { WriteAdmission } from './loop/write-admission.ts'
 import type { Maintenance } from './maintenance.ts'
+import type { MemberConfig } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
-import {
-  type Call,
-  type CommandRequest,
-  type CommandResults,
-  type Done,
-  type MemberPort,
-  type ReadScope,
-  toPromise,
-} from '../../protocols/api/member-port.ts'
 import type { ClusterMembers } from './members/cluster-members.ts'
 import type { Leadership } from './members/leadership.ts'
 import type { VersionMonitor } from './members/version-monitor.ts'

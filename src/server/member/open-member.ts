@@ -2,7 +2,6 @@
  * Assembles a member from its data directory: the engine and the WAL, then the state machine and the Raft core on top.
  */
 
-import { type MemberConfig, memberRequestTimeoutMs } from './member-config.ts'
 import { defined } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import type { FastPathLimits, FastPathOptions } from '../../consensus/raft/fast/options.ts'
@@ -37,6 +36,7 @@ import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
 import { Maintenance } from './maintenance.ts'
 import { Member, type MemberServices } from './member.ts'
+import { type MemberConfig, memberRequestTimeoutMs } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
 import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
@@ -86,17 +86,10 @@ export interface StorageConfig {
 
 export interface OpenMemberOptions
   extends Pick<
-    MemberParts,
-    | 'clock'
-    | 'leaseClock'
-    | 'logger'
-    | 'access'
-    | 'observe'
-    | 'tracer'
-    | 'onRemoved'
-    | 'onReadOnly'
-    | 'resources'
-  >, Pick<MemberServices, 'openReplica'> {
+      MemberParts,
+      'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly' | 'resources'
+    >,
+    Pick<MemberServices, 'openReplica'> {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
   readonly entropy: Entropy

@@ -4,8 +4,8 @@
  * is the member that represents the leading region.
  */
 
-import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import type { RawNode } from '../../consensus/raft/raw-node.ts'
+import type { ClusterPort, MemberInfo } from '../../protocols/api/member-port.ts'
 import { Membership } from '../../state/cluster/membership.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'

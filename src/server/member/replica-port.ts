@@ -4,8 +4,8 @@
  */
 import type { ReplicaLeaderRequest, ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
-import type { Caller } from '../../state/auth/auth-store.ts'
 import type { Call, KeysPort, LeasesPort } from '../../protocols/api/member-port.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
 import type { DataWrite } from './state/command-table.ts'
 
 export interface WriteOrigin {

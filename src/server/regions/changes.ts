@@ -3,9 +3,8 @@
  * leaders of both tiers then reconcile their Raft configurations with it (`tiers/reconcile.ts`). A departing member is
  * first marked as leaving, and stays listed and running until no quorum depends on it.
  */
-import type { RegionsParts } from '../member/open-member.ts'
+
 import { RequestError, throwIfFailed } from '../../base/errors.ts'
-import { isRegionName, regionNameRule } from '../config/topology.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../consensus/raft/quorum/majority.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
@@ -14,7 +13,9 @@ import { Placement } from '../../generated/keelson/regions.ts'
 import { checkAdd, checkPeerUrls, checkPromote } from '../../state/cluster/conf-changes.ts'
 import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'
+import { isRegionName, regionNameRule } from '../config/topology.ts'
 import { requestTimeoutMs } from '../member/member-config.ts'
+import type { RegionsParts } from '../member/open-member.ts'
 import { initialMemberPlacement, type PlacedMember, type Region } from './layout.ts'
 import type { RegionMember } from './region-member.ts'
 

@@ -1,12 +1,12 @@
 /** Connects the two tiers to a running member's disk, peers, clock and member list. */
 
-import type { RegionsParts } from '../member/open-member.ts'
 import { newMessage } from '../../consensus/raft/message.ts'
 import { sleep, type Timer } from '../../platform/io/clock.ts'
 import type { MemberRow } from '../../state/cluster/membership.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
 import { stallThresholdTicks } from '../member/loop/disk-stall-detector.ts'
+import type { RegionsParts } from '../member/open-member.ts'
 import type { RegionsPort } from '../member/regions-port.ts'
 import type { ReceiverProgress } from '../member/transfer/catch-up.ts'
 import { RegionChanges } from './changes.ts'

@@ -2,9 +2,8 @@
  * C-Raft startup: assigns a new cluster's members to regions, checks the flags against the stored values, and opens the
  * local log.
  */
-import type { RegionsParts } from '../member/open-member.ts'
+
 import { join } from 'node:path'
-import { formatTopology, topologyProblem } from '../config/topology.ts'
 import { emptyConfState } from '../../consensus/raft/conf-state.ts'
 import { noData } from '../../consensus/raft/entry.ts'
 import { emptySnapshot, type Snapshot } from '../../consensus/raft/storage.ts'
@@ -13,6 +12,8 @@ import { Placement } from '../../generated/keelson/regions.ts'
 import type { SnapshotMarker } from '../../storage/wal/entry.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import type { CRaftConfig } from '../config/c-raft.ts'
+import { formatTopology, topologyProblem } from '../config/topology.ts'
+import type { RegionsParts } from '../member/open-member.ts'
 import { walOptions } from '../member/open-member.ts'
 import { bootstrapIndex, bootstrapTerm } from '../member/start/bootstrap.ts'
 import { StartupError } from '../member/start/startup-error.ts'

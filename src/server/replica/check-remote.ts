@@ -4,10 +4,10 @@ import { Code } from '../../base/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
-import { acceptsWrites } from '../../state/cluster/replica-state.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { acceptsWrites } from '../../state/cluster/replica-state.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
 
 /** The first release of etcd 3.5 whose watches lose no events around a compaction. */

@@ -1,6 +1,6 @@
+import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { LocalCluster } from './local-cluster.ts'
 import type { Progress } from './progress.ts'
 

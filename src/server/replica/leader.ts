@@ -8,7 +8,6 @@
 
 import { errorMessage } from '../../base/error-message.ts'
 import { RequestError } from '../../base/errors.ts'
-import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
 import {
   type ReplicaLeaderRequest,
@@ -18,6 +17,8 @@ import {
   type ReplicaStatusInit,
   type ReplicaStatusRequest,
 } from '../../generated/keelson/replica.ts'
+import { HistoryMismatch, NotSent } from '../../operations/follower/errors.ts'
+import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -29,8 +30,7 @@ import {
   isGuardingFormerSource,
   isSendingToTarget,
 } from '../../state/cluster/replica-state.ts'
-import { HistoryMismatch, NotSent } from '../../operations/follower/errors.ts'
-import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
+import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import { checkEndpoints } from './check-remote.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'
 import { checkNewTarget, compactionHoldMs, detachRemoteChange, Feeder, restoreAdvice } from './feed/feeder.ts'

@@ -1,5 +1,5 @@
-import type { Clock } from '../../platform/io/clock.ts'
 import { remotePollIntervalMs } from '../../operations/follower/state-poller.ts'
+import type { Clock } from '../../platform/io/clock.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'
 

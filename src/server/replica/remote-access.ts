@@ -1,9 +1,9 @@
 /** The client options with which a member connects to the remote cluster. */
 import { createSecureContext } from 'node:tls'
 import { errorMessage } from '../../base/error-message.ts'
-import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import { readTlsFiles, type TlsOptions } from '../../client/endpoint.ts'
 import type { ClientOptions } from '../../client/options.ts'
+import { hardMaxRequestBytes } from '../../resources/request-size.ts'
 import type { RemoteAccess } from '../config/follow.ts'
 
 /** Reads the TLS files on each call. @throws Error that names their flags */

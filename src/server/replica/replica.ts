@@ -5,7 +5,6 @@
 
 import { BrokenInvariant } from '../../base/assert.ts'
 import { RequestError } from '../../base/errors.ts'
-import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import {
   ReplicaLeaderRequest,
   ReplicaLeaderResponse,
@@ -14,9 +13,13 @@ import {
   ReplicaStatus,
   type ReplicaStatusInit,
 } from '../../generated/keelson/replica.ts'
+import type { Network } from '../../operations/follower/connection.ts'
+import { hasReason } from '../../operations/follower/errors.ts'
+import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import type { KeysPort } from '../../protocols/api/member-port.ts'
 import {
   acceptsWrites,
   hasRemote,
@@ -24,11 +27,8 @@ import {
   isGuardingFormerSource,
   standaloneState,
 } from '../../state/cluster/replica-state.ts'
-import type { Network } from '../../operations/follower/connection.ts'
-import { hasReason } from '../../operations/follower/errors.ts'
-import { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
+import { getPhaseName } from '../../state/cluster/replica-status.ts'
 import type { Member } from '../member/member.ts'
-import type { KeysPort } from '../../protocols/api/member-port.ts'
 import type { ReplicaPort, WriteOrigin } from '../member/replica-port.ts'
 import type { DataWrite } from '../member/state/command-table.ts'
 import { explainRemoteError, ReplicaError } from './errors.ts'

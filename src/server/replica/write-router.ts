@@ -11,7 +11,6 @@
  */
 
 import { RequestError } from '../../base/errors.ts'
-import { isWaitingForTarget } from '../../state/cluster/replica-status.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {
@@ -20,13 +19,14 @@ import {
   SourceChanges,
   type SourceChangesInit,
 } from '../../generated/keelson/replica.ts'
-import type { Caller } from '../../state/auth/auth-store.ts'
-import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
 import { hasReason, NotSent } from '../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
-import { limits } from '../member/limits.ts'
 import type { CommandResults } from '../../protocols/api/member-port.ts'
+import type { Caller } from '../../state/auth/auth-store.ts'
+import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
+import { isWaitingForTarget } from '../../state/cluster/replica-status.ts'
+import { limits } from '../member/limits.ts'
 import type { WriteOrigin } from '../member/replica-port.ts'
 import { checkCommandPermission, type DataWrite } from '../member/state/command-table.ts'
 import { describeOtherAlarms, isSameReplica } from './follow/fence.ts'

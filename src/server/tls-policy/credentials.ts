@@ -1,11 +1,11 @@
 /** Builds the TLS settings for client traffic or peer traffic from the certificate, key, CA and CRL files. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
-import { normalizePem, type PemKind, pemProblem } from '../../platform/tls/pem.ts'
 import { loadX509 } from '../../platform/io/x509.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { DialTlsOptions } from '../../platform/tls/connect.ts'
 import { checkChain, contextOptions, requireClientCertificate } from '../../platform/tls/context.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../platform/tls/pem.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
 import { systemTrustStore } from '../../platform/tls/system-trust.ts'
 import { TrustStore } from '../../platform/tls/trust-store.ts'

@@ -10,17 +10,17 @@
  * Keelson adds the bucket `keelson_quotas` if there are quotas. etcd ignores a bucket that it does not know.
  */
 
-import { isWaitingForTarget } from '../cluster/replica-status.ts'
 import { AlarmMember } from '../../generated/etcdserverpb/maintenance.ts'
 import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
-import { Alarms } from '../cluster/alarms.ts'
-import { Membership } from '../cluster/membership.ts'
-import { Leases } from '../lease/leases.ts'
-import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
 import { type Applied, RowCounter } from '../../storage/engine/applied.ts'
 import type { EngineView, Row } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, type SpaceName, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
+import { Alarms } from '../cluster/alarms.ts'
 import { decodeConfState } from '../cluster/conf-state-record.ts'
+import { Membership } from '../cluster/membership.ts'
+import { isWaitingForTarget } from '../cluster/replica-status.ts'
+import { Leases } from '../lease/leases.ts'
+import { finishedCompactionKey, scheduledCompactionKey } from '../mvcc/row-log.ts'
 
 export const metaKeys = {
   appliedIndex: 'consistent_index',

@@ -3,9 +3,9 @@
  * can read it and etcd can start from it, so users can migrate back to etcd.
  */
 import { openStateView, RowCounter } from '../../storage/engine/applied.ts'
-import { BoltWriter, type BucketSize, boltFileBytes } from '../../storage/etcd-files/bolt/writer.ts'
 import type { Engine, EngineView, Row } from '../../storage/engine/engine.ts'
 import { spaceRange } from '../../storage/engine/keyspace.ts'
+import { BoltWriter, type BucketSize, boltFileBytes } from '../../storage/etcd-files/bolt/writer.ts'
 import { sharedBuckets, smallBuckets } from './buckets.ts'
 
 export interface EtcdSnapshot {

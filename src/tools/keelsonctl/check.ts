@@ -1,11 +1,11 @@
 /** The `check` commands, which write many keys and measure memory usage or performance. */
 import { defined } from '../../base/assert.ts'
 import type { Client } from '../../client/index.ts'
+import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, duration, type FlagSpecs, text } from '../../platform/command-line/flags.ts'
 import { quote } from '../../platform/command-line/go-text.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
-import { MetricsText } from '../../operations/metrics/metrics-text.ts'
 import { command, type Group } from './shared/command.ts'
 import { readGlobalTls } from './shared/global-flags.ts'
 import { Interrupt } from './shared/interrupt.ts'

@@ -1,10 +1,10 @@
 /** `doctor`: diagnoses current and imminent cluster problems and recommends fixes. */
 
+import { checks } from '../../operations/doctor/checks.ts'
+import { type Finding, findWorstSeverity, type Severity } from '../../operations/doctor/finding.ts'
 import { badArguments, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
-import { checks } from '../../operations/doctor/checks.ts'
-import { type Finding, findWorstSeverity, type Severity } from '../../operations/doctor/finding.ts'
 import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'

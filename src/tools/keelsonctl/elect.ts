@@ -2,9 +2,9 @@
 
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
-import { whenAborted } from '../../platform/io/clock.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
+import { whenAborted } from '../../platform/io/clock.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'

@@ -1,10 +1,10 @@
 /** `export`: writes keys and values in the console's file format. */
 import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
-import { badArguments } from '../../platform/command-line/failure.ts'
-import { bool, integer, text } from '../../platform/command-line/flags.ts'
 import { collectPages } from '../../operations/key-files/batches.ts'
 import type { Pair } from '../../operations/key-files/key-files.ts'
+import { badArguments } from '../../platform/command-line/failure.ts'
+import { bool, integer, text } from '../../platform/command-line/flags.ts'
 import { checkFlagRange, parseFlagChoice } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import { parseKeyArgument } from './shared/explorer.ts'

@@ -11,10 +11,10 @@ import {
   MemberUpdateResponse,
 } from '../../generated/etcdserverpb/cluster.ts'
 import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
-import { parseUrl } from '../../server/config/urls.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal, parseMemberId } from '../../platform/command-line/go-text.ts'
+import { parseUrl } from '../../server/config/urls.ts'
 import { getFlags, isSerializable } from './get.ts'
 import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'

@@ -1,8 +1,8 @@
 /** The etcd-compatible flags of `keelson grpc-proxy start`, and their validation. */
 
+import { bool, duration, type FlagValues, integer, list, text } from '../../platform/command-line/flags.ts'
 import { ConfigError } from '../../server/config/config-error.ts'
 import { type SharedTlsSettings, sharedTlsSettings } from '../../server/config/tls.ts'
-import { bool, duration, type FlagValues, integer, list, text } from '../../platform/command-line/flags.ts'
 import { memberFlags } from './members.ts'
 import { startupFailure } from './proxy-command.ts'
 

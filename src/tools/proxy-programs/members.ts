@@ -1,12 +1,12 @@
 /** Selects the members behind a proxy, from DNS discovery or from `--endpoints`. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { lookup } from '../../platform/io/dns/lookup.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
-import { connectTls, dialTlsOptions } from '../../platform/tls/connect.ts'
 import { type DiscoveredMember, discoverMembers, endpointOf } from '../../platform/command-line/discovery.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, type FlagValues, list, text } from '../../platform/command-line/flags.ts'
+import { lookup } from '../../platform/io/dns/lookup.ts'
+import type { Logger } from '../../platform/telemetry/log.ts'
+import { connectTls, dialTlsOptions } from '../../platform/tls/connect.ts'
 
 export const memberFlags = {
   endpoints: list('comma-separated member addresses', ['127.0.0.1:2379']),

@@ -1,12 +1,12 @@
 /** What `keelson gateway start` and `keelson grpc-proxy start` share: the command type and startup helpers. */
 
 import { type Address, parseTcpAddress } from '../../base/address.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import type { FlagSpecs, FlagValues } from '../../platform/command-line/flags.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Timers } from '../../protocols/api/service.ts'
-import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import type { FlagSpecs, FlagValues } from '../../platform/command-line/flags.ts'
 
 export interface ProxyCommandDefinition<F extends FlagSpecs> {
   readonly summary: string

@@ -3,12 +3,12 @@
  * these two commands) and runs until a signal arrives.
  */
 
+import { Failure } from '../../platform/command-line/failure.ts'
+import { bool, describeFlags, parseFlags, UsageFailure } from '../../platform/command-line/flags.ts'
 import { listenToSignals, type TerminationSignal } from '../../platform/process/early-signals.ts'
 import { reportToSystemd } from '../../platform/process/systemd-status.ts'
 import { createLogger, type Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
-import { Failure } from '../../platform/command-line/failure.ts'
-import { bool, describeFlags, parseFlags, UsageFailure } from '../../platform/command-line/flags.ts'
 import { gateway } from './gateway.ts'
 import { grpcProxy } from './grpc-proxy.ts'
 import type { ProxyCommand } from './proxy-command.ts'

@@ -1,8 +1,10 @@
 /** One simulated cluster with its clients and checks. A restore creates another one on the same network. */
-import type { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
+
 import type { Member } from '../../../src/server/member/member.ts'
-import { type BackupState, defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
+import { defaultRevisionBump } from '../../../src/server/member/start/import-backup.ts'
 import type { Replica, ReplicaOptions } from '../../../src/server/replica/replica.ts'
+import type { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
+import type { BackupState } from '../../../src/state/etcd-database/open-snapshot.ts'
 import { Journal } from '../../support/workloads/journal.ts'
 import { Random } from '../raft/random.ts'
 import { History } from './checks/history.ts'

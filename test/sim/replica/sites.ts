@@ -1,4 +1,5 @@
 /** The clusters of one run, and the network between them. Sources and targets are members without the replica module. */
+
 import { defined } from '../../../src/base/assert.ts'
 import {
   AlarmAction,
@@ -8,16 +9,16 @@ import {
 } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhaseName, type ReplicaState } from '../../../src/generated/keelson/replica.ts'
 import type { MethodDefinition } from '../../../src/generated/runtime/service.ts'
+import type { Connection, Network } from '../../../src/operations/follower/connection.ts'
+import { NotSent } from '../../../src/operations/follower/errors.ts'
 import { silentLogger } from '../../../src/platform/telemetry/log.ts'
-import { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
 import type { Member } from '../../../src/server/member/member.ts'
-import type { BackupState } from '../../../src/server/member/start/import-backup.ts'
 import { openSourceSnapshot } from '../../../src/server/replica/follow/source-snapshot.ts'
 import { Replica } from '../../../src/server/replica/replica.ts'
 import { standaloneState } from '../../../src/state/cluster/replica-state.ts'
+import { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
+import type { BackupState } from '../../../src/state/etcd-database/open-snapshot.ts'
 import type { Row } from '../../../src/storage/engine/engine.ts'
-import type { Connection, Network } from '../../../src/operations/follower/connection.ts'
-import { NotSent } from '../../../src/operations/follower/errors.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { within } from '../cluster/checks/recovery.ts'
 import { Client, kv, maintenance } from '../cluster/clients/client.ts'

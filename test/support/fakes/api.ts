@@ -4,6 +4,14 @@
  */
 
 import { RequestError } from '../../../src/base/errors.ts'
+import type {
+  ClusterPort,
+  CommandRequest,
+  KeysPort,
+  LeasesPort,
+  MaintenancePort,
+  MemberPort,
+} from '../../../src/protocols/api/member-port.ts'
 import {
   type BidiStream,
   type Log,
@@ -15,14 +23,6 @@ import {
   type UnaryCall,
 } from '../../../src/protocols/api/service.ts'
 import { Resources } from '../../../src/resources/resources.ts'
-import type {
-  ClusterPort,
-  CommandRequest,
-  KeysPort,
-  LeasesPort,
-  MaintenancePort,
-  MemberPort,
-} from '../../../src/protocols/api/member-port.ts'
 
 export type FakeMemberPort = MemberPort & {
   /** The proposed commands, in order. */

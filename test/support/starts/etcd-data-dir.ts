@@ -8,9 +8,9 @@ import {
   WalSnapshot,
 } from '../../../src/generated/keelson/etcd_files.ts'
 import type { Host } from '../../../src/server/member/host.ts'
+import type { Row } from '../../../src/storage/engine/engine.ts'
 import { BoltReader } from '../../../src/storage/etcd-files/bolt/reader.ts'
 import { BoltWriter } from '../../../src/storage/etcd-files/bolt/writer.ts'
-import type { Row } from '../../../src/storage/engine/engine.ts'
 
 export const databasePath = 'member/snap/db'
 export const logPath = 'member/wal/0000000000000000-0000000000000000.wal'

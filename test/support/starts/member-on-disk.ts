@@ -4,8 +4,8 @@
  */
 import { PutRequest, RangeRequest } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { Files } from '../../../src/platform/io/files.ts'
-import type { Host } from '../../../src/server/member/host.ts'
 import type { Call } from '../../../src/protocols/api/member-port.ts'
+import type { Host } from '../../../src/server/member/host.ts'
 import { type HostInTest, openHost } from '../host.ts'
 
 export const dataDir = '/data'

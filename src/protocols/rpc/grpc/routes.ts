@@ -1,8 +1,8 @@
 /** Routes a request to its method and parses its gRPC headers, once per distinct header block. */
 
 import { Code } from '../../../base/errors.ts'
-import { parseTimeout } from '../../api/grpc-timeout.ts'
 import type { AnyCodec } from '../../../generated/runtime/service.ts'
+import { parseTimeout } from '../../api/grpc-timeout.ts'
 import type { HostedMethod, HostedService } from '../../api/service.ts'
 import type { HeaderField } from '../http2/header-field.ts'
 import type { RequestHead } from '../http2/request-head.ts'

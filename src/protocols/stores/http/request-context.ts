@@ -6,8 +6,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Code, RequestError } from '../../../base/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
-import type { MemberPort } from '../../api/member-port.ts'
 import { authorizeCurrentAdmin } from '../../api/authorization.ts'
+import type { MemberPort } from '../../api/member-port.ts'
 import { type Recording, recordDenial } from '../../api/recorded.ts'
 import {
   type Failure,

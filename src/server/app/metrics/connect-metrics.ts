@@ -5,7 +5,6 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
-import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import { AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { services } from '../../../generated/services.ts'
 import { BoundedLabels } from '../../../platform/telemetry/bounded-labels.ts'
@@ -13,6 +12,7 @@ import { type GrpcMethodCells, streamType } from '../../../platform/telemetry/gr
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Histogram } from '../../../platform/telemetry/metric-cells.ts'
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
+import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Observer } from '../../../protocols/api/service.ts'
 import { shortVersion } from '../../../state/cluster/versions.ts'
 import type { Config } from '../../config/config.ts'

@@ -1,4 +1,7 @@
 /** Copies the replica's status into the metrics. Called on each scrape. */
+
+import type { ReplicaStatus } from '../../../generated/keelson/replica.ts'
+import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import {
   countLostRevisions,
   getLag,
@@ -6,8 +9,6 @@ import {
   getRemoteRole,
   isRemoteReachable,
 } from '../../../state/cluster/replica-status.ts'
-import type { ReplicaStatus } from '../../../generated/keelson/replica.ts'
-import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 
 /** Only the leader contacts the remote cluster, so other members export only the phase. */
 export function refreshReplicaMetrics(metrics: Metrics, status: ReplicaStatus | undefined, isLeader: boolean): void {

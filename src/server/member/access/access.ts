@@ -10,12 +10,21 @@
 
 import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
-import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
+import {
+  type AuthPort,
+  type Call,
+  type CommandRequest,
+  type Done,
+  type Identity,
+  type RequiredPermission,
+  toPromise,
+} from '../../../protocols/api/member-port.ts'
 import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
@@ -26,15 +35,6 @@ import type { Alarms } from '../../../state/cluster/alarms.ts'
 import type { Leases } from '../../../state/lease/leases.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
-import {
-  type AuthPort,
-  type Call,
-  type CommandRequest,
-  type Done,
-  type Identity,
-  type RequiredPermission,
-  toPromise,
-} from '../../../protocols/api/member-port.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
 import { checkCommandPermission, checkProposer } from '../state/command-table.ts'
 import { authLogLine } from './auth-log.ts'

@@ -1,7 +1,7 @@
-import { memberRequestTimeoutMs } from '../member-config.ts'
 import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { EngineSizes } from '../../../storage/engine/engine.ts'
+import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { AutoCompactor } from './auto-compactor.ts'
 import { getCompactionLimit } from './compaction-hold.ts'
@@ -14,7 +14,22 @@ import { SpaceReclaimer } from './space-reclaimer.ts'
 /** The memory limit is read again after this many ticks, which is two seconds. */
 const memoryLimitTicks = 20
 
-type BackgroundParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'logger' | 'resources' | 'memoryBudget' | 'engine' | 'machine' | 'consensus' | 'truncator' | 'peers' | 'regions' | 'observe'>
+type BackgroundParts = Pick<
+  MemberParts,
+  | 'config'
+  | 'memberId'
+  | 'clock'
+  | 'logger'
+  | 'resources'
+  | 'memoryBudget'
+  | 'engine'
+  | 'machine'
+  | 'consensus'
+  | 'truncator'
+  | 'peers'
+  | 'regions'
+  | 'observe'
+>
 
 /** Owns a member's maintenance work: the quota, compaction, space reclamation and corruption checks. */
 export class BackgroundTasks {

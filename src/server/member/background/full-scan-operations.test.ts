@@ -11,8 +11,8 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command, type CommandInit } from '../../../generated/keelson/raft.ts'
 import { createLogger, silentLogger } from '../../../platform/telemetry/log.ts'
-import { BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { openMemory } from '../../../storage/engine/memory.ts'
+import { BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { FullScanOperations } from './full-scan-operations.ts'
 
 const revisions = 100

@@ -5,11 +5,11 @@
 import { crc32c } from '../../../base/crc32c.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
+import type { HashKv, MaintenancePort } from '../../../protocols/api/member-port.ts'
+import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
-import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { HashKv, MaintenancePort } from '../../../protocols/api/member-port.ts'
 import type { TimedWork } from '../observer.ts'
 
 type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'>

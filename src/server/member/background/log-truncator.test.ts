@@ -4,8 +4,8 @@ import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
-import { Wal } from '../../../storage/wal/wal.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
+import { Wal } from '../../../storage/wal/wal.ts'
 import { LogTruncator } from './log-truncator.ts'
 
 const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }

@@ -18,9 +18,9 @@ import { assert, BrokenInvariant, throwToProcess } from '../../../base/assert.ts
 import { noData } from '../../../consensus/raft/entry.ts'
 import type { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { limits } from '../limits.ts'
 import type { Log } from '../loop/log.ts'
-import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { LogRetention } from './log-retention.ts'
 

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
 import { SpaceQuota, type SpaceQuotaOptions } from './space-quota.ts'
 
 type Finish = (error: RequestError | undefined) => void

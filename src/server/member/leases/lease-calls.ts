@@ -9,8 +9,8 @@ import {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../generated/etcdserverpb/lease.ts'
-import { limits } from '../limits.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
+import { limits } from '../limits.ts'
 import type { Leadership } from '../members/leadership.ts'
 import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'

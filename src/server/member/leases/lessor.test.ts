@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { RequestError } from '../../../base/errors.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import { limits } from '../limits.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { Lessor, type LessorOptions } from './lessor.ts'
 
 /** Creates a lessor whose revokes are applied under the test's control. */

@@ -14,10 +14,10 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
+import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import { LeaseExpiryTracker } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'
-import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { ReplicaPort } from '../replica-port.ts'
 import { RecentQuorum } from './recent-quorum.ts'
 

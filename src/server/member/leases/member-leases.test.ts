@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import type { Call } from '../../../protocols/api/member-port.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { Call } from '../../../protocols/api/member-port.ts'
 import { MemberLeases, type MemberLeasesOptions } from './member-leases.ts'
 
 /** A leader of term 2 whose log still holds the revoke of lease 7 from term 1. */

@@ -1,9 +1,9 @@
-import { memberRequestTimeoutMs } from '../member-config.ts'
+import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { writtenRevision } from '../loop/written-revision.ts'
+import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/member-port.ts'
 import type { Leadership } from '../members/leadership.ts'
 import type { RequestSpans } from '../tracing/request-spans.ts'
 import { LeaseCalls } from './lease-calls.ts'
@@ -19,7 +19,10 @@ export interface MemberLeasesOptions {
   readonly source: LeaseSource
 }
 
-type LeaseParts = Pick<MemberParts, 'config' | 'clock' | 'leaseClock' | 'resources' | 'machine' | 'consensus' | 'proposals' | 'regions' | 'tracer'>
+type LeaseParts = Pick<
+  MemberParts,
+  'config' | 'clock' | 'leaseClock' | 'resources' | 'machine' | 'consensus' | 'proposals' | 'regions' | 'tracer'
+>
 
 export class MemberLeases implements LeasesPort {
   readonly lessor: Lessor

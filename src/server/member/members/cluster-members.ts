@@ -1,14 +1,15 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
-import { memberRequestTimeoutMs } from '../member-config.ts'
-import type { MemberChanger } from '../regions-port.ts'
+
 import { hexId } from '../../../base/bytes.ts'
 import { type Reason, throwIfFailed } from '../../../base/errors.ts'
 import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
+import type { Call, ClusterPort, MemberInfo } from '../../../protocols/api/member-port.ts'
 import { checkPeerUrls } from '../../../state/cluster/conf-changes.ts'
 import type { Access } from '../access/access.ts'
+import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
-import type { Call, ClusterPort, MemberInfo } from '../../../protocols/api/member-port.ts'
+import type { MemberChanger } from '../regions-port.ts'
 import { checkQuorumGuard, type LeaderView, leaderView } from './leader-view.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberChanges } from './member-changes.ts'
@@ -21,7 +22,20 @@ function plainChanger(changes: MemberChanges): MemberChanger {
   }
 }
 
-type ClusterParts = Pick<MemberParts, 'config' | 'memberId' | 'clock' | 'logger' | 'machine' | 'consensus' | 'proposals' | 'peers' | 'regions' | 'tracer' | 'onRemoved'>
+type ClusterParts = Pick<
+  MemberParts,
+  | 'config'
+  | 'memberId'
+  | 'clock'
+  | 'logger'
+  | 'machine'
+  | 'consensus'
+  | 'proposals'
+  | 'peers'
+  | 'regions'
+  | 'tracer'
+  | 'onRemoved'
+>
 
 export class ClusterMembers implements ClusterPort {
   readonly changes: MemberChanges

@@ -2,10 +2,10 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../../consensus/raft/quorum/majority.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
+import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import type { Consensus } from '../loop/consensus.ts'

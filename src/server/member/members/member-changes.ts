@@ -13,8 +13,6 @@ import { hexId } from '../../../base/bytes.ts'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
-import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
-import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
 import type { ProposeResult } from '../../../consensus/raft/ready.ts'
 import {
@@ -24,7 +22,9 @@ import {
 } from '../../../generated/keelson/lifecycle.ts'
 import { MemberChange } from '../../../generated/keelson/raft.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
+import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import {
   checkAdd,

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { type Member, Membership } from '../../../state/cluster/membership.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { standaloneState } from '../../../state/cluster/replica-state.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { VersionMonitor } from './version-monitor.ts'
 
 /** Runs all pending callbacks. */

@@ -6,6 +6,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { decodeLevel, defaultLevel, ProtocolLevel, stripLevel } from '../../../state/cluster/protocol-level.ts'
 import { standaloneState } from '../../../state/cluster/replica-state.ts'
@@ -17,7 +18,6 @@ import {
   parseVersion,
   shortVersion,
 } from '../../../state/cluster/versions.ts'
-import { type CommandRequest, toPromise } from '../../../protocols/api/member-port.ts'
 
 export interface VersionMonitorOptions {
   readonly clock: Clock

@@ -3,13 +3,19 @@ import { prefixEnd } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { formatKey } from '../../../base/format-key.ts'
 import type { Quota, QuotaSetRequest } from '../../../generated/keelson/quota.ts'
+import {
+  type Call,
+  type CommandRequest,
+  type MemberPort,
+  type QuotasPort,
+  toPromise,
+} from '../../../protocols/api/member-port.ts'
 import type { Excess } from '../../../state/mvcc/usage-tracker.ts'
 import { checkQuota } from '../../../state/quota/quota-check.ts'
 import type { QuotaChange } from '../../../state/quota/quotas.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { type Call, type CommandRequest, type MemberPort, type QuotasPort, toPromise } from '../../../protocols/api/member-port.ts'
 import type { VersionMonitor } from '../members/version-monitor.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { WriteRateLimiter } from './write-rate-limiter.ts'

@@ -11,9 +11,10 @@
  * Dividing the rate by the number of members would be simpler, but a client that uses one member would get only a
  * fraction of its limit.
  */
+
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { PutRequest, RequestOp } from '../../../state/mvcc/requests.ts'
 import type { UsageCounter, UsageTracker } from '../../../state/mvcc/usage-tracker.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 
 /** A full bucket holds the bytes of this many seconds. */
 const burstSeconds = 1

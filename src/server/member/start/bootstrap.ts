@@ -14,6 +14,7 @@ import type { Entry } from '../../../consensus/raft/entry.ts'
 import { MemoryStorage } from '../../../consensus/raft/memory-storage.ts'
 import type { HardState } from '../../../consensus/raft/storage.ts'
 import type { Member } from '../../../generated/etcdserverpb/cluster.ts'
+import { decodeConfState, encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { bootstrapMembers, Membership } from '../../../state/cluster/membership.ts'
 import {
   type Applied,
@@ -25,7 +26,6 @@ import {
 } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
-import { decodeConfState, encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 
 /** The index and term of the bootstrap snapshot. */
 export const bootstrapIndex = 1

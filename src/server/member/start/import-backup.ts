@@ -5,8 +5,9 @@
  * The new cluster's revision starts far above the backup's, and everything below it counts as compacted. No revision
  * that a client has seen since the backup is reused, and watchers are forced to relist.
  */
-import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
+
 import { defined } from '../../../base/assert.ts'
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { scheduledCompactionKey } from '../../../state/mvcc/row-log.ts'
 import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'

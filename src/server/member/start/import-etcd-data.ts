@@ -11,13 +11,13 @@
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { FileLocksUnsupported, type Files } from '../../../platform/io/files.ts'
+import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
+import { filterConfiguredMembers } from '../../../storage/etcd-files/configuration.ts'
+import { etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
 import { type FirstWrite, type MemberIdentity, writeInitialState } from './bootstrap.ts'
 import { copyState } from './import-backup.ts'
-import { filterConfiguredMembers } from '../../../storage/etcd-files/configuration.ts'
-import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
-import { etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
 
 /** The files that etcd left in the data directory. */
 export interface EtcdData {

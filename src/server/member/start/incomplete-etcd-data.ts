@@ -5,9 +5,9 @@
 import { dirname, join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
+import { etcdLogFiles } from '../../../storage/etcd-files/etcd-wal.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type EtcdData, etcdDatabasePath } from './import-etcd-data.ts'
-import { etcdLogFiles } from '../../../storage/etcd-files/etcd-wal.ts'
 
 /**
  * Checks a directory that Keelson has not used before.

@@ -2,20 +2,18 @@
  * Prepares the data directory before a member opens it. The first start creates the state and the WAL from the
  * bootstrap flags, a backup, a cluster to join, or etcd's files. Later starts complete any interrupted state swap.
  */
-import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
+
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
-import { listSegments, readLog } from '../../../storage/wal/reader.ts'
-import { type EtcdData, findEtcdData, importEtcdData } from './import-etcd-data.ts'
 import { moveEtcdLogAside } from '../../../storage/etcd-files/etcd-wal.ts'
-import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
-import { hasNoVoter } from './without-voter.ts'
+import { listSegments, readLog } from '../../../storage/wal/reader.ts'
 import { type OpenMemberOptions, walOptions } from '../open-member.ts'
 import { recoverStateSwap, stateDirectories } from '../transfer/incoming-state.ts'
 import { bootstrapEngine, type InitialMember } from './bootstrap.ts'
@@ -23,10 +21,13 @@ import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
 import { defaultRevisionBump, importBackup } from './import-backup.ts'
+import { type EtcdData, findEtcdData, importEtcdData } from './import-etcd-data.ts'
+import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
 import { type InitialLog, initializeMember, walStagingName } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
 import { type JoinInfo, type JoinOptions, joinCluster, writeJoinState } from './join.ts'
 import { removeWalDirClaim } from './restore-directories.ts'
+import { hasNoVoter } from './without-voter.ts'
 
 export interface BootstrapMembership {
   readonly initialCluster: readonly InitialMember[]

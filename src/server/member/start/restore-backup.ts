@@ -10,11 +10,12 @@
  * A member does not start while `member.restoring` exists, and the next restore discards that directory. The restore
  * cannot stage and rename DATA itself, because DATA is often a mount point.
  */
-import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
+
 import { join } from 'node:path'
 import type { Clock } from '../../../platform/io/clock.ts'
 import { type DirectoryLock, lockDirectory } from '../../../platform/io/directory-lock.ts'
 import type { Files } from '../../../platform/io/files.ts'
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'

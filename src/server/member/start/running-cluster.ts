@@ -1,7 +1,8 @@
 /** Keeps `--force-new-cluster` from starting a second cluster with the ID of a cluster that is still running. */
-import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
+
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
+import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'

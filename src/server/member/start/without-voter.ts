@@ -4,12 +4,12 @@
  * requests. Its only member therefore becomes a voter, as with `--force-new-cluster`.
  */
 import type { Files } from '../../../platform/io/files.ts'
+import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
+import { stateDirectories } from '../transfer/incoming-state.ts'
 import { bootstrapIndex } from './bootstrap.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { inspectState } from './interrupted-start.ts'
-import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
-import { stateDirectories } from '../transfer/incoming-state.ts'
 
 /** True if the imported cluster consists of one learner. Call it only if etcd's files are still in the directory. */
 export async function hasNoVoter(files: Files, { member, wal }: DataDirectory): Promise<boolean> {

@@ -3,8 +3,8 @@
  * precedence, and both are checked before the caller's permissions.
  */
 import type { Reason } from '../../../base/errors.ts'
-import type { Alarms } from '../../../state/cluster/alarms.ts'
 import { AlarmType, type CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { Alarms } from '../../../state/cluster/alarms.ts'
 import { isDataWrite, quotaCost } from './command-table.ts'
 
 export function checkBlockingAlarm(alarms: Pick<Alarms, 'has'>, request: CommandRequest): Reason | undefined {

@@ -7,6 +7,7 @@
  */
 import type { Reason } from '../../../base/errors.ts'
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import {
   checkDeletePermission,
@@ -16,7 +17,7 @@ import {
   type PermissionContext,
 } from '../../../state/auth/permission-checks.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import { leaseGrantCost, putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
 import {
   compactionAttributes,
   type KeyFormatter,
@@ -25,7 +26,6 @@ import {
   putAttributes,
   txnAttributes,
 } from '../tracing/request-attributes.ts'
-import { leaseGrantCost, putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
 
 export type CommandKind = CommandRequest['case']
 

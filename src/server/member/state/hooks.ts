@@ -2,10 +2,10 @@
 import type { Reason, RequestError } from '../../../base/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { Lease } from '../../../state/lease/leases.ts'
 import type { Excess } from '../../../state/mvcc/usage-tracker.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'
 import type { CommandKind } from './command-table.ts'
 

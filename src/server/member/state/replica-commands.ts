@@ -2,10 +2,7 @@
  * Applies the commands of cross-cluster replication, on a replica or on its source, and rejects the commands that the
  * cluster's replication phase forbids.
  */
-import type { Membership } from '../../../state/cluster/membership.ts'
-import type { AuthStore } from '../../../state/auth/auth-store.ts'
-import type { Leases } from '../../../state/lease/leases.ts'
-import type { Store } from '../../../state/mvcc/store.ts'
+
 import type { Reason } from '../../../base/errors.ts'
 import {
   ReplicaPhase,
@@ -13,6 +10,9 @@ import {
   type ReplicaStateChange,
   type SourceChanges,
 } from '../../../generated/keelson/replica.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { AuthStore } from '../../../state/auth/auth-store.ts'
+import type { Membership } from '../../../state/cluster/membership.ts'
 import {
   acceptsWrites,
   hasSource,
@@ -20,8 +20,9 @@ import {
   isSendingToTarget,
   unknownTtlSeconds,
 } from '../../../state/cluster/replica-state.ts'
+import type { Leases } from '../../../state/lease/leases.ts'
 import { mapOutcome, type Outcome } from '../../../state/mvcc/requests.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
+import type { Store } from '../../../state/mvcc/store.ts'
 import { isDataWrite, rulesOf } from './command-table.ts'
 import type { StateMachineHooks } from './hooks.ts'
 

@@ -4,9 +4,9 @@ import { openStateMachine } from '../../../../test/support/fixtures/state-machin
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
+import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import type { CommandRequest } from '../../../protocols/api/member-port.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
 type Asked = CommandHeader | undefined

@@ -4,11 +4,11 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { emptyConfState } from '../../../consensus/raft/conf-state.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
 import { WorkScheduler } from '../../../resources/work-scheduler.ts'
+import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { sendStateSnapshot } from './snapshot-transfer.ts'
 
 async function engineAtNine(): Promise<Engine> {

@@ -12,6 +12,7 @@
  * chunk boundaries and verifies a digest over all chunks.
  */
 import { peerLimitsDefault } from '../../../consensus/peer/peer-limits.ts'
+import { embedProposalTable } from '../../../state/cluster/conf-state-record.ts'
 import {
   type Applied,
   decodeApplied,
@@ -22,7 +23,6 @@ import {
 import type { Engine, EngineView, PackedRow, Row } from '../../../storage/engine/engine.ts'
 import { countedSpaces, replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, getPackedKey, trailerBytes } from '../../../storage/engine/row-envelope.ts'
-import { embedProposalTable } from '../../../state/cluster/conf-state-record.ts'
 
 const lengthBytes = 4
 const { chunkBytesMax } = peerLimitsDefault

@@ -7,10 +7,10 @@ import {
   ReplicaPhase,
   type ReplicaState,
 } from '../../../generated/keelson/replica.ts'
-import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import { isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { runUntilFailure } from '../../../operations/follower/tasks.ts'
+import { isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import { checkEndpoints, requirePrimary } from '../check-remote.ts'
 import { ReplicaError } from '../errors.ts'
 import { describeAlarm, newFenceId, requireNoFence } from '../follow/fence.ts'

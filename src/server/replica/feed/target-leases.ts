@@ -5,10 +5,10 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
-import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
 import { hasReason } from '../../../operations/follower/errors.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { forEachLimited } from '../../../operations/follower/tasks.ts'
+import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 

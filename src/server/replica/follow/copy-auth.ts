@@ -1,8 +1,9 @@
 /** Reads the source's users and roles from its snapshot, because only a snapshot contains the password hashes. */
-import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
+
 import { Role, User } from '../../../generated/authpb/auth.ts'
 import type { SourceAuth } from '../../../generated/keelson/replica.ts'
 import { AuthStore } from '../../../state/auth/auth-store.ts'
+import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import { spaceRange } from '../../../storage/engine/keyspace.ts'
 

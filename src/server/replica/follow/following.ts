@@ -11,12 +11,12 @@ import {
   type ReplicaPromoteRequest,
   type ReplicaState,
 } from '../../../generated/keelson/replica.ts'
-import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { FollowObserver } from '../../../operations/follower/copy.ts'
 import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import { Follower, type FollowSession } from '../../../operations/follower/follower.ts'
 import { isSameAuth, type RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
+import { isCopying } from '../../../state/cluster/replica-state.ts'
 import { requirePrimary } from '../check-remote.ts'
 import { ReplicaError } from '../errors.ts'
 import { compareHashes, describeHashMismatch } from '../history.ts'

@@ -1,6 +1,6 @@
 import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
-import { hasSource } from '../../../state/cluster/replica-state.ts'
 import { isAccessDenied, NotSent } from '../../../operations/follower/errors.ts'
+import { hasSource } from '../../../state/cluster/replica-state.ts'
 import { defaultRevisionBump } from '../../member/start/import-backup.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'

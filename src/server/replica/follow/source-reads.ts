@@ -3,8 +3,9 @@
  * the revision that the source had when the read arrived. While a request for that revision is in flight, new reads
  * wait and share the next request.
  */
-import { isCopying } from '../../../state/cluster/replica-state.ts'
+
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
+import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 

@@ -70,7 +70,12 @@ export async function openArchive(
   flags: StoreFlags & { readonly identity?: readonly string[] },
   session: Session,
 ): Promise<Archive> {
-  return (await import('../../../operations/archive/archive.ts')).Archive.open(location, flags, session.environment, flags.identity)
+  return (await import('../../../operations/archive/archive.ts')).Archive.open(
+    location,
+    flags,
+    session.environment,
+    flags.identity,
+  )
 }
 
 /** Opens a replay up to `point` and passes it to `use`. Ctrl-C stops the replay and removes its temporary files. */

@@ -22,7 +22,11 @@ ${archiveHelp}`,
   flags: storeFlags,
   async run({ session, flags, args }) {
     const archive = await openArchive(readLocation('list', session, args), flags, session)
-    await printExtents(session, archive, await (await import('../../../operations/archive/chain.ts')).listExtents(archive))
+    await printExtents(
+      session,
+      archive,
+      await (await import('../../../operations/archive/chain.ts')).listExtents(archive),
+    )
   },
 })
 

@@ -3,9 +3,9 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
+import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { duration, list, text } from '../../../platform/command-line/flags.ts'
-import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseFlag } from './flags.ts'
@@ -43,7 +43,9 @@ ${archiveHelp}`,
     // An unset variable in a script must not turn encryption off.
     if (given.has('recipient') && flags.recipient.length === 0)
       throw badArguments('--recipient is empty: give an age public key, which begins with age1')
-    const recipients = await (await import('../../../operations/archive/encryption.ts')).parseRecipients(flags.recipient)
+    const recipients = await (await import('../../../operations/archive/encryption.ts')).parseRecipients(
+      flags.recipient,
+    )
     const { parseRetention } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =
@@ -73,7 +75,9 @@ ${archiveHelp}`,
     })
     using _metrics =
       metricsAddress &&
-      (await (await import('../../../operations/archive/metrics-server.ts')).serveMetrics(archiver, metricsAddress, logger))
+      (await (
+        await import('../../../operations/archive/metrics-server.ts')
+      ).serveMetrics(archiver, metricsAddress, logger))
     await archiver.run().catch((cause: unknown) => {
       if (!(cause instanceof RequestError && cause.reason === 'PermissionDenied')) throw cause
       throw new Error(`${cause.message}: the archiver needs a user with the root role`, { cause })

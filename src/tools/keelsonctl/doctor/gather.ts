@@ -2,12 +2,12 @@
 import { X509Certificate } from 'node:crypto'
 import { causeMessage } from '../../../base/error-message.ts'
 import { Code } from '../../../base/errors.ts'
-import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
 import { ReplicaService } from '../../../generated/keelson/replica.ts'
 import type { ClusterView } from '../../../operations/doctor/cluster-view.ts'
 import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../../operations/doctor/evidence.ts'
+import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 import { fetchCertificate } from '../shared/member-http.ts'
 
 /** Fetches the certificates of all TLS client URLs, and adds this client's own certificate. */

@@ -1,6 +1,9 @@
 /** The output of the `replica` commands, as lines of text and as JSON. */
 import { hexId } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
+import { type HashComparison, ReplicaPhase, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
+import type { Finding } from '../../../operations/doctor/finding.ts'
+import { assessReplica, describeClients, describeLag } from '../../../operations/doctor/replica.ts'
 import {
   getLag,
   getPhaseName,
@@ -8,9 +11,6 @@ import {
   hasReplicaState,
   isRemoteReachable,
 } from '../../../state/cluster/replica-status.ts'
-import { type HashComparison, ReplicaPhase, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
-import type { Finding } from '../../../operations/doctor/finding.ts'
-import { assessReplica, describeClients, describeLag } from '../../../operations/doctor/replica.ts'
 import { type Json, omitZeroValues } from '../shared/json.ts'
 
 const roleTitles = { source: 'Source', target: 'Target', 'former source': 'Former source' } as const

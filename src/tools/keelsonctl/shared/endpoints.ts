@@ -1,6 +1,7 @@
 /** Support for commands that query each endpoint individually. */
-import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
+
 import { bool } from '../../../platform/command-line/flags.ts'
+import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
 import type { Session } from './session.ts'
 
 export const clusterFlag = { cluster: bool('use all endpoints from the cluster member list instead of --endpoints') }

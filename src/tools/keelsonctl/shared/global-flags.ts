@@ -3,7 +3,6 @@
  * `ETCDCTL_ENDPOINTS`.
  */
 import { readFileSync } from 'node:fs'
-import { normalizePem, type PemKind, pemProblem } from '../../../platform/tls/pem.ts'
 import type { TlsOptions } from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
@@ -17,6 +16,7 @@ import {
   parseValue,
   text,
 } from '../../../platform/command-line/flags.ts'
+import { normalizePem, type PemKind, pemProblem } from '../../../platform/tls/pem.ts'
 
 export const globalFlags = {
   endpoints: {

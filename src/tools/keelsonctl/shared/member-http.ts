@@ -5,8 +5,8 @@ import { request as requestHttps } from 'node:https'
 import { connect as connectTls } from 'node:tls'
 import { formatHostPort } from '../../../base/address.ts'
 import { parseEndpoint, type TlsOptions } from '../../../client/endpoint.ts'
-import { dialTlsOptions, TlsAgent } from '../../../platform/tls/connect.ts'
 import type { ClockReading } from '../../../operations/doctor/cluster-view.ts'
+import { dialTlsOptions, TlsAgent } from '../../../platform/tls/connect.ts'
 
 export interface MemberHttpResponse extends ClockReading {
   readonly status: number

@@ -1,7 +1,6 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 import { Code } from '../../../base/errors.ts'
 import { RequestError } from '../../../client/index.ts'
-import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
   bool,
@@ -11,6 +10,7 @@ import {
   resolveAlias,
   UsageFailure,
 } from '../../../platform/command-line/flags.ts'
+import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
 import { applyEnvironmentFlags, checkTlsFlags, type GlobalValues, globalFlags } from './global-flags.ts'

@@ -1,7 +1,8 @@
 /** Opens snapshot files for the `snapshot` commands. The server's modules are loaded only when needed. */
-import type { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
+
 import { openLocalCopy, type StoreFlags } from '../../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import type { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
 import type { Session } from './session.ts'
 
 /** Runs `use` on the named snapshot. Errors are wrapped in a Failure that names the snapshot. */
