@@ -4,6 +4,7 @@ import { FakeCall, FakeStream, FakeTimers, fakeMemberPort, type Overrides } from
 import { KvService, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
+import { QuotasService } from '../../generated/keelson/quota.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import { CallAdmission } from './call-admission.ts'
 
@@ -57,6 +58,20 @@ const unaryRows: readonly {
     name: 'a serializable read on a learner',
     method: range,
     request: local,
+    backend: { isLearner: true },
+    want: undefined,
+  },
+  {
+    name: 'a list of quotas on a learner',
+    method: QuotasService.methods.quotaList,
+    request: { prefix: '', serializable: false },
+    backend: { isLearner: true },
+    want: 'NotSupportedForLearner',
+  },
+  {
+    name: 'a local list of quotas on a learner',
+    method: QuotasService.methods.quotaList,
+    request: { prefix: '', serializable: true },
     backend: { isLearner: true },
     want: undefined,
   },

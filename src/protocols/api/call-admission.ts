@@ -20,7 +20,9 @@ const maxChecksWithoutLeader = 3
 const snapshotPath = '/etcdserverpb.Maintenance/Snapshot'
 const statusPath = '/etcdserverpb.Maintenance/Status'
 const regionListPath = '/keelson.admin.Regions/RegionList'
-const rangePath = '/etcdserverpb.KV/Range'
+
+/** The reads that a learner serves if they are serializable. */
+const learnerReadPaths: ReadonlySet<string> = new Set(['/etcdserverpb.KV/Range', '/keelson.quota.Quotas/QuotaList'])
 
 /** The streams that a learner serves: snapshots and reflection. */
 const learnerStreamPaths: ReadonlySet<string> = new Set([
@@ -112,7 +114,7 @@ export class CallAdmission implements CallInterceptor {
 
 function learnerServes(definition: MethodDefinition, request: unknown): boolean {
   if (definition.path === statusPath || definition.path === regionListPath) return true
-  return definition.path === rangePath && (request as { readonly serializable: boolean }).serializable
+  return learnerReadPaths.has(definition.path) && (request as { readonly serializable: boolean }).serializable
 }
 
 function requiresLeader(call: CallContext): boolean {
