@@ -115,9 +115,10 @@ function targetOf(path: string, request: RequestFields, response: ResponseFields
     revision: request.revision || undefined,
     client: request.client,
     block_seconds: request.blockSeconds,
-    limit_bytes: request.limits?.bytes,
-    limit_keys: request.limits?.keys,
-    limit_write_bytes_per_second: request.limits?.writeBytesPerSecond,
+    // A limit that the request omits is decoded as 0, which means no limit.
+    limit_bytes: request.limits?.bytes || undefined,
+    limit_keys: request.limits?.keys || undefined,
+    limit_write_bytes_per_second: request.limits?.writeBytesPerSecond || undefined,
   }
 }
 

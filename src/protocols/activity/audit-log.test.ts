@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { Code } from '../../base/errors.ts'
+import { QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import { RegionsService } from '../../generated/keelson/region_admin.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
@@ -95,9 +96,9 @@ test('closing the log writes the lines that wait', async () => {
   assert.equal(audit.queue.writtenLines, 1)
 })
 
-test('a quota is logged with its limits, and a write that it rejects with the reason', async () => {
+test('a quota is logged with the limits that it sets, and a write that it rejects with the reason', async () => {
   const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
-  record('/keelson.quota.Quotas/QuotaSet', { prefix: 'a/', limits: { keys: 5 } })
+  record('/keelson.quota.Quotas/QuotaSet', QuotaSetRequest.create({ prefix: 'a/', limits: { keys: 5 } }))
   record(put, { key: 'a/k' }, Code.ResourceExhausted, 'keelson: quota exceeded: details')
   const [set, rejected] = await flush()
   assert.deepEqual([set?.['keys'], set?.['target']], [[{ key: 'a/', range_end: 'a0' }], { limit_keys: 5 }])
