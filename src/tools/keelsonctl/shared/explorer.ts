@@ -28,11 +28,11 @@ export function parseKeyArgument(argument: string): string {
   return keyFromBytes(Buffer.from(argument))
 }
 
-/** Formats a key or value for a single terminal line. */
+/** Formats a key or value for a single terminal line. A backslash that looks like the start of an escape is escaped too. */
 export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buffer): string {
   const bytes = typeof keyOrValue === 'string' ? keyToBytes(keyOrValue) : keyOrValue
   if (globals.hex) return escapedHex(bytes)
-  return isUtf8(bytes) ? escapeForTerminal(bytes.toString()) : quote(bytes)
+  return isUtf8(bytes) ? escapeForTerminal(bytes.toString().replace(/\\(?=[xu])/g, '\\x5c')) : quote(bytes)
 }
 
 const actionNames = new Map<number, string>(Object.entries(ChangeAction).map(([name, action]) => [action, name]))
