@@ -500,9 +500,9 @@ export interface ClientInfo {
   readonly members: readonly string[]
   readonly connections: number
   readonly watchers: number
-  /** Requests that change no data, including lease renewals. The bytes include watch events. */
+  /** Requests that change no keys or leases, including lease renewals and administration. The bytes include watch events. */
   readonly reads: Traffic | undefined
-  /** Requests that change keys, leases, users or the cluster. */
+  /** Requests that change keys or leases. */
   readonly writes: Traffic | undefined
   /** The sort key: the bytes of reads and writes, with each request counted as 2 KiB more than its size. */
   readonly load: number

@@ -43,7 +43,8 @@ export class Recorder implements CallRecorder {
     const record = withConfirmedClient(this.#parts, call)
     const { request } = record
     const kind = kindOf(record.path, request)
-    table.addRequest(record, isWrite(kind), request, record.requestBytes + outcome.responseBytes, outcome.tookMs)
+    const bytes = record.requestBytes + outcome.responseBytes
+    table.addRequest(record, kind === 'write', accessOf(kind, request), bytes, outcome.tookMs)
     audit?.record(record, kind, request, outcome)
     requestLog.record(record, outcome)
   }
@@ -63,8 +64,9 @@ function withConfirmedClient({ clients }: RecorderParts, record: CallRecord): Ca
   return { client, commonName, peer, socket, protocol, path, request, requestBytes, span, metadata }
 }
 
-function isWrite(kind: CallKind): boolean {
-  return kind === 'write' || kind === 'admin'
+/** Returns the request if it accesses the keys that it names. A role grant or a quota only refers to its keys. */
+function accessOf(kind: CallKind, request: unknown): unknown {
+  return kind === 'admin' ? undefined : request
 }
 
 function checkRequest({ table, audit }: RecorderParts, record: CallRecord, request: unknown): Failure | undefined {
@@ -84,7 +86,7 @@ function isNeededToUnblock(path: string, request: unknown): boolean {
 /** Counts each message, and audits the stream once, with its first request, when it closes. */
 class PlainStreamRecorder implements StreamRecorder {
   protected readonly parts: RecorderParts
-  protected readonly record: CallRecord
+  protected record: CallRecord
   protected readonly kind: CallKind
   #firstRequest: unknown = undefined
 
@@ -95,10 +97,11 @@ class PlainStreamRecorder implements StreamRecorder {
   }
 
   admit(request: unknown, bytes: number): Failure | undefined {
+    this.confirmClient()
     const isFirst = this.#firstRequest === undefined
     this.#firstRequest ??= request
     const { table } = this.parts
-    table.addRequest(this.record, isWrite(this.kind), request, bytes, 0)
+    table.addRequest(this.record, this.kind === 'write', accessOf(this.kind, request), bytes, 0)
     // Later messages have no audit line, so a failing audit log does not interrupt lease renewals.
     return isFirst || table.isBlocked(this.record.client.id)
       ? checkRequest(this.parts, this.record, request)
@@ -106,11 +109,23 @@ class PlainStreamRecorder implements StreamRecorder {
   }
 
   onResponse(_response: unknown, bytes: number): void {
+    // The stream was admitted before its user was known, and may never send another request that could be rejected.
+    if (this.confirmClient() && this.kind !== 'probe' && this.parts.table.isBlocked(this.record.client.id))
+      this.record.socket?.destroy()
     this.parts.table.addStreamedBytes(this.record, bytes)
   }
 
   onFinished(code: Code, statusText: string): void {
     this.audit(this.#firstRequest, { code, statusText, response: undefined })
+  }
+
+  /** A stream may open before this member has applied its login. Returns true if the stream's user has just become known. */
+  protected confirmClient(): boolean {
+    const confirmed = withConfirmedClient(this.parts, this.record)
+    if (confirmed === this.record) return false
+    this.record = confirmed
+    this.parts.table.addConnection(confirmed)
+    return true
   }
 
   protected audit(request: unknown, outcome: AuditedOutcome): void {
@@ -125,6 +140,7 @@ class WatchRecorder extends PlainStreamRecorder {
   #watchers = 0
 
   override admit(request: unknown, bytes: number): Failure | undefined {
+    this.confirmClient()
     const { requestUnion } = request as WatchRequest
     const create = requestUnion?.case === 'createRequest' ? requestUnion.value : undefined
     this.parts.table.addRequest(this.record, false, create, bytes, 0)
@@ -147,6 +163,14 @@ class WatchRecorder extends PlainStreamRecorder {
   override onFinished(code: Code, statusText: string): void {
     this.#addWatchers(-this.#watchers)
     for (const create of this.#creating.splice(0)) this.audit(create, { code, statusText, response: undefined })
+  }
+
+  protected override confirmClient(): boolean {
+    const { id } = this.record.client
+    if (!super.confirmClient()) return false
+    this.parts.table.addWatchers(id, -this.#watchers)
+    this.parts.table.addWatchers(this.record.client.id, this.#watchers)
+    return true
   }
 
   #addWatchers(change: number): void {

@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict'
+import { PassThrough } from 'node:stream'
+import { test } from 'node:test'
+import { Code, errorTable } from '../../base/errors.ts'
+import { Clients } from '../../resources/clients.ts'
+import type { CallRecord } from '../api/call-record.ts'
+import { ClientTable } from './client-table.ts'
+import { Recorder } from './recorder.ts'
+import type { RequestLog } from './request-log.ts'
+
+const watchPath = '/etcdserverpb.Watch/Watch'
+const createWatcher = { requestUnion: { case: 'createRequest', value: { key: 'k' } } }
+
+/** A member that learns on `applyLogin` that the token of each call belongs to ann. */
+function createRecorder() {
+  const clients = new Clients()
+  const table = new ClientTable(() => 0)
+  const requestLog = { record: () => undefined } as unknown as RequestLog
+  const recorder = new Recorder({ clients, table, requestLog, audit: undefined })
+  const socket = new PassThrough()
+  const call = (path: string, request?: unknown): CallRecord => {
+    const metadata = (name: string): string | undefined => (name === 'token' ? 'abc.7' : undefined)
+    const origin = { commonName: undefined, peer: '10.0.0.7:1234', connection: socket, metadata }
+    return { ...origin, client: clients.identify(origin), socket, protocol: 'grpc', path, request, requestBytes: 0 }
+  }
+  const applyLogin = (): void => {
+    clients.findUser = () => 'ann'
+  }
+  const ann = () => table.list(10).clients.find(({ id }) => id === 'user:ann')
+  return { recorder, table, socket, call, applyLogin, ann }
+}
+
+test('a watch that opens before its login is applied belongs to the user, and is disconnected with the user', () => {
+  const { recorder, table, socket, call, applyLogin, ann } = createRecorder()
+  const stream = recorder.openStream(call(watchPath))
+  stream.admit(createWatcher, 0)
+  applyLogin()
+  stream.onResponse({ created: true }, 0)
+  assert.deepEqual([ann()?.connections, ann()?.watchers, socket.destroyed], [1, 1, false])
+  assert.equal(table.disconnect('user:ann', undefined), 1)
+})
+
+test("a blocked user's watch that opens before the login is applied is closed at its first response", () => {
+  const { recorder, table, socket, call, applyLogin } = createRecorder()
+  table.block('user:ann', 60)
+  const stream = recorder.openStream(call(watchPath))
+  assert.equal(stream.admit(createWatcher, 0), undefined)
+  applyLogin()
+  stream.onResponse({ created: true }, 0)
+  assert.equal(socket.destroyed, true)
+})
+
+test("a blocked user's stream rejects the next request once the login is applied", () => {
+  const requests = { '/etcdserverpb.Lease/LeaseKeepAlive': { id: 1n }, [watchPath]: createWatcher }
+  for (const [path, request] of Object.entries(requests)) {
+    const { recorder, table, call, applyLogin } = createRecorder()
+    table.block('user:ann', 60)
+    const stream = recorder.openStream(call(path))
+    assert.equal(stream.admit(request, 0), undefined)
+    applyLogin()
+    assert.equal(stream.admit(request, 0)?.message, errorTable.ClientBlocked.text, path)
+  }
+})
+
+test('a role grant is not a write, and does not access the keys that it grants', () => {
+  const { recorder, call, applyLogin, ann } = createRecorder()
+  applyLogin()
+  const outcome = { code: Code.OK, statusText: '', response: {}, responseBytes: 0, tookMs: 1 }
+  const grant = { name: 'app', perm: { key: '/granted/a', rangeEnd: '' } }
+  recorder.onFinished(call('/etcdserverpb.Auth/RoleGrantPermission', grant), outcome)
+  recorder.onFinished(call('/etcdserverpb.KV/Put', { key: '/written/a', value: Buffer.of() }), outcome)
+  const { reads, writes } = ann() ?? {}
+  assert.deepEqual([reads?.requests, writes?.requests], [1, 1])
+  assert.match(JSON.stringify(writes?.prefixes), /written/)
+  assert.doesNotMatch(JSON.stringify([reads?.prefixes, writes?.prefixes]), /granted/)
+})
