@@ -338,6 +338,15 @@ export class RawNode {
     }
   }
 
+  /** The highest index that this node has applied and all members have stored. 0 unless this node is the leader. */
+  get replicatedIndex(): number {
+    const { tracker, role, log } = this.#core
+    if (role !== 'leader' || tracker.progress.size === 0) return 0
+    let index = log.applied
+    for (const { match } of tracker.progress.values()) index = Math.min(index, match)
+    return index
+  }
+
   /** Asynchronous mode: messages that must wait for the disk are attached to the storage append request. */
   #takeMessagesAsync(write: StorageWrite, committed: readonly Entry[]): readonly Message[] {
     const core = this.#core

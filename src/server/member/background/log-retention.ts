@@ -59,10 +59,14 @@ export class LogRetention {
     return this.#options.replicatedIndex() < index
   }
 
+  /** Drops the blocks that were read for members that are behind. They are read again if needed. */
+  freeCache(): void {
+    this.#options.history.freeCache()
+  }
+
   /** Returns the index up to which the log on disk may be deleted, if memory no longer needs it up to `index`. */
   releasableIndex(index: number): number {
     const { history, replicatedIndex } = this.#options
-    history.freeCache()
     return Math.min(index, Math.max(replicatedIndex(), history.firstIndexWithin(this.#budgetBytes) - 1))
   }
 }

@@ -169,6 +169,7 @@ export class LogTruncator {
 
   async #release(index: number): Promise<void> {
     const { log, retention } = this.#options
+    retention?.freeCache()
     const releasable = retention?.releasableIndex(index) ?? index
     this.#retainedIndex = releasable < index ? index : undefined
     await log.release(releasable)

@@ -320,11 +320,7 @@ export class Consensus {
 
   /** The highest index that this member has applied and all members have stored. 0 unless this member is the leader. */
   get replicatedIndex(): number {
-    if (this.role !== 'leader') return 0
-    const { applied, progress } = this.#node.status()
-    let index = progress.size === 0 ? 0 : applied
-    for (const { match } of progress.values()) index = Math.min(index, match)
-    return index
+    return this.role === 'leader' ? this.#node.replicatedIndex : 0
   }
 
   fastStatus(): ReturnType<RawNode['fastStatus']> {
