@@ -8,8 +8,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { ClusterMember, TestCluster } from '../support/cluster.ts'
 import type { SeededEntropy } from '../support/simulated/entropy.ts'
+import type { SmallDisk } from '../support/small-disk.ts'
 import { joinNewMember, removeClusterMember, transferLeadershipTo } from '../support/workloads/membership.ts'
-import type { SmallDisk } from './small-disk.ts'
 
 export interface FaultContext {
   readonly cluster: TestCluster

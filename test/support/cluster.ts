@@ -51,6 +51,8 @@ export class ClusterMember {
   readonly peerUrl: string
   /** The member's bootstrap flags and any other flags specific to it. */
   args: readonly string[]
+  /** The `keelson.js` of the next start. Defaults to this checkout's build. */
+  program: string | undefined
   process: KeelsonProcess | undefined
   readonly #tls: TlsFiles | undefined
   readonly #nodeArgs: readonly string[]
@@ -124,6 +126,7 @@ export class ClusterMember {
     const started = KeelsonProcess.spawn({
       dataDir: this.dataDir,
       port: this.clientPort,
+      program: this.program,
       nodeArgs: this.#nodeArgs,
       env: this.#env,
       told: this.#nodeArgs.length > 0,

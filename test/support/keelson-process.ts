@@ -33,7 +33,7 @@ export interface StartOptions {
   /** Opens an IPC channel for `tell`. */
   readonly told?: boolean
   /** Path of `keelson.js`. Defaults to this checkout's build. */
-  readonly program?: string
+  readonly program?: string | undefined
 }
 
 /** A generous startup timeout. Anything slower counts as hung. */

@@ -140,8 +140,8 @@ async function snapshot(chunks: readonly Buffer[], bytes = chunks.reduce((sum, {
   return stream
 }
 
-for (const sizes of [[], [512], [32_768], [32_768, 32_768], [1, 2, 100_000, 5], [131_072], [40_000, 40_000]]) {
-  test(`a snapshot with piece sizes ${sizes.join(', ') || 'nothing'} is sent in 32 KiB blobs followed by its SHA-256`, async () => {
+for (const sizes of [[], [512], [262_144], [262_144, 262_144], [1, 2, 800_000, 5], [1 << 20], [300_000, 300_000]]) {
+  test(`a snapshot with piece sizes ${sizes.join(', ') || 'nothing'} is sent in 256 KiB blobs followed by its SHA-256`, async () => {
     const chunks = sizes.map((size, i) => Buffer.alloc(size, i + 1))
     const whole = Buffer.concat(chunks)
     const { written, failure } = await snapshot(chunks)
@@ -154,7 +154,7 @@ for (const sizes of [[], [512], [32_768], [32_768, 32_768], [1, 2, 100_000, 5], 
     for (const [i, blob] of blobs.entries()) {
       remaining -= blob.length
       assert.equal(written[i]?.remainingBytes, remaining)
-      assert.equal(blob.length, i < blobs.length - 1 ? 32_768 : whole.length - 32_768 * i)
+      assert.equal(blob.length, i < blobs.length - 1 ? 262_144 : whole.length - 262_144 * i)
     }
     assert.equal(written.at(-1)?.remainingBytes, 0)
     assert.ok(written.every(({ version, header: none }) => version === '3.7.0' && none === undefined))

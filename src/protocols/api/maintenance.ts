@@ -16,8 +16,8 @@ import { type Alarm, AlarmType, type Call, type MemberPort } from './member-port
 import { sendAll } from './send-all.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 
-/** The size of one snapshot message. */
-const snapshotBlobBytes = 32 * 1024
+/** The size of one snapshot message. etcd sends 32 KiB, but clients accept any size, and larger ones cost less. */
+const snapshotBlobBytes = 256 * 1024
 
 export function maintenanceHandlers(backend: MemberPort): Handlers<typeof MaintenanceService> {
   return {
@@ -149,7 +149,7 @@ async function* rechunk(chunks: AsyncIterable<Buffer>, chunkBytes: number): Asyn
       heldBytes = 0
       at = end
     }
-    held.push(chunk.subarray(at))
+    if (at < chunk.length) held.push(chunk.subarray(at))
     heldBytes += chunk.length - at
   }
   if (heldBytes > 0) yield Buffer.concat(held)

@@ -29,6 +29,10 @@ import { Resources } from '../../resources/resources.ts'
 import { encodeConfState } from '../../state/cluster/conf-state-record.ts'
 import { supportedLevel } from '../../state/cluster/protocol-level.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import { BulkJobs } from './bulk/bulk-jobs.ts'
+import type { StartJob } from './bulk/jobs.ts'
+import { startThread } from './bulk/start-thread.ts'
+import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'
 import { waitForWritableDisk } from './disk-recovery.ts'
 import type { Member } from './member.ts'
 import { type OpenMemberOptions, openMember, openStateEngine } from './open-member.ts'
@@ -40,6 +44,7 @@ import { prepareStart, type StartConfig, type StartSources } from './start/prepa
 import { checkSameCluster } from './start/same-cluster.ts'
 import { countChunks, startSnapshotInstallSpan } from './tracing/snapshot-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
+import { chooseFormat } from './transfer/file-offer.ts'
 import { stateDirectories, swapInNextState } from './transfer/incoming-state.ts'
 import { receiveStateSnapshot } from './transfer/snapshot-transfer.ts'
 
@@ -51,10 +56,15 @@ export interface HostConfig extends StartConfig {
 }
 
 export interface HostOptions
-  extends Omit<OpenMemberOptions, 'directory' | 'peers' | 'config' | 'onReadOnly' | 'resources'>,
+  extends Omit<
+      OpenMemberOptions,
+      'directory' | 'peers' | 'config' | 'onReadOnly' | 'resources' | 'copies' | 'bulkJobs'
+    >,
     StartSources {
   readonly config: OpenMemberOptions['config'] & HostConfig
   readonly observePeers: PeerObserver
+  /** Defaults to a worker thread for each job. */
+  readonly startBulkJob?: StartJob
   /** The controller's RPCs, which are served on the peer port. */
   readonly lifecycle?: PeersOptions['extraCalls']
   /** Peer RPCs made by other members' consoles and Clients services. */
@@ -74,6 +84,8 @@ export class Host implements MemberPort {
   readonly resources = new Resources(setImmediate)
   readonly #options: HostOptions
   readonly #directory: DataDirectory
+  readonly #copies: StateCopies
+  readonly #bulkJobs: BulkJobs
   #member: Member | undefined
   /** While a snapshot is installed: the member that it replaces, which still supplies response headers and limits. */
   #replaced: Member | undefined
@@ -94,6 +106,9 @@ export class Host implements MemberPort {
   private constructor(options: HostOptions, directory: DataDirectory) {
     this.#options = options
     this.#directory = directory
+    const { files, logger, startBulkJob: start = startThread } = options
+    this.#copies = new StateCopies({ files, directory: directory.member, logger })
+    this.#bulkJobs = new BulkJobs({ copies: this.#copies, start, memory: this.resources.memory.largeReads, logger })
     this.resources.clients.findUser = (call) => this.#member?.auth.findUser(call)
   }
 
@@ -108,6 +123,7 @@ export class Host implements MemberPort {
     }
     const host = new Host(options, directory)
     try {
+      await removeLeftoverCopies(files, directory.member)
       const { bootstrapped } = await prepareStart({ ...options, directory, resources: host.resources })
       host.#bootstrapping = bootstrapped
       host.#member = await host.#openMember()
@@ -197,8 +213,9 @@ export class Host implements MemberPort {
   async stop(): Promise<void> {
     this.#stopping = true
     if (this.#member === undefined) await Promise.allSettled([this.#replacing])
-    await this.#member?.stop()
+    await Promise.all([this.#member?.stop(), this.#bulkJobs.close()])
     await this.#peers?.close()
+    await this.#copies.close()
     await this.#directory.release()
     if (this.#member?.machine.engine.isStuck === true) {
       throw new Error('RocksDB cannot be closed after the failed write: this process exits and has to be restarted')
@@ -210,6 +227,8 @@ export class Host implements MemberPort {
       ...this.#options,
       directory: this.#directory,
       resources: this.resources,
+      copies: this.#copies,
+      bulkJobs: this.#bulkJobs,
       peers: (identity) => this.#getPeerLink(identity),
       onReadOnly: () => void this.#recoverDisk().catch(this.#options.onFatal),
     })
@@ -233,7 +252,7 @@ export class Host implements MemberPort {
       identity.memberId,
     )
     this.#identity = identity
-    const { config, clock, entropy, logger, tls, observePeers } = this.#options
+    const { config, clock, entropy, files, logger, tls, observePeers } = this.#options
     this.#peers ??= new Peers({
       identity,
       version: config.serverVersion,
@@ -256,6 +275,8 @@ export class Host implements MemberPort {
         this.#member?.cluster.onRemovedByOthers()
         this.#options.onRemoved()
       },
+      onSnapshotOffer: (offer) =>
+        chooseFormat({ files, directory: this.#directory.member, engineKind: config.storageEngine }, offer),
       onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
       observe: observePeers,
       tracer: this.#options.tracer,
@@ -301,18 +322,21 @@ export class Host implements MemberPort {
   }
 
   async #install(message: TracedMessage, chunks: AsyncIterable<Buffer>): Promise<void> {
-    const { logger, clock, observe } = this.#options
+    const { config, logger, clock, observe } = this.#options
     const logFields = { 'snapshot-index': message.snapshot?.index, 'from-peer': hexId(message.from) }
     logger.info('receiving database snapshot', logFields)
     const beganMs = clock.monotonicMs()
     let incoming: Engine | undefined
-    await receiveStateSnapshot({
+    const format = await receiveStateSnapshot({
       files: this.#options.files,
       directory: this.#directory.member,
       open: async (path) => {
         incoming = await openStateEngine(this.#options, path)
         return incoming
       },
+      verify: config.storageEngine === 'rocksdb' ? (path, applied) => this.#bulkJobs.verify(path, applied) : undefined,
+      onCheckpointUnusable: (reason) =>
+        logger.warn("dropped the snapshot's index checkpoint", { ...logFields, reason }),
       message,
       chunks,
       nowMs: () => clock.monotonicMs(),
@@ -330,7 +354,7 @@ export class Host implements MemberPort {
     }
     this.#replacing = this.#replace(message)
     await this.#replacing
-    logger.info('applied database snapshot', logFields)
+    logger.info('applied database snapshot', { ...logFields, format })
   }
 
   #needsSnapshot(message: TracedMessage): boolean {

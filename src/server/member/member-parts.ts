@@ -8,6 +8,7 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import type { AccessConfig } from './access/access.ts'
 import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemoryBudget } from './background/memory-budget.ts'
+import type { BulkJobs } from './bulk/bulk-jobs.ts'
 import type { Consensus } from './loop/consensus.ts'
 import type { Log } from './loop/log.ts'
 import type { Proposals } from './loop/proposals.ts'
@@ -28,6 +29,8 @@ export interface MemberParts {
   readonly leaseClock?: Clock
   readonly logger: Logger
   readonly resources: Resources
+  /** Shared with the members that replace this one, and closed by the host. */
+  readonly bulkJobs: BulkJobs
   readonly memoryBudget: MemoryBudget
   readonly engine: Engine
   readonly log: Log

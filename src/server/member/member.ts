@@ -45,6 +45,7 @@ import type { StateMachine } from './state/state-machine.ts'
 import { type RequestSpans, withReadIndexSpanEnd, withRequestSpanEnd } from './tracing/request-spans.ts'
 import type { TracedMessage } from './tracing/traced-message.ts'
 import type { CatchUpPins } from './transfer/catch-up.ts'
+import type { FileSender } from './transfer/file-sender.ts'
 import { type SendSnapshot, sendStateSnapshot } from './transfer/snapshot-transfer.ts'
 
 /** How often sizes are refreshed and background work runs. */
@@ -63,6 +64,8 @@ export interface MemberServices
   readonly requestSpans: RequestSpans
   readonly versions: VersionMonitor
   readonly catchUp: CatchUpPins
+  readonly fileSender: FileSender
+  readonly onSnapshotFailed: (error: unknown) => Promise<void>
   readonly firstElection: FirstElection
   readonly stalled: DiskStallHandler
   /** If undefined, the member cannot follow or feed another cluster. */
@@ -459,11 +462,15 @@ export class Member implements MemberPort {
     const source = {
       engine: machine.engine,
       scheduler: this.resources.scheduler,
+      fileSender: this.#services.fileSender,
       appliedIndex: () => machine.appliedIndex,
       drain: () => machine.drain(),
       pinLog: (index: number) => this.#services.catchUp.pin(message.to, index),
     }
-    return sendStateSnapshot(source, message, send)
+    return sendStateSnapshot(source, message, send).catch(async (error: unknown) => {
+      await this.#services.onSnapshotFailed(error)
+      throw error
+    })
   }
 
   clusterVersion(): string | undefined {

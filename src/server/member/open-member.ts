@@ -25,6 +25,7 @@ import { compactionPace } from './background/compaction-pace.ts'
 import { LogRetention } from './background/log-retention.ts'
 import { LogTruncator } from './background/log-truncator.ts'
 import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
+import type { StateCopies } from './bulk/state-copies.ts'
 import { MemberLeases } from './leases/member-leases.ts'
 import { limits } from './limits.ts'
 import { readProposalId } from './loop/command-prefix.ts'
@@ -57,6 +58,8 @@ import { EntrySpans } from './tracing/entry-spans.ts'
 import { RequestSpans } from './tracing/request-spans.ts'
 import { observeWithSpans } from './tracing/work-spans.ts'
 import { CatchUpPins } from './transfer/catch-up.ts'
+import { stepDownIfDamaged } from './transfer/damaged-sender.ts'
+import { FileSender } from './transfer/file-sender.ts'
 import { stateDirectories } from './transfer/incoming-state.ts'
 
 /**
@@ -87,13 +90,23 @@ export interface StorageConfig {
 export interface OpenMemberOptions
   extends Pick<
       MemberParts,
-      'clock' | 'leaseClock' | 'logger' | 'access' | 'observe' | 'tracer' | 'onRemoved' | 'onReadOnly' | 'resources'
+      | 'clock'
+      | 'leaseClock'
+      | 'logger'
+      | 'access'
+      | 'observe'
+      | 'tracer'
+      | 'onRemoved'
+      | 'onReadOnly'
+      | 'resources'
+      | 'bulkJobs'
     >,
     Pick<MemberServices, 'openReplica'> {
   readonly config: MemberConfig & StorageConfig
   readonly directory: DataDirectory
   readonly entropy: Entropy
   readonly files: Files
+  readonly copies: StateCopies
   /** Returns the peer link once the member's identity is known. */
   readonly peers: (identity: MemberIdentity) => PeerLink
   /** Set only with `--enable-c-raft`. */
@@ -116,6 +129,9 @@ export interface RegionsParts {
   /** For use in callbacks only, because the member is created after its components. */
   readonly running: () => Member
 }
+
+/** The options that also apply while the data directory is prepared, before a member runs. */
+export type StartOptions = Omit<OpenMemberOptions, 'peers' | 'copies' | 'bulkJobs'>
 
 /**
  * Opens the data directory as a member, without starting it.
@@ -473,6 +489,20 @@ function createServices(parts: MemberParts, { options, running }: Assembly): Mem
     leases: new MemberLeases(parts, { auth, leadership, requestSpans, confirmLeader, stopping, source }),
     cluster: new ClusterMembers(parts, auth, leadership),
     catchUp: createCatchUpPins(parts, leadership),
+    fileSender: new FileSender({
+      engine: machine.engine,
+      logicalBytes: () => machine.logicalBytes,
+      copies: options.copies,
+      files: options.files,
+      peers,
+      clock,
+      logger,
+    }),
+    onSnapshotFailed: stepDownIfDamaged({
+      clock,
+      logger,
+      stepDown: () => parts.regions?.stepDown() ?? leadership.stepDown({ minIndex: consensus.status().commit }),
+    }),
     firstElection: new FirstElection({
       clock,
       electionTicks: Math.round(config.electionTimeoutMs / config.heartbeatIntervalMs),
@@ -591,7 +621,7 @@ export function openStateEngine({ config, files }: Pick<OpenMemberOptions, 'conf
   return openEngine({ kind: config.storageEngine, directory, files })
 }
 
-export function walOptions(options: Omit<OpenMemberOptions, 'peers'>): WalOptions {
+export function walOptions(options: StartOptions): WalOptions {
   return {
     files: options.files,
     clock: options.clock,

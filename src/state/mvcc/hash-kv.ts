@@ -16,7 +16,8 @@ import { RequestError } from '../../base/errors.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionRange } from '../../storage/engine/keyspace.ts'
-import { KeyIndex, notFound } from './key-index.ts'
+import { numbersPerRecord } from './key-history.ts'
+import { KeyIndex, newestRecord, notFound } from './key-index.ts'
 import { restoreIndex } from './restore.ts'
 import { RowReader } from './row.ts'
 import type { StoreState } from './state.ts'
@@ -31,7 +32,14 @@ export interface KvHash {
   readonly revision: number
 }
 
+/**
+ * Runs `hashPlannedRows` on a copy of the engine, which must be taken during this call. Returns undefined if it cannot.
+ */
+export type HashOffload = (plan: () => Promise<HashPlan | undefined>) => Promise<number | undefined>
+
 const bucketName = Buffer.from('key')
+const firstKey = keyRange('\0', '\0').from
+const keysPerYield = 4096
 
 /** The input to the hash: rows and their index. */
 export interface HashSource extends Pick<StoreState, 'index' | 'yieldToLoop'> {
@@ -69,28 +77,92 @@ export async function hashRows(
   compactRevision: number,
   compacting = false,
 ): Promise<number> {
-  const { index, yieldToLoop } = state
-  let hash = crc32c(bucketName)
-  if (revision < 0) return hash
+  const { index } = state
+  if (revision < 0) return crc32c(bucketName)
   const referencesAny = await isAnyRowReferenced(state, revision, compacting)
   const reader = new RowReader()
-  for await (const rows of state.engine.scan(revisionRange(0, revision + 1))) {
+  return hashUnlessSkipped(state, { revision, compactRevision }, (main, sub, value) => {
+    reader.read(value)
+    if (!referencesAny) return !index.survivesCompaction(reader.key, main, sub, compactRevision)
+    const slot = index.find(reader.key)
+    const record = slot < 0 ? notFound : index.visibleRecordAt(slot, revision)
+    return (
+      record === notFound || index.mainRevisionOf(slot, record) !== main || index.subRevisionOf(slot, record) !== sub
+    )
+  })
+}
+
+interface HashBounds {
+  readonly revision: number
+  readonly compactRevision: number
+}
+
+/** What `hashRows` takes from the index, so that another thread can compute the same hash from the rows alone. */
+export interface HashPlan extends HashBounds {
+  /** The main revision and the sub-revision of each skipped row, in no order. */
+  readonly skipped: Float64Array
+}
+
+/** Bounds a plan's memory. A row is skipped if its key has changed since the last compaction. */
+const skippedRowsMax = 500_000
+
+/**
+ * Plans the hash of a store whose last compaction has finished, so that its rows and its index have the same revisions.
+ * No compaction may run meanwhile.
+ * @returns undefined if `hashRows` has to be used instead
+ */
+export async function planHash(
+  state: HashSource,
+  { revision, compactRevision }: HashBounds,
+): Promise<HashPlan | undefined> {
+  const { index, yieldToLoop } = state
+  if (!(await isAnyRowReferenced(state, revision, false))) return undefined
+  const skipped: number[] = []
+  const skipUnlessVisible = (slot: number, record: number, visible: number): void => {
+    const main = index.mainRevisionOf(slot, record)
+    if (main <= compactRevision && record !== visible) skipped.push(main, index.subRevisionOf(slot, record))
+  }
+  for (let from = compactRevision > 0 ? firstKey : undefined; from !== undefined; await yieldToLoop()) {
+    const slots: number[] = []
+    from = index.collect({ from, to: undefined }, keysPerYield, slots)
+    for (const slot of slots) {
+      const last = index.recordAt(slot, compactRevision)
+      if (last === notFound) continue
+      const visible = index.visibleRecordAt(slot, revision)
+      const olderEnd = last === newestRecord ? index.olderRecordsEnd(slot) : last
+      for (let record = 0; record < olderEnd; record += numbersPerRecord) skipUnlessVisible(slot, record, visible)
+      skipUnlessVisible(slot, last, visible)
+    }
+    if (skipped.length > 2 * skippedRowsMax) return undefined
+  }
+  return { revision, compactRevision, skipped: Float64Array.from(skipped) }
+}
+
+/** Returns what `hashRows` would have returned when the plan was made. */
+export function hashPlannedRows(engine: HashSource['engine'], plan: HashPlan): Promise<number> {
+  const { skipped } = plan
+  const compare = (at: number, main: number, sub: number): number =>
+    (skipped[at] as number) - main || (skipped[at + 1] as number) - sub
+  const order = Uint32Array.from({ length: skipped.length / 2 }, (_, i) => 2 * i)
+  order.sort((a, b) => compare(a, skipped[b] as number, skipped[b + 1] as number))
+  let next = 0
+  return hashUnlessSkipped({ engine, yieldToLoop: async () => undefined }, plan, (main, sub) => {
+    while (next < order.length && compare(order[next] as number, main, sub) < 0) next++
+    return next < order.length && compare(order[next] as number, main, sub) === 0
+  })
+}
+
+/** @param isSkipped called in order for the rows at or below the compact revision */
+async function hashUnlessSkipped(
+  { engine, yieldToLoop }: Omit<HashSource, 'index'>,
+  { revision, compactRevision }: HashBounds,
+  isSkipped: (main: number, sub: number, value: Buffer) => boolean,
+): Promise<number> {
+  let hash = crc32c(bucketName)
+  for await (const rows of engine.scan(revisionRange(0, revision + 1))) {
     for (const { key, value } of rows) {
       const { main, sub, tombstone } = parseRevisionKey(key)
-      if (main <= compactRevision) {
-        if (tombstone && main === compactRevision) continue
-        reader.read(value)
-        if (referencesAny) {
-          const slot = index.find(reader.key)
-          const record = slot < 0 ? notFound : index.visibleRecordAt(slot, revision)
-          if (
-            record === notFound ||
-            index.mainRevisionOf(slot, record) !== main ||
-            index.subRevisionOf(slot, record) !== sub
-          )
-            continue
-        } else if (!index.survivesCompaction(reader.key, main, sub, compactRevision)) continue
-      }
+      if (main <= compactRevision && ((tombstone && main === compactRevision) || isSkipped(main, sub, value))) continue
       hash = crc32c(value, crc32c(key, hash, 1)) // skip the key space prefix byte
     }
     await yieldToLoop()
@@ -103,11 +175,10 @@ async function isAnyRowReferenced(
   revision: number,
   tombstones: boolean,
 ): Promise<boolean> {
-  const everything = keyRange('\0', '\0')
-  let from: string | undefined = everything.from
+  let from: string | undefined = firstKey
   while (from !== undefined) {
     const slots: number[] = []
-    from = index.collect({ from, to: undefined }, 4096, slots)
+    from = index.collect({ from, to: undefined }, keysPerYield, slots)
     for (const slot of slots) {
       const record = index.recordAt(slot, revision)
       if (record === notFound) continue

@@ -5,6 +5,7 @@ import { putOf, rangeOf, TestStore, tinySteps, yieldToLoop } from '../../../test
 import { crc32c } from '../../base/crc32c.ts'
 import { RequestError } from '../../base/errors.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
+import { hashPlannedRows } from './hash-kv.ts'
 import type { KeyValue } from './key-value.ts'
 import { Model } from './model.fixture.ts'
 import { deleteRequest, putRequest, rangeRequest, txnRequest } from './requests.fixture.ts'
@@ -112,6 +113,11 @@ class StoreWithModel {
     const { store, engine, counts } = this.#real
     for (let revision = Math.max(1, store.compactRevision); revision <= store.revision; revision++) {
       assert.equal((await store.hashKv(revision)).hash, hashOf(this.model, revision))
+      const planned = await store.hashKv(revision, undefined, async (createPlan) => {
+        const plan = await createPlan()
+        return plan && hashPlannedRows(engine, plan)
+      })
+      assert.equal(planned.hash, hashOf(this.model, revision))
     }
     const rows = [...engine.rows.keys()].filter((key) => key.startsWith('k'))
     assert.equal(rows.length, this.model.rowsLeft().length)

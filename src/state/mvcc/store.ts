@@ -19,7 +19,7 @@ import { readRange, reserveForTxn, runSteps } from './client-reads.ts'
 import { type CompactionPace, Compactor } from './compaction.ts'
 import { copyEvents } from './copy-events.ts'
 import { deleteKeys, deleteRange, tryDeleteSync } from './delete.ts'
-import { hashRows, type KvHash } from './hash-kv.ts'
+import { type HashOffload, hashRows, type KvHash, planHash } from './hash-kv.ts'
 import { IndexCheckpointer } from './index-checkpointer.ts'
 import { checkPut, findRowToLoadForPut, preparePut } from './put.ts'
 import { hasFilter, RangeExecution } from './range.ts'
@@ -364,21 +364,22 @@ export class Store {
    * @param asCompactedTo hashes as if the store were compacted to this revision, which is not below its compact revision
    * @throws RequestError Compacted, FutureRevision
    */
-  async hashKv(revision: number, asCompactedTo?: number): Promise<KvHash> {
+  async hashKv(revision: number, asCompactedTo?: number, offload?: HashOffload): Promise<KvHash> {
     const state = this.#state
     const known = this.#compactionHashes.find(({ hashRevision }) => hashRevision === revision)
     if (known !== undefined && asCompactedTo === undefined) return { ...known, revision: state.revision }
     this.#checkReadable(revision)
     const hashRevision = revision === 0 ? state.revision : revision
     const compactRevision = asCompactedTo ?? state.compactRevision
-    const unpin = state.pins.pin(hashRevision)
+    const mayOffload = offload !== undefined && hashRevision > 0 && compactRevision === this.finishedCompactRevision
+    // The hash includes every row above the compact revision, so a copy must be taken before the next compaction deletes any.
+    const unpin = state.pins.pin(mayOffload ? compactRevision : hashRevision)
     try {
       if (state.log.flushedRevision < hashRevision) await this.#options.flush()
-      const hash = await hashRows(
-        { index: state.index, engine: state.engine, yieldToLoop: state.waitForTurn },
-        hashRevision,
-        compactRevision,
-      )
+      const source = { index: state.index, engine: state.engine, yieldToLoop: state.waitForTurn }
+      const plan = () => planHash(source, { revision: hashRevision, compactRevision })
+      const hash =
+        (mayOffload ? await offload(plan) : undefined) ?? (await hashRows(source, hashRevision, compactRevision))
       return { hash, compactRevision, hashRevision, revision: state.revision }
     } finally {
       unpin()

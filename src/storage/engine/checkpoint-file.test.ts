@@ -103,6 +103,18 @@ test('a checkpoint from another engine is ignored', async (t) => {
   assert.deepEqual(end, { unusable: 'it belongs to another database' })
 })
 
+test("an engine adopts another engine's checkpoint, unless it is damaged", async (t) => {
+  const directory = testDirectory(t)
+  const own = new CheckpointFile(realFiles, directory, options)
+  assert.equal(await own.adopt(), 'missing')
+  await new CheckpointFile(realFiles, directory, { ...options, owner: Buffer.from('another engine') }).write(blocks)
+  assert.equal(await own.adopt(), 'whole')
+  assert.deepEqual(await read(own), { blocks, end: 'whole' })
+  await truncate(join(directory, checkpointFileName), 1 << 20)
+  assert.deepEqual(await own.adopt(), { unusable: 'it is truncated' })
+  assert.deepEqual(await readdir(directory), [])
+})
+
 test('a failed sync is reported to the engine, but running out of space only loses the checkpoint', async () => {
   for (const [operation, code, hears] of [
     ['sync', 'EIO', true],

@@ -53,6 +53,12 @@ export interface CheckpointStorage {
    */
   read(take: (block: Buffer) => string | undefined): Promise<CheckpointReadResult>
 
+  /**
+   * Makes this engine the owner of a checkpoint that arrived with a copy of another engine's files. A damaged checkpoint
+   * is removed.
+   */
+  adopt(): Promise<CheckpointReadResult>
+
   /** Resolves once the removal is durable. */
   remove(): Promise<void>
 }
@@ -92,16 +98,37 @@ export class CheckpointFile implements CheckpointStorage {
     await this.#synced(this.#files.syncDirectory(this.#directory))
   }
 
-  async read(take: (block: Buffer) => string | undefined): Promise<CheckpointReadResult> {
+  read(take: (block: Buffer) => string | undefined): Promise<CheckpointReadResult> {
+    return this.#read(this.#options.owner, async (blocks) => {
+      for await (const block of blocks) {
+        const unusable = take(block)
+        if (unusable !== undefined) throw new UnusableCheckpoint(unusable)
+      }
+    })
+  }
+
+  async adopt(): Promise<CheckpointReadResult> {
+    // The checksums are chained, so a new owner changes all of them.
+    const result = await this.#read(undefined, (blocks) => this.write(blocks))
+    if (typeof result !== 'string') await this.remove()
+    return result
+  }
+
+  /** @param owner undefined accepts any owner */
+  async #read(
+    owner: Buffer | undefined,
+    consume: (blocks: AsyncIterable<Buffer>) => Promise<void>,
+  ): Promise<CheckpointReadResult> {
     const path = join(this.#directory, checkpointFileName)
     const found = await this.#files.stat(path)
     if (found === undefined) return 'missing'
     const file = await this.#files.open(path, { mode: 'read' })
     const reader = new ReadAheadFile(file, found.bytes)
     try {
-      const unusable = await readAll(reader, this.#options.owner, take)
-      return unusable === undefined ? 'whole' : { unusable }
+      await consume(readBlocks(reader, owner))
+      return 'whole'
     } catch (error) {
+      if (error instanceof UnusableCheckpoint) return { unusable: error.message }
       if (errorCode(error) === undefined) throw error
       return { unusable: `it cannot be read: ${errorMessage(error)}` }
     } finally {
@@ -158,32 +185,30 @@ async function writeAll(
   await sync()
 }
 
-/** Returns the reason why the file is unusable, or undefined. */
-async function readAll(
-  reader: ReadAheadFile,
-  owner: Buffer,
-  take: (block: Buffer) => string | undefined,
-): Promise<string | undefined> {
+/** The message is the reason why the file is unusable. */
+class UnusableCheckpoint extends Error {}
+
+/** Each block is valid until the next is requested. */
+async function* readBlocks(reader: ReadAheadFile, owner: Buffer | undefined): AsyncGenerator<Buffer> {
   const first = await reader.take(fileHeader.length)
-  if (!first?.equals(fileHeader)) return 'its header is invalid'
+  if (!first?.equals(fileHeader)) throw new UnusableCheckpoint('its header is invalid')
   let crc = crc32c(fileHeader)
   for (let blocks = 0; ; blocks++) {
     const begin = await reader.take(lengthBytes)
-    if (begin === undefined) return 'it is truncated'
+    if (begin === undefined) throw new UnusableCheckpoint('it is truncated')
     crc = crc32c(begin, crc)
     const length = begin.readUInt32LE()
     const rest = await reader.take(length + crcBytes)
-    if (rest === undefined) return 'it is truncated'
+    if (rest === undefined) throw new UnusableCheckpoint('it is truncated')
     crc = crc32c(rest, crc, 0, length)
-    if (rest.readUInt32LE(length) !== crc) return 'wrong checksum'
+    if (rest.readUInt32LE(length) !== crc) throw new UnusableCheckpoint('wrong checksum')
     const block = rest.subarray(0, length)
     if (blocks === 0) {
-      if (!block.equals(owner)) return 'it belongs to another database'
+      if (owner?.equals(block) === false) throw new UnusableCheckpoint('it belongs to another database')
       continue
     }
-    if (length === 0) return undefined
-    const unusable = take(block)
-    if (unusable !== undefined) return unusable
+    if (length === 0) return
+    yield block
   }
 }
 

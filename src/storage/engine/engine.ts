@@ -165,6 +165,15 @@ export interface Engine extends AsyncDisposable {
   /** A checkpoint file stored next to the rows. Provided by engines whose rows are slow to read at startup. */
   readonly checkpointStorage?: CheckpointStorage
 
+  /**
+   * Fills an empty directory with a copy of the engine's files, mostly by hard links. The copy holds the state between
+   * two writes. The caller removes the directory, also after a failure.
+   * @param readState called while writes are paused at the copied state; must not write
+   * @returns the result of `readState`
+   * @throws the file system's error, such as ENOSPC, or EPERM if it has no hard links
+   */
+  copyFiles?<T>(directory: string, readState: () => Promise<T>): Promise<T>
+
   /** Closes scans and views and waits for calls in flight. Idempotent. Does not imply `sync`. */
   close(): Promise<void>
 }

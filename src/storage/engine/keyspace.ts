@@ -101,6 +101,9 @@ export function spaceRange(space: SpaceName, from: string | Buffer = '', to?: st
   return { from: spaceKey(space, from), to: end }
 }
 
+/** Covers every key space. */
+export const allKeys: KeyRange = { from: Buffer.of(0), to: Buffer.of(0xff) }
+
 /** Encodes a 64-bit id as a big-endian key, so that keys sort by id. Negative ids are taken modulo 2^64. */
 export function idKey(space: SpaceName, id: bigint): Buffer {
   const key = Buffer.allocUnsafe(9)

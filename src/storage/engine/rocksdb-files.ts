@@ -5,8 +5,30 @@
  * and the first open writes another MANIFEST. `MANIFEST-000001` alone therefore means that a crash interrupted creation
  * and no data exists.
  */
+import { checkpointFileName } from './checkpoint-file.ts'
 
 /** Returns a file that exists only in a previously opened database, or undefined if there is none. */
 export function findDatabaseFile(names: readonly string[]): string | undefined {
   return names.find((name) => /^CURRENT$|^MANIFEST-(?!000001$)|\.sst$/.test(name))
+}
+
+export function isManifestName(name: string): boolean {
+  return /^MANIFEST-\d{6,15}$/.test(name)
+}
+
+export function tableName(number: number): string {
+  return `${String(number).padStart(6, '0')}.sst`
+}
+
+/** Returns undefined if the file is not one of RocksDB's logs. */
+export function parseLogNumber(name: string): number | undefined {
+  return /^\d{6,15}\.log$/.test(name) ? Number.parseInt(name, 10) : undefined
+}
+
+/** Identifies the format of a copied database. Change it if an earlier release could not verify or open the files. */
+export const fileFormat = 'rocksdb-6.17/1'
+
+/** True for the files that a copy of a database may have. None of these names is a path, or is local to a member. */
+export function isCopiedFileName(name: string): boolean {
+  return ['CURRENT', checkpointFileName].includes(name) || isManifestName(name) || /^\d{6,15}\.(?:sst|log)$/.test(name)
 }

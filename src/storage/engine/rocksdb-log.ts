@@ -17,8 +17,9 @@
 import { join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
+import { parseLogNumber } from './rocksdb-files.ts'
 
-const blockBytes = 32 << 10
+export const logBlockBytes = 32 << 10
 const headerBytes = 7
 const kind = { whole: 1, first: 2, middle: 3, last: 4 }
 
@@ -28,14 +29,18 @@ export interface LogRecord {
   readonly data: Buffer
 }
 
-/** Reads the records of a log up to the first corrupt one. `end` is the offset after the last intact record. */
-export function readLog(bytes: Buffer): { readonly records: readonly LogRecord[]; readonly end: number } {
+/**
+ * Reads the records of a log up to the first corrupt one. `end` is the offset after the last intact record.
+ * @param bytes a part of the file that starts at a block
+ * @param start the offset of the first record in `bytes`
+ */
+export function readLog(bytes: Buffer, start = 0): { readonly records: readonly LogRecord[]; readonly end: number } {
   const records: LogRecord[] = []
-  let end = 0
+  let end = start
   let parts: Buffer[] = []
   let offset = 0
-  for (let at = 0; at < bytes.length; ) {
-    const leftInBlock = blockBytes - (at % blockBytes)
+  for (let at = start; at < bytes.length; ) {
+    const leftInBlock = logBlockBytes - (at % logBlockBytes)
     if (leftInBlock < headerBytes) {
       at += leftInBlock
       continue
@@ -99,8 +104,16 @@ export async function findHole(directory: string): Promise<LogHole | undefined> 
   if (!names.includes('CURRENT')) return undefined
   const manifest = (await realFiles.readFile(join(directory, 'CURRENT'))).toString('latin1').trim()
   if (!names.includes(manifest)) return undefined
-  const live = firstLiveLog(await realFiles.readFile(join(directory, manifest)))
-  const logs = names.filter((name) => /^\d+\.log$/.test(name) && Number.parseInt(name, 10) >= live)
+  return findHoleInLogs(directory, names, firstLiveLog(await realFiles.readFile(join(directory, manifest))))
+}
+
+/** Like `findHole`, given the directory's file names and the number of the first live log. */
+export async function findHoleInLogs(
+  directory: string,
+  names: readonly string[],
+  live: number,
+): Promise<LogHole | undefined> {
+  const logs = names.filter((name) => (parseLogNumber(name) ?? -1) >= live)
   logs.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
   let next: bigint | undefined
   for (const [i, name] of logs.entries()) {

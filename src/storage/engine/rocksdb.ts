@@ -24,9 +24,10 @@ import {
   type Row,
   type ScanOptions,
 } from './engine.ts'
-import { spaceKey } from './keyspace.ts'
+import { allKeys, spaceKey } from './keyspace.ts'
 import { ReadBatcher } from './read-batcher.ts'
 import type { OpenOptions } from './rocksdb-binding.ts'
+import { copyDatabase } from './rocksdb-copy.ts'
 import {
   corruptionError,
   notWritableError,
@@ -40,6 +41,7 @@ import { loadRocksDb } from './rocksdb-loader.ts'
 import { findHole, truncateAtHole } from './rocksdb-log.ts'
 import { chunkBytes, countAll, RocksDbView, scanAll, viewChunkBytes } from './rocksdb-scan.ts'
 import { readStats } from './rocksdb-stats.ts'
+import { type VerifyOptions, verifyDatabaseFiles } from './rocksdb-verify.ts'
 import { getPackedKey, getRowNote, RowSealer, unsealValue } from './row-envelope.ts'
 import { StorageError, writeFailedError } from './storage-error.ts'
 
@@ -77,9 +79,6 @@ const defaultTuning: RocksDbTuning = {
 /** The key that `sync` writes if no packed row has been written yet. */
 const syncMarkerKey = spaceKey('engine', 'sync')
 
-/** Covers every key space. */
-const everything: KeyRange = { from: Buffer.of(0), to: Buffer.of(0xff) }
-
 /**
  * @throws StorageError `NotLoadable`, `NotWritable`, `Locked` or `Damaged`
  */
@@ -110,6 +109,20 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
     await handle.close()
     throw translateOpenError(toError(error), directory)
   }
+}
+
+/** A scan reads each block and each table file once, so caches would only cost memory and descriptors. */
+const scanTuning: RocksDbTuning = { ...defaultTuning, cacheBytes: MiB, openFilesMax: 20 }
+
+/**
+ * Checks a copy made by `copyFiles`, and opens it read-only. RocksDB then only adds an IDENTITY file, and starts no
+ * background work.
+ * @throws Error that names a damaged, missing or extra file
+ */
+export async function openRocksDbCopy(directory: string, verify: VerifyOptions): Promise<Engine> {
+  await verifyDatabaseFiles(directory, verify)
+  const options = { ...openOptions(scanTuning), createIfMissing: false, readOnly: true }
+  return new RocksDbEngine(await RocksDbHandle.open(loadRocksDb(), directory, options), directory, Buffer.alloc(0))
 }
 
 async function prepareDirectory(directory: string): Promise<void> {
@@ -152,7 +165,7 @@ class RocksDbEngine implements Engine {
   readonly #reads: ReadBatcher
   readonly #sealer = new RowSealer()
   /** The tail of the write queue. Writes are serialized because the thread pool would reorder concurrent ones. */
-  #lastWrite: Promise<void> = Promise.resolve()
+  #lastWrite: Promise<unknown> = Promise.resolve()
   #closed: Promise<void> | undefined
   #failure: StorageError | undefined
   /** Rejects the calls in flight, which may never return once RocksDB has failed. */
@@ -233,7 +246,7 @@ class RocksDbEngine implements Engine {
     return countAll(this.#cursor({ ...range, columns: 'none' }), this.directory)
   }
 
-  view(range: KeyRange = everything): EngineView {
+  view(range: KeyRange = allKeys): EngineView {
     return new RocksDbView(this.#cursor({ ...range, columns: 'values' }, viewChunkBytes), range, this.directory)
   }
 
@@ -252,11 +265,21 @@ class RocksDbEngine implements Engine {
     return this.write([op], { sync: true })
   }
 
-  async compact({ from, to }: KeyRange = everything): Promise<void> {
+  async compact({ from, to }: KeyRange = allKeys): Promise<void> {
     this.#mustBeOpen()
     await this.#raceWithFailure(() => this.#handle.compactRange(from, to))
     // The package does not report whether the compaction succeeded.
     if (this.failure !== undefined) throw this.failure
+  }
+
+  async copyFiles<T>(directory: string, readState: () => Promise<T>): Promise<T> {
+    const pauseWrites = <R>(work: () => Promise<R>): Promise<R> => this.#runBetweenWrites(work)
+    const state = await copyDatabase({ from: this.directory, to: directory, pauseWrites, readState })
+    // After a close, another database may have taken over this directory and its file names.
+    this.#mustBeOpen()
+    // After a failed write, RocksDB's log may not hold the state that reads return.
+    if (this.failure !== undefined) throw this.failure
+    return state
   }
 
   sizes(): EngineSizes {
@@ -304,11 +327,15 @@ class RocksDbEngine implements Engine {
     })
   }
 
-  async #enqueueWrite(write: () => Promise<void>): Promise<void> {
+  #enqueueWrite(write: () => Promise<void>): Promise<void> {
+    return this.#runBetweenWrites(() => this.#writeOrFail(write))
+  }
+
+  async #runBetweenWrites<T>(work: () => Promise<T>): Promise<T> {
     this.#mustBeOpen()
-    const done = this.#lastWrite.then(() => this.#writeOrFail(write))
+    const done = this.#lastWrite.then(work)
     this.#lastWrite = done.catch(() => undefined) // the caller receives the error below
-    await done
+    return await done
   }
 
   /**

@@ -15,6 +15,7 @@ import { limits } from '../../../src/server/member/limits.ts'
 import { replicaHandlers } from '../../../src/server/replica/service.ts'
 import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
+import { startSimulatedJob } from './bulk-jobs.ts'
 import { checkWriteBehind } from './checks/queues.ts'
 import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
@@ -108,6 +109,7 @@ export class MemberProcess extends Process {
     const onFatal = (error: unknown): void => this.#onFatal(error)
     const interruptStreams = (): void => this.#services?.interrupt()
     const openReplica = site?.openReplica
+    const files = this.#machine.mount(this)
     return {
       config: {
         name,
@@ -127,7 +129,8 @@ export class MemberProcess extends Process {
       openReplica: openReplica && ((member) => openReplica(member, this, { logger, interruptStreams, onFatal })),
       clock: this,
       entropy: this.entropy,
-      files: this.#machine.mount(this),
+      files,
+      startBulkJob: (job) => startSimulatedJob(job, { owner: this, files, runLog }),
       logger,
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {

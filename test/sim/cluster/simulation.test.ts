@@ -58,6 +58,8 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'lagging leaders queried': (plan) => plan.profile.fastPath === 1 && runs('leases')(plan),
   'writes refused': ({ profile }) => profile.smallQueues,
   'states installed': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
+  'file snapshots verified': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
+  'damaged file snapshots rejected': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'proposals doubled': (plan) => has(plan, 'doubleMessages'),
   'restored keys compared': (plan) => has(plan, 'restore'),
 }

@@ -17,6 +17,7 @@ const memoryLimitTicks = 20
 type BackgroundParts = Pick<
   MemberParts,
   | 'config'
+  | 'bulkJobs'
   | 'memberId'
   | 'clock'
   | 'logger'

@@ -2,17 +2,20 @@
  * Operations that read a member's entire state: hashing, defragmentation and backups. They are timed and counted while
  * they run.
  */
-import { crc32c } from '../../../base/crc32c.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { HashKv, MaintenancePort } from '../../../protocols/api/member-port.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
-import type { Engine } from '../../../storage/engine/engine.ts'
-import { replicatedSpaces, spaceRange } from '../../../storage/engine/keyspace.ts'
+import type { HashOffload } from '../../../state/mvcc/hash-kv.ts'
+import type { BulkJobs } from '../bulk/bulk-jobs.ts'
+import { type BulkTask, hashEngine } from '../bulk/jobs.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { TimedWork } from '../observer.ts'
 
-type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'>
+type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'observe'> & {
+  /** If undefined, or if it declines, the scan runs on this thread. */
+  readonly bulkJobs?: Pick<BulkJobs, 'scan'>
+}
 
 /** As in etcd. */
 const backupWarningMs = 30_000
@@ -31,15 +34,27 @@ export class FullScanOperations {
 
   /** A CRC of the whole engine, for tests. Members flush at different times, so only `hashKv` is comparable. */
   async hash(): Promise<number> {
-    const { machine } = this.#options
+    const { engine } = this.#options.machine
     await this.#drain()
-    return this.#timed('hash', () => hashEngine(machine.engine))
+    return this.#timed('hash', async () => (await this.#hashCopy(async () => ({ kind: 'hash' }))) ?? hashEngine(engine))
   }
 
   async hashKv(revision: number): Promise<HashKv> {
     const { machine } = this.#options
     await this.#drain()
-    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision))
+    const offload: HashOffload = (createPlan) =>
+      this.#hashCopy(async () => {
+        const plan = await createPlan()
+        return plan && { kind: 'hashKv', plan }
+      })
+    return this.#timed('hashAtRevision', () => machine.store.hashKv(revision, undefined, offload))
+  }
+
+  async #hashCopy(createTask: () => Promise<BulkTask | undefined>): Promise<number | undefined> {
+    const { machine, bulkJobs } = this.#options
+    const output = await bulkJobs?.scan(machine.engine, createTask)
+    await output?.close()
+    return output?.first.readUInt32LE()
   }
 
   /**
@@ -84,14 +99,22 @@ export class FullScanOperations {
 
   /** @param version the storage version, or '' until the members have agreed on one */
   async snapshot(version: string): ReturnType<MaintenancePort['snapshot']> {
-    const { machine } = this.#options
+    const { machine, bulkJobs } = this.#options
     const { store } = machine
     const compacted = store.finishedCompactRevision
     await this.#drain()
     // `store.rowBytes` is an upper bound on the engine's revision rows, except during a compaction: the store stops
     // counting a row before the engine deletes it.
     const knownBytes = (): number | undefined => (store.compactRevision === compacted ? store.rowBytes : undefined)
-    const { bytes, chunks } = await openEtcdSnapshot(machine.engine, version, knownBytes)
+    const output = await bulkJobs?.scan(machine.engine, async () => ({
+      kind: 'backup',
+      storageVersion: version,
+      knownBytes: knownBytes(),
+    }))
+    const { bytes, chunks } =
+      output === undefined
+        ? await openEtcdSnapshot(machine.engine, version, knownBytes)
+        : { bytes: output.first.readDoubleLE(), chunks: output.rest }
     return { bytes, version, chunks: this.#timedChunks(chunks, bytes) }
   }
 
@@ -142,15 +165,4 @@ export class FullScanOperations {
     observe?.onWork(work, (clock.monotonicMs() - startMs) / 1000)
     return result
   }
-}
-
-async function hashEngine(engine: Engine): Promise<number> {
-  let hash = 0
-  await using view = engine.view()
-  for (const space of replicatedSpaces) {
-    for await (const chunk of view.scan(spaceRange(space))) {
-      for (const { key, value } of chunk) hash = crc32c(value, crc32c(key, hash))
-    }
-  }
-  return hash
 }

@@ -43,6 +43,8 @@ export type PeerCall =
   | 'memberChange'
   /** HashKVRequest -> HashKVResponse. */
   | 'hashKv'
+  /** An offer of a snapshot's files -> the chosen format, see `file-offer.ts`. Release 0.2 does not serve it. */
+  | 'snapshotOffer'
   /** ReplicaLeaderRequest -> ReplicaLeaderResponse; to the leader. */
   | 'replica'
 

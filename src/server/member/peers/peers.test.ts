@@ -25,6 +25,7 @@ function peersOf(member: () => Member): Peers {
     member,
     versions: ignore,
     onRemoved: ignore,
+    onSnapshotOffer: () => Promise.resolve('rows'),
     onSnapshot: () => Promise.resolve(),
     observe: { onRoundTrip: ignore, onSnapshotSent: ignore, onSnapshotReceived: ignore },
   })

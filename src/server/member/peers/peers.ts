@@ -45,6 +45,7 @@ const idempotentCalls: ReadonlySet<PeerCall> = new Set([
   'leaseTimeToLive',
   'hashKv',
   'memberList',
+  'snapshotOffer',
 ])
 
 export interface PeersOptions {
@@ -66,6 +67,8 @@ export interface PeersOptions {
   readonly member: () => Member | undefined
   readonly versions: () => unknown
   readonly onRemoved: () => void
+  /** Returns the format in which this member wants a large snapshot. */
+  readonly onSnapshotOffer: (offer: Buffer) => Promise<string>
   /** Handles an incoming snapshot. Resolves once it is installed. */
   readonly onSnapshot: (message: TracedMessage, chunks: AsyncIterable<Buffer>) => Promise<void>
   readonly observe: PeerObserver
@@ -285,6 +288,10 @@ export class Peers implements PeerLink {
           if (replica === undefined) throw new RequestError('NotCapable')
           return replica.serveLeaderRequest(body)
         },
+      },
+      snapshotOffer: {
+        from: 'members',
+        handle: async (_from, body) => Buffer.from(await this.#options.onSnapshotOffer(body)),
       },
       hashKv: {
         from: 'members',

@@ -21,7 +21,7 @@ import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.
 import type { Files } from '../../../platform/io/files.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
-import { type OpenMemberOptions, openStateEngine, stateMachineOptions, walOptions } from '../open-member.ts'
+import { openStateEngine, type StartOptions, stateMachineOptions, walOptions } from '../open-member.ts'
 import { isRegionMember } from '../regions-port.ts'
 import { StateMachine } from '../state/state-machine.ts'
 import { stateDirectories } from '../transfer/incoming-state.ts'
@@ -48,8 +48,8 @@ export async function findInterruptedForceNewCluster(
   return undefined
 }
 
-interface ForceNewClusterOptions extends Omit<OpenMemberOptions, 'peers'>, Pick<JoinOptions, 'tls'> {
-  readonly config: OpenMemberOptions['config'] & Pick<JoinOptions['config'], 'advertisePeerUrls'>
+interface ForceNewClusterOptions extends StartOptions, Pick<JoinOptions, 'tls'> {
+  readonly config: StartOptions['config'] & Pick<JoinOptions['config'], 'advertisePeerUrls'>
 }
 
 /** This member's state and WAL must be closed, and are closed again on return. */

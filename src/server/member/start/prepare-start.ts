@@ -14,7 +14,7 @@ import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import { moveEtcdLogAside } from '../../../storage/etcd-files/etcd-wal.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
-import { type OpenMemberOptions, walOptions } from '../open-member.ts'
+import { type StartOptions, walOptions } from '../open-member.ts'
 import { recoverStateSwap, stateDirectories } from '../transfer/incoming-state.ts'
 import { bootstrapEngine, type InitialMember } from './bootstrap.ts'
 import { changeEngine } from './change-engine.ts'
@@ -69,8 +69,8 @@ export interface StartSources {
   readonly backup?: (() => Promise<BackupState>) | undefined
 }
 
-export interface PrepareOptions extends Omit<OpenMemberOptions, 'peers' | 'config'>, StartSources {
-  readonly config: OpenMemberOptions['config'] & StartConfig
+export interface PrepareOptions extends Omit<StartOptions, 'config'>, StartSources {
+  readonly config: StartOptions['config'] & StartConfig
 }
 
 /** @returns whether this start bootstrapped a new cluster, rather than reopening or joining one */

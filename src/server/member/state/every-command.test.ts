@@ -152,9 +152,9 @@ async function sent(machine: StateMachine, directory: string): Promise<Engine> {
     drain: () => machine.drain(),
     pinLog: () => () => undefined,
   }
-  await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), (message, chunks) =>
-    receiveStateSnapshot({ files: realFiles, directory, open, message, chunks }),
-  )
+  await sendStateSnapshot(source, draftMessage('MsgSnap', 2n), async (message, chunks) => {
+    await receiveStateSnapshot({ files: realFiles, directory, open, message, chunks })
+  })
   return open(stateDirectories(directory).next)
 }
 

@@ -2,7 +2,7 @@
  * Installs a snapshot crash-safely. The new state is built next to the old one and swapped in by steps that the next
  * start can complete or undo:
  *
- * 1. The new state is written to `state.incoming`, synced and closed.
+ * 1. The new state is written to `state.incoming`, verified, synced and closed.
  * 2. `state.incoming` is renamed to `state.next`, which marks it as complete.
  * 3. The WAL is durably replaced by a snapshot marker at the state's index. This is the commit point.
  * 4. `state` is renamed to `state.old`, `state.next` is renamed to `state`, and `state.old` is removed.
@@ -40,19 +40,22 @@ export function stateDirectories(directory: string): StateDirectories {
 export const hasWalMarkerKey: Buffer = spaceKey('engine', 'log')
 
 /**
- * Steps 1 and 2. `fill` writes a complete state into an empty engine and syncs it.
- * @throws any error from `fill`, in which case nothing is left behind
+ * Steps 1 and 2. `fill` completes the state in the engine and syncs it.
+ * @throws any error from `prepare` or `fill`, in which case nothing is left behind
  */
 export async function buildNextState<T>(options: {
   readonly files: Files
   readonly directory: string
   readonly open: (path: string) => Promise<Engine>
+  /** Puts files into the engine's directory before it is opened. Otherwise the engine is empty. */
+  readonly prepare?: (path: string) => Promise<void>
   readonly fill: (engine: Engine) => Promise<T>
 }): Promise<T> {
-  const { files, directory, open, fill } = options
+  const { files, directory, open, prepare, fill } = options
   const { incoming } = stateDirectories(directory)
   await files.remove(incoming)
   try {
+    await prepare?.(incoming)
     const engine = await open(incoming)
     let filled: T
     try {

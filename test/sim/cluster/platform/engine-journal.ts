@@ -42,8 +42,24 @@ export class EngineJournal {
     this.bytes += record.length
   }
 
+  /** Writes the journal as it is now into another directory. */
+  async copyTo(files: Files, directory: string): Promise<void> {
+    const bytes = Buffer.alloc(this.bytes)
+    await this.#file.read(bytes, 0)
+    await writeNewFile(files, join(directory, name), bytes)
+  }
+
   sync(): Promise<void> {
     return this.#file.sync()
+  }
+}
+
+export async function writeNewFile(files: Files, path: string, bytes: Buffer): Promise<void> {
+  const file = await files.open(path, { mode: 'create' })
+  try {
+    await file.write([bytes], 0)
+  } finally {
+    await file.close()
   }
 }
 

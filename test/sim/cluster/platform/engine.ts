@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Files } from '../../../../src/platform/io/files.ts'
-import { CheckpointFile } from '../../../../src/storage/engine/checkpoint-file.ts'
+import { CheckpointFile, checkpointFileName } from '../../../../src/storage/engine/checkpoint-file.ts'
 import type {
   Engine,
   EngineSizes,
@@ -23,7 +23,7 @@ import { openMemory } from '../../../../src/storage/engine/memory.ts'
 import { openRocksDb } from '../../../../src/storage/engine/rocksdb.ts'
 import { type StorageError, writeFailedError } from '../../../../src/storage/engine/storage-error.ts'
 import { SimulatedDisk } from '../../../support/simulated/disk.ts'
-import { EngineJournal } from './engine-journal.ts'
+import { EngineJournal, writeNewFile } from './engine-journal.ts'
 import { runningProcess } from './scheduler.ts'
 
 /** The engines of one run. */
@@ -78,6 +78,7 @@ class JournaledEngine implements Engine {
   readonly directory: string
   readonly checkpointStorage: CheckpointFile
   failure: StorageError | undefined
+  readonly #files: Files
   readonly #journal: EngineJournal
   readonly #rows: Engine
   readonly #later: Later
@@ -86,11 +87,13 @@ class JournaledEngine implements Engine {
 
   constructor({ directory, files, journal, rows, later }: Parts) {
     this.directory = directory
+    this.#files = files
     this.#journal = journal
     this.#rows = rows
     this.#later = later
     this.checkpointStorage = new CheckpointFile(files, directory, {
-      owner: Buffer.alloc(16),
+      // Each machine is another owner, so that a received checkpoint is used only after it has been adopted.
+      owner: Buffer.from(runningProcess().address),
       onSyncFailed: (error) => this.#fail(error),
     })
     Object.assign(this, this.#noteOf(rows))
@@ -145,6 +148,18 @@ class JournaledEngine implements Engine {
     return this.#read(() => this.#rows.compact(range))
   }
 
+  /** The files are the journal and the index checkpoint. */
+  async copyFiles<T>(directory: string, readState: () => Promise<T>): Promise<T> {
+    const checkpoint = join(this.directory, checkpointFileName)
+    if ((await this.#files.stat(checkpoint)) !== undefined) {
+      await writeNewFile(this.#files, join(directory, checkpointFileName), await this.#files.readFile(checkpoint))
+    }
+    return this.#inOrder(async () => {
+      await this.#journal.copyTo(this.#files, directory)
+      return readState()
+    })
+  }
+
   /** Reports the journal's size, because RocksDB's own figures depend on its background threads. */
   sizes(): EngineSizes {
     return { totalBytes: this.#journal.bytes, liveBytes: this.#journal.bytes }
@@ -164,7 +179,7 @@ class JournaledEngine implements Engine {
     await this.#onDisk(() => this.#journal.append(ops))
   }
 
-  #inOrder(work: () => Promise<void>): Promise<void> {
+  #inOrder<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#lastWrite.then(() => (this.failure === undefined ? work() : Promise.reject(this.failure)))
     this.#lastWrite = Promise.allSettled([done])
     return done

@@ -40,6 +40,8 @@ const smallSizes = {
   'state/mvcc/range.ts': { maxSyncSortKeys: 4 },
   'state/mvcc/range-stream.ts': { firstKeys: 2 },
   'state/mvcc/state.ts': { loadRows: 8 },
+  'server/member/bulk/state-copies.ts': { stateBytesMin: 4_000 },
+  'server/member/transfer/file-stream.ts': { chunkBytes: 4_096, bytesPerSync: 10_000 },
   'server/member/disk-recovery.ts': { chunkBytes: 64 },
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
   'server/member/loop/write-admission.ts': { KiB: 8 },

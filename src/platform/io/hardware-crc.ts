@@ -2,7 +2,6 @@
 import { createRequire } from 'node:module'
 import { accelerateCrc32c } from '../../base/crc32c.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import type { Logger } from '../../platform/telemetry/log.ts'
 
 type NativeCrc = Pick<typeof import('@node-rs/crc32'), 'crc32c'>
 
@@ -12,7 +11,10 @@ const requireNativeCrc = (): NativeCrc => createRequire(import.meta.url)('@node-
  * The package has no binary for some platforms, and `npm install --omit=optional` leaves it out. The portable code is
  * used then.
  */
-export function enableHardwareCrc(logger: Pick<Logger, 'info'>, load = requireNativeCrc): void {
+export function enableHardwareCrc(
+  logger: { info(message: string, fields: { readonly error: string }): void },
+  load = requireNativeCrc,
+): void {
   try {
     accelerateCrc32c(load().crc32c)
   } catch (error) {

@@ -1,0 +1,135 @@
+/** Runs a process's bulk jobs, and bounds their memory. At most one job scans a copy, and one verifies a snapshot. */
+import { errorMessage } from '../../../base/error-message.ts'
+import { RequestError } from '../../../base/errors.ts'
+import type { Logger } from '../../../platform/telemetry/log.ts'
+import { memberItself } from '../../../resources/clients.ts'
+import type { MemoryPool } from '../../../resources/memory-pool.ts'
+import { type Applied, encodeApplied } from '../../../storage/engine/applied.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
+import type { BulkJob, BulkTask, RunningJob, StartJob } from './jobs.ts'
+import type { StateCopies } from './state-copies.ts'
+
+/** A thread's heap, the memtables that it recovers from RocksDB's log, and its uncollected rows. */
+const jobBytes = 96 * 1024 * 1024
+/**
+ * A scan lasts as long as its client likes. It therefore starts only if the pool stays nearly empty, which lets any other
+ * read proceed.
+ */
+const scanPoolFractionMax = 1 / 4
+
+export interface BulkJobsOptions {
+  readonly copies: StateCopies
+  readonly start: StartJob
+  /** The pool of the memory that the data leaves free. */
+  readonly memory: MemoryPool
+  readonly logger: Logger
+}
+
+export interface ScanOutput {
+  readonly first: Buffer
+  /** The caller must iterate at least once, or call `close`. */
+  readonly rest: AsyncIterable<Buffer>
+  close(): Promise<void>
+}
+
+export class BulkJobs {
+  readonly #options: BulkJobsOptions
+  readonly #running = new Set<RunningJob>()
+  #isScanning = false
+  #isClosed = false
+
+  constructor(options: BulkJobsOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Checks every file and row of a closed database.
+   * @throws Error that describes the first damage
+   */
+  async verify(directory: string, applied: Applied): Promise<void> {
+    const job = this.#start({ task: { kind: 'verify' }, directory, applied: encodeApplied(applied) })
+    try {
+      await job.output[Symbol.asyncIterator]().next()
+    } catch (error) {
+      // That advice is for a member's own state.
+      throw new Error(
+        `its files failed verification: ${errorMessage(error).replace(` ${rebuildAdvice(directory)}`, '')}`,
+      )
+    } finally {
+      await job.stop()
+    }
+  }
+
+  /**
+   * Runs a task on a copy of `engine`, and waits for its first output.
+   * @param createTask called once the copy exists; may decline by returning undefined
+   * @returns undefined if the caller has to scan the engine itself
+   */
+  async scan(engine: Engine, createTask: () => Promise<BulkTask | undefined>): Promise<ScanOutput | undefined> {
+    const { copies, memory, logger } = this.#options
+    const hasMemory = memory.usedBytes + jobBytes <= scanPoolFractionMax * memory.limitBytes
+    if (this.#isScanning || !hasMemory || !copies.isWorthCopying(engine)) return undefined
+    this.#isScanning = true
+    const cleanups: (() => Promise<void> | void)[] = [
+      () => {
+        this.#isScanning = false
+      },
+    ]
+    const close = async (): Promise<void> => {
+      for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
+    }
+    let output: ScanOutput | undefined
+    try {
+      const copy = await copies.copy(engine)
+      if (copy === undefined) return undefined
+      cleanups.push(copy.remove)
+      const task = await createTask()
+      if (task === undefined) return undefined
+      const job = this.#start({ task, directory: copy.directory, applied: encodeApplied(copy.applied) })
+      cleanups.push(job.stop)
+      const chunks = job.output[Symbol.asyncIterator]()
+      const first = await chunks.next().catch((error: unknown) => {
+        if (this.#isClosed) throw new RequestError('Stopped')
+        logger.warn('cannot scan a copy of the state: reading it on the main thread instead', { error })
+      })
+      if (first?.done === false) output = { first: first.value, rest: this.#readRest(chunks, close), close }
+      return output
+    } finally {
+      if (output === undefined) await close()
+    }
+  }
+
+  /** Stops all jobs. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.#running].map((job) => job.stop()))
+  }
+
+  async *#readRest(chunks: AsyncIterator<Buffer>, close: () => Promise<void>): AsyncGenerator<Buffer> {
+    try {
+      yield* { [Symbol.asyncIterator]: () => chunks }
+    } catch (error) {
+      throw this.#isClosed ? new RequestError('Stopped') : error
+    } finally {
+      await close()
+    }
+  }
+
+  #start(description: BulkJob): RunningJob {
+    if (this.#isClosed) throw new RequestError('Stopped')
+    const { start, memory } = this.#options
+    const started = start(description)
+    const reservation = memory.reserve(memberItself, jobBytes)
+    const job: RunningJob = {
+      output: started.output,
+      stop: async () => {
+        await started.stop()
+        reservation.release()
+        this.#running.delete(job)
+      },
+    }
+    this.#running.add(job)
+    return job
+  }
+}

@@ -1,0 +1,58 @@
+/**
+ * Negotiates the format of a large snapshot. The sender offers its files in the peer call `snapshotOffer`, and the
+ * receiver chooses files or rows. A release that does not know the call gets rows.
+ */
+import { formatBinarySize } from '../../../base/format-size.ts'
+import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import type { EngineKind } from '../../../storage/engine/open.ts'
+import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
+import { spareDiskBytes } from '../bulk/state-copies.ts'
+import type { PeerLink } from '../peers/peer-link.ts'
+
+export type SnapshotFormat = 'files' | 'rows'
+
+/** The approximate disk space that the receiver needs for each format. Files also hold deleted rows. */
+export interface SnapshotSizes {
+  readonly fileBytes: number
+  readonly rowBytes: number
+}
+
+const offerTimeoutMs = 10_000
+
+/** @throws PeerCallError if the receiver is unreachable, or has no space for the snapshot */
+export async function offerFiles(
+  peers: Pick<PeerLink, 'call'>,
+  to: bigint,
+  sizes: SnapshotSizes,
+): Promise<SnapshotFormat> {
+  const offer = Buffer.from(JSON.stringify({ format: fileFormat, ...sizes }))
+  try {
+    return (await peers.call(to, 'snapshotOffer', offer, offerTimeoutMs)).toString() === 'files' ? 'files' : 'rows'
+  } catch (error) {
+    if (error instanceof PeerCallError && error.status === 404) return 'rows'
+    throw error
+  }
+}
+
+export interface OfferReceiver {
+  readonly files: Files
+  /** The directory that contains `state`. */
+  readonly directory: string
+  readonly engineKind: EngineKind
+}
+
+/** @throws Error if the snapshot would fill the disk, which would make this member's own writes fail */
+export async function chooseFormat(
+  { files, directory, engineKind }: OfferReceiver,
+  offer: Buffer,
+): Promise<SnapshotFormat> {
+  const { format, fileBytes, rowBytes } = JSON.parse(offer.toString()) as SnapshotSizes & { readonly format: unknown }
+  const free = (await files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY
+  if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
+  if (rowBytes <= free) return 'rows'
+  throw new Error(
+    `no space for a snapshot of ${formatBinarySize(rowBytes)}: the disk of ${directory} has ${formatBinarySize(free)} free. ` +
+      'Enlarge the disk, or replace this member with one that has an empty data directory',
+  )
+}

@@ -1,0 +1,268 @@
+/** Snapshots of files, from a real RocksDB to a real worker thread. */
+import assert from 'node:assert/strict'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { after, type TestContext, test } from 'node:test'
+import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
+import { dumpReplicatedRows } from '../../../../test/support/fixtures/state-machine.ts'
+import { testDirectory } from '../../../../test/support/temporary-directory.ts'
+import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import { draftMessage } from '../../../consensus/raft/message.ts'
+import { realClock } from '../../../platform/io/clock.ts'
+import type { Files } from '../../../platform/io/files.ts'
+import { realFiles } from '../../../platform/io/real-files.ts'
+import { WorkScheduler } from '../../../resources/work-scheduler.ts'
+import { decodeApplied, readApplied } from '../../../storage/engine/applied.ts'
+import type { Engine } from '../../../storage/engine/engine.ts'
+import { idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
+import type { EngineKind } from '../../../storage/engine/open.ts'
+import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
+import { StorageError } from '../../../storage/engine/storage-error.ts'
+import { stepDownIfDamaged } from './damaged-sender.ts'
+import { chooseFormat } from './file-offer.ts'
+import { FileSender } from './file-sender.ts'
+import { hasWalMarkerKey } from './incoming-state.ts'
+import { receiveStateSnapshot, sendStateSnapshot } from './snapshot-transfer.ts'
+
+const source = await openLargeState()
+after(() => source.close())
+const { engine, machine } = source
+
+interface Setup {
+  readonly senderFiles?: Files
+  readonly receiverFiles?: Files
+  readonly engineKind?: EngineKind
+  readonly isOlderRelease?: boolean
+}
+
+/** A snapshot of files, as the test may change it on its way. */
+interface Parcel {
+  readonly header: { format: unknown; applied: unknown }
+  files: { name: unknown; bytes?: unknown; contents: Buffer }[]
+}
+
+function unpack([first = assert.fail(), ...rest]: readonly Buffer[]): Parcel {
+  const { files, ...header } = JSON.parse(first.toString('utf8', 1))
+  const all = Buffer.concat(rest)
+  let end = 0
+  const cut = ({ name, bytes }: { name: string; bytes: number }) => {
+    end += bytes
+    return { name, contents: all.subarray(end - bytes, end) }
+  }
+  return { header, files: files.map(cut) }
+}
+
+function pack({ header, files }: Parcel): Buffer[] {
+  const listed = files.map(({ name, contents, bytes = contents.length }) => ({ name, bytes }))
+  const contents = files.map(({ contents }) => contents).filter(({ length }) => length > 0)
+  return [Buffer.from(`F${JSON.stringify({ ...header, files: listed })}`), ...contents]
+}
+
+function connect(t: TestContext, setup: Setup = {}) {
+  const { senderFiles = realFiles, receiverFiles: files = realFiles, engineKind = 'rocksdb' } = setup
+  const directory = testDirectory(t)
+  const sender = createBulkParts(source.directory, { files: senderFiles })
+  const receiver = createBulkParts(directory)
+  const waits: number[] = []
+  const fileSender = new FileSender({
+    ...sender,
+    engine,
+    logicalBytes: () => machine.logicalBytes,
+    files: senderFiles,
+    clock: {
+      monotonicMs: () => 0,
+      setTimer: (ms, run) => {
+        waits.push(ms)
+        return realClock.setTimer(0, run)
+      },
+    },
+    peers: {
+      call: async (_to, name, body) => {
+        if (setup.isOlderRelease) throw new PeerCallError('refused', `unknown call ${name}`, { status: 404 })
+        return Buffer.from(await chooseFormat({ files, directory, engineKind }, body))
+      },
+    },
+  })
+  const from = {
+    engine,
+    fileSender,
+    scheduler: new WorkScheduler(setImmediate),
+    appliedIndex: () => machine.appliedIndex,
+    drain: () => machine.drain(),
+    pinLog: () => () => undefined,
+  }
+  const dropped: string[] = []
+  /** Returns the format in which the snapshot was received. `tamper` changes only a snapshot of files. */
+  async function transfer(tamper?: (parcel: Parcel) => void): Promise<string> {
+    let format = ''
+    await sendStateSnapshot(from, draftMessage('MsgSnap', 2n), async (message, sent) => {
+      async function* chunks(): AsyncGenerator<Buffer> {
+        const all: Buffer[] = []
+        for await (const chunk of sent) all.push(chunk)
+        if (tamper === undefined || all[0]?.toString('latin1', 0, 1) !== 'F') return yield* all
+        const parcel = unpack(all)
+        tamper(parcel)
+        yield* pack(parcel)
+      }
+      format = await receiveStateSnapshot({
+        files,
+        directory,
+        open: openRocksDb,
+        verify: (path, applied) => receiver.bulkJobs.verify(path, applied),
+        onCheckpointUnusable: (reason) => dropped.push(reason),
+        message,
+        chunks: chunks(),
+      })
+    })
+    assert.deepEqual(await readdir(source.directory), ['state'])
+    return format
+  }
+  async function assertNothingLeft(): Promise<void> {
+    assert.deepEqual([await readdir(source.directory), await readdir(directory)], [['state'], []])
+    assert.equal(receiver.memory.usedBytes, 0)
+  }
+  const openReceived = (): Promise<Engine> => openRocksDb(join(directory, 'state.next'))
+  return { transfer, assertNothingLeft, openReceived, lines: sender.lines, waits, dropped }
+}
+
+const fileOf = ({ files }: Parcel, pattern: RegExp) =>
+  files.find(({ name }) => pattern.test(`${name}`)) ?? assert.fail()
+const flipIn = (pattern: RegExp) => (parcel: Parcel) => {
+  const { contents } = fileOf(parcel, pattern)
+  contents.writeUInt8(contents.readUInt8(contents.length >> 1) ^ 1, contents.length >> 1)
+}
+const without = (pattern: RegExp) => (parcel: Parcel) => {
+  parcel.files = parcel.files.filter(({ name }) => !pattern.test(`${name}`))
+}
+const withFile = (name: unknown, bytes?: unknown) => (parcel: Parcel) => {
+  parcel.files.unshift({ name, bytes, contents: Buffer.from('x') })
+}
+
+test("the receiver gets the sender's rows and index checkpoint, and nothing that is local to the sender", async (t) => {
+  const localKey = spaceKey('engine', 'local')
+  await engine.write([{ key: localKey, value: Buffer.from('mine') }])
+  await engine.checkpointStorage?.write([Buffer.from('the index')])
+  const link = connect(t)
+  assert.equal(await link.transfer(), 'files')
+  await using received = await link.openReceived()
+  assert.ok((await dumpReplicatedRows(received)).equals(await dumpReplicatedRows(engine)))
+  assert.deepEqual(await readApplied(received), await readApplied(engine))
+  assert.deepEqual(await received.getMany([localKey, hasWalMarkerKey]), [undefined, Buffer.alloc(0)])
+  const identity = ({ directory }: Engine): Promise<string> => readFile(join(directory, 'IDENTITY'), 'utf8')
+  assert.notEqual(await identity(received), await identity(engine))
+  const blocks: string[] = []
+  assert.equal(await received.checkpointStorage?.read((block) => void blocks.push(block.toString())), 'whole')
+  assert.deepEqual(blocks, ['the index'])
+})
+
+test('a damaged index checkpoint is dropped, and the rows are kept', async (t) => {
+  await engine.checkpointStorage?.write([Buffer.alloc(1_000)])
+  const link = connect(t)
+  assert.equal(await link.transfer(flipIn(/kept/)), 'files')
+  assert.deepEqual(link.dropped, ['wrong checksum'])
+  await using received = await link.openReceived()
+  assert.equal(await received.checkpointStorage?.read(() => undefined), 'missing')
+})
+
+const hostileNames = [
+  '../x.sst',
+  '../000001.sst',
+  '/tmp/000001.sst',
+  'a/000001.sst',
+  '..',
+  '',
+  '000001.sst\n',
+  '000001.sst\0',
+]
+const rejected: readonly (readonly [string, (parcel: Parcel) => void, RegExp])[] = [
+  ['a corrupt table file', flipIn(/sst$/), /\.sst is damaged: the block at offset \d+ fails its checksum$/],
+  ['a missing table file', without(/sst$/), /\.sst is missing/],
+  ['a missing log', without(/log$/), /the files hold a different state, at index/],
+  ['an extra table file', withFile('000999.sst'), /000999\.sst is not part of the database/],
+  ['a file that is shorter than listed', withFile('000999.sst', 2), /000999\.sst does not have its listed size/],
+  ['a file that is longer than listed', withFile('000999.sst', 0), /snapshot/],
+  ['a negative size', withFile('000999.sst', -1), /invalid size -1/],
+  ['the same file twice', withFile('CURRENT'), /unexpected file named "CURRENT"/],
+  ['an unknown format', ({ header }) => Object.assign(header, { format: 'v9' }), /unknown file format "v9"/],
+  ['no applied record', ({ header }) => Object.assign(header, { applied: null }), /list of files is malformed/],
+  ...[...hostileNames, 'IDENTITY', 'LOCK', ['000001.sst']].map(
+    (name) => [`a file named ${JSON.stringify(name)}`, withFile(name), /unexpected file named/] as const,
+  ),
+]
+for (const [name, tamper, message] of rejected) {
+  test(`a snapshot with ${name} is rejected, and leaves nothing behind`, async (t) => {
+    const link = connect(t)
+    await assert.rejects(link.transfer(tamper), message)
+    await link.assertNothingLeft()
+  })
+}
+
+for (const [name, key, message] of [
+  ['that its applied record does not count', idKey('leases', 7n), /\(leases: 0 rows written, 1 found\)\.$/],
+  ['of an unknown key space', Buffer.from('?'), /the row with key 3f is in no known key space/],
+] as const) {
+  test(`intact files with a row ${name} are rejected`, async (t) => {
+    await engine.write([{ key, value: Buffer.alloc(0) }])
+    t.after(() => engine.write([{ key, value: undefined }]))
+    await assert.rejects(connect(t).transfer(), message)
+  })
+}
+
+test('files that keep failing are sent twice, a second apart, and then as rows', async (t) => {
+  const link = connect(t)
+  for (let i = 0; i < 2; i++) await assert.rejects(link.transfer(flipIn(/sst$/)), /failed verification/)
+  assert.equal(await link.transfer(flipIn(/sst$/)), 'rows')
+  assert.deepEqual(link.waits, [1_000, 1_000])
+  assert.equal(await link.transfer(), 'files')
+})
+
+test('an older release and the memory engine get rows', async (t) => {
+  assert.equal(await connect(t, { isOlderRelease: true }).transfer(), 'rows')
+  assert.equal(await connect(t, { engineKind: 'memory' }).transfer(), 'rows')
+})
+
+test('an older release would reject files as the work of a newer version', () => {
+  assert.throws(() => decodeApplied(Buffer.from('F{}')), /written by a newer version/)
+})
+
+const failure = (code: string): Error => Object.assign(new Error(`${code}: injected`), { code })
+const withFreeBytes = (bytes: number): Files => ({ ...realFiles, freeBytes: async () => bytes })
+
+test('a sender without hard links sends rows, and says so once', async (t) => {
+  t.mock.method(engine as Required<Engine>, 'copyFiles', () => Promise.reject(failure('EPERM')))
+  const link = connect(t)
+  assert.deepEqual([await link.transfer(), await link.transfer()], ['rows', 'rows'])
+  assert.equal(link.lines.filter((line) => line.includes('no hard links')).length, 1)
+})
+
+test('a sender with a full disk sends rows', async (t) => {
+  const link = connect(t, { senderFiles: withFreeBytes(1 << 20) })
+  assert.equal(await link.transfer(), 'rows')
+  assert.match(link.lines.join(), /cannot copy the state.*has only 1 MiB free/)
+})
+
+test('a receiver without space rejects the offer, and one whose disk fills up removes the files', async (t) => {
+  const small = connect(t, { receiverFiles: withFreeBytes(1 << 20) })
+  await assert.rejects(small.transfer(), /no space for a snapshot of 8\.\d+ MiB: the disk of .* has 1 MiB free/)
+  await small.assertNothingLeft()
+  const open: Files['open'] = (path, how) =>
+    path.endsWith('CURRENT') ? Promise.reject(failure('ENOSPC')) : realFiles.open(path, how)
+  const filling = connect(t, { receiverFiles: { ...realFiles, open } })
+  await assert.rejects(filling.transfer(), /failed to receive the snapshot at index \d+: the disk of .* is full/)
+  await filling.assertNothingLeft()
+})
+
+test('a leader with a damaged state steps down, at most once a minute', async (t) => {
+  let nowMs = 0
+  const stepDown = t.mock.fn(async () => undefined)
+  const { logger } = createBulkParts(source.directory)
+  const onFailed = stepDownIfDamaged({ clock: { monotonicMs: () => nowMs }, logger, stepDown })
+  const damaged = new StorageError('Damaged', '', 'a row fails its checksum')
+  const counts: number[] = []
+  for (const error of [new Error('the connection broke'), damaged, damaged, damaged]) {
+    await onFailed(error)
+    counts.push(stepDown.mock.callCount())
+    nowMs += 40_000
+  }
+  assert.deepEqual(counts, [0, 1, 1, 2])
+})

@@ -1,0 +1,119 @@
+/**
+ * The snapshot format that consists of the storage engine's own files.
+ *
+ *   first chunk:   | 'F' | JSON: the file format, the applied record in base64, and the name and size of each file |
+ *   other chunks:  the contents of the files, in that order. A chunk holds bytes of only one file.
+ *
+ * The first byte of the row stream (`state-stream.ts`) is the version of the applied record, so a receiver can tell the
+ * formats apart, and an older release rejects this one.
+ */
+import { join } from 'node:path'
+import type { Files } from '../../../platform/io/files.ts'
+import { type Applied, decodeApplied, encodeApplied } from '../../../storage/engine/applied.ts'
+import { fileFormat, isCopiedFileName } from '../../../storage/engine/rocksdb-files.ts'
+import type { StateCopy } from '../bulk/state-copies.ts'
+import { SnapshotStreamError } from './state-stream.ts'
+
+const marker = Buffer.from('F')
+const chunkBytes = 256 << 10
+/** Received files are synced in steps, because one long sync would delay the syncs of the WAL. */
+const bytesPerSync = 16 << 20
+
+interface ListedFile {
+  readonly name: string
+  readonly bytes: number
+}
+
+export interface FileStreamHeader {
+  readonly applied: Applied
+  readonly listed: readonly ListedFile[]
+}
+
+export async function* encodeFileStream(files: Files, { directory, applied }: StateCopy): AsyncGenerator<Buffer> {
+  const listed: ListedFile[] = []
+  for (const name of await files.list(directory)) {
+    listed.push({ name, bytes: (await files.stat(join(directory, name)))?.bytes ?? 0 })
+  }
+  const header = { format: fileFormat, applied: encodeApplied(applied).toString('base64'), files: listed }
+  yield Buffer.concat([marker, Buffer.from(JSON.stringify(header))])
+  for (const { name, bytes } of listed) {
+    const file = await files.open(join(directory, name), { mode: 'read' })
+    try {
+      for (let at = 0; at < bytes; at += chunkBytes) {
+        const chunk = Buffer.allocUnsafe(Math.min(chunkBytes, bytes - at))
+        if ((await file.read(chunk, at)) < chunk.length) throw new Error(`${name} was truncated while it was sent`)
+        yield chunk
+      }
+    } finally {
+      await file.close()
+    }
+  }
+}
+
+export function isFileStream(firstChunk: Buffer): boolean {
+  return firstChunk[0] === marker[0]
+}
+
+/** @throws SnapshotStreamError if the header is malformed, or lists a name that is not one of the engine's files */
+export function decodeFileStreamHeader(firstChunk: Buffer): FileStreamHeader {
+  const { format, applied, files } = parseObject(firstChunk.toString('utf8', marker.length))
+  if (format !== fileFormat) throw new SnapshotStreamError(`the snapshot has the unknown file format ${quote(format)}`)
+  if (typeof applied !== 'string' || !Array.isArray(files)) throw new SnapshotStreamError(malformedHeader)
+  const names = new Set<string>()
+  const listed = files.map((file: Record<string, unknown> | null): ListedFile => {
+    const { name, bytes } = file ?? {}
+    if (typeof name !== 'string' || !isCopiedFileName(name) || names.has(name))
+      throw new SnapshotStreamError(`the snapshot has an unexpected file named ${quote(name)}`)
+    if (typeof bytes !== 'number' || !Number.isSafeInteger(bytes) || bytes < 0)
+      throw new SnapshotStreamError(`the snapshot's file ${name} has the invalid size ${quote(bytes)}`)
+    names.add(name)
+    return { name, bytes }
+  })
+  return { applied: decodeApplied(Buffer.from(applied, 'base64'), 'the received snapshot'), listed }
+}
+
+const malformedHeader = "the snapshot's list of files is malformed"
+
+function parseObject(text: string): Record<string, unknown> {
+  try {
+    return JSON.parse(text) ?? {}
+  } catch (cause) {
+    throw new SnapshotStreamError(malformedHeader, { cause })
+  }
+}
+
+function quote(value: unknown): string {
+  return String(JSON.stringify(value)).slice(0, 100)
+}
+
+/**
+ * Writes the listed files into a new directory, durably, and reads `chunks` to its end.
+ * @throws SnapshotStreamError if the chunks do not match the list
+ */
+export async function writeStreamedFiles(
+  files: Files,
+  directory: string,
+  { listed, chunks }: { readonly listed: readonly ListedFile[]; readonly chunks: AsyncIterator<Buffer> },
+): Promise<void> {
+  await files.makeDirectory(directory)
+  for (const { name, bytes } of listed) {
+    const file = await files.open(join(directory, name), { mode: 'create' })
+    try {
+      for (let at = 0, synced = 0; at < bytes; ) {
+        const chunk = await chunks.next()
+        if (chunk.done === true || chunk.value.length > bytes - at)
+          throw new SnapshotStreamError(`the snapshot's file ${name} does not have its listed size of ${bytes} bytes`)
+        await file.write([chunk.value], at)
+        at += chunk.value.length
+        if (at - synced < bytesPerSync || at === bytes) continue
+        await file.sync()
+        synced = at
+      }
+      await file.sync()
+    } finally {
+      await file.close()
+    }
+  }
+  if ((await chunks.next()).done !== true) throw new SnapshotStreamError('the snapshot has data after its last file')
+  await files.syncDirectory(directory)
+}

@@ -1,0 +1,114 @@
+/**
+ * Reads which files make up a RocksDB database. CURRENT names the MANIFEST, which is a log (`rocksdb-log.ts`) of version
+ * edits. Each edit is a sequence of tagged fields that add and delete table files (RocksDB's `db/version_edit.cc`).
+ */
+import { join } from 'node:path'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { FieldReader } from './rocksdb-coding.ts'
+import { isManifestName, tableName } from './rocksdb-files.ts'
+import { logBlockBytes, readLog } from './rocksdb-log.ts'
+
+/** The tags that RocksDB 6.17 writes for a database with one column family and without blob files. */
+const tags = {
+  comparator: 1,
+  logNumber: 2,
+  nextFileNumber: 3,
+  lastSequence: 4,
+  deletedFile: 6,
+  previousLogNumber: 9,
+  minLogNumberToKeep: 10,
+  newFile: 103,
+  maxColumnFamily: 203,
+}
+const endOfCustomFields = 1
+/** A MANIFEST grows for as long as the database is open, so it is read in parts. */
+const readBytes = 256 << 10
+
+/** @throws Error if CURRENT is unreadable, or does not name a MANIFEST */
+export async function readManifestName(directory: string): Promise<string> {
+  const text = (await realFiles.readFile(join(directory, 'CURRENT'))).toString('latin1')
+  if (!text.endsWith('\n') || !isManifestName(text.slice(0, -1))) throw new Error('CURRENT does not name a MANIFEST')
+  return text.slice(0, -1)
+}
+
+export class Manifest {
+  readonly name: string
+  /** The size of each live table file, by name. */
+  readonly tables = new Map<string, number>()
+  /** Logs with a lower number have been flushed to table files. */
+  firstLiveLog = 0
+  /** The offset after the last edit that has been read. */
+  bytes = 0
+  readonly #directory: string
+
+  constructor(directory: string, name: string) {
+    this.#directory = directory
+    this.name = name
+  }
+
+  /**
+   * Applies the edits that were appended since the last call, up to the first incomplete or corrupt one.
+   * @throws Error if the file is unreadable, or an edit has an unknown field
+   */
+  async readNewEdits(): Promise<void> {
+    const file = await realFiles.open(join(this.#directory, this.name), { mode: 'read' })
+    try {
+      for (let partBytes = readBytes; ; ) {
+        const blockStart = this.bytes - (this.bytes % logBlockBytes)
+        const part = Buffer.allocUnsafe(partBytes)
+        const filled = await file.read(part, blockStart)
+        const { records, end } = readLog(part.subarray(0, filled), this.bytes - blockStart)
+        for (const { data } of records) this.#apply(new FieldReader(data))
+        this.bytes = blockStart + end
+        if (filled < partBytes) return
+        if (records.length > 0) continue
+        // An edit that lists every table file can be larger than a part. No edit comes near this limit.
+        if (partBytes >= 64 * readBytes) return
+        partBytes *= 2
+      }
+    } finally {
+      await file.close()
+    }
+  }
+
+  #apply(edit: FieldReader): void {
+    while (edit.bytesLeft > 0) {
+      const tag = edit.varint()
+      switch (tag) {
+        case tags.comparator:
+          edit.lengthPrefixed()
+          break
+        case tags.logNumber:
+          this.firstLiveLog = Math.max(this.firstLiveLog, edit.varint())
+          break
+        case tags.nextFileNumber:
+        case tags.lastSequence:
+        case tags.previousLogNumber:
+        case tags.minLogNumberToKeep:
+        case tags.maxColumnFamily:
+          edit.varint()
+          break
+        case tags.deletedFile:
+          // An edit that moves a file to another level deletes it first, then adds it.
+          edit.varint() // the level
+          this.tables.delete(tableName(edit.varint()))
+          break
+        case tags.newFile:
+          this.#addTable(edit)
+          break
+        default:
+          throw new Error(`${this.name} has an edit with the unknown tag ${tag}`)
+      }
+    }
+  }
+
+  #addTable(edit: FieldReader): void {
+    edit.varint() // the level
+    this.tables.set(tableName(edit.varint()), edit.varint())
+    edit.lengthPrefixed() // the smallest key
+    edit.lengthPrefixed() // the largest key
+    edit.varint() // the smallest sequence number
+    edit.varint() // the largest sequence number
+    while (edit.varint() !== endOfCustomFields) edit.lengthPrefixed()
+  }
+}

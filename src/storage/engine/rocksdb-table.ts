@@ -1,0 +1,143 @@
+/**
+ * Verifies the block checksums of a RocksDB table file, without RocksDB.
+ *
+ * A scan is no substitute. The iterators of the `rocksdb` package skip checksums and can abort the process on a corrupt
+ * block, and they never read a filter block, whose corruption would break later point reads.
+ *
+ *   file    | data blocks | filter, index and properties blocks | meta index block | footer |
+ *   block   | contents | compression u8 | crc32c of contents and compression, masked, u32le |
+ *   footer  | checksum type u8 | meta index handle | index handle | zeros | version u32le | magic u64le |     53 bytes
+ *   handle  | offset varint | size of the contents varint |
+ *
+ * The index has the handles of the data blocks, and the meta index those of the other blocks (RocksDB's
+ * `table/format.h`). The blocks must cover the whole file, so that every byte is checked.
+ */
+import type { OpenFile } from '../../platform/io/files.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { decompressSnappy, FieldReader } from './rocksdb-coding.ts'
+import { maskedCrc } from './rocksdb-log.ts'
+
+const footerBytes = 53
+const trailerBytes = 5
+const crc32cChecksumType = 1
+/** Format version 4, and the magic number of block-based tables. */
+const footerEnd = Buffer.from('04000000f7cff485b741e288', 'hex')
+const snappyCompression = 1
+const readBytes = 1 << 20
+
+interface Handle {
+  readonly offset: number
+  readonly size: number
+}
+
+/** @throws Error that describes the first damage */
+export async function verifyTable(path: string, bytes: number): Promise<void> {
+  const file = await realFiles.open(path, { mode: 'read' })
+  try {
+    const footerAt = bytes - footerBytes
+    const footer = Buffer.alloc(footerBytes)
+    if (footerAt >= 0) await file.read(footer, footerAt)
+    const { metaIndex, index } = decodeFooter(footer)
+    const blocks = new BlockReader(file, footerAt)
+    const handles = [
+      metaIndex,
+      index,
+      ...decodeMetaIndex(await blocks.readContents(metaIndex)),
+      ...decodeIndex(await blocks.readContents(index)),
+    ]
+    let end = 0
+    for (const handle of handles.sort((a, b) => a.offset - b.offset)) {
+      if (handle.offset !== end) break
+      if (!blocks.isLoaded(handle)) await blocks.load(handle)
+      blocks.verify(handle)
+      end += handle.size + trailerBytes
+    }
+    if (end !== footerAt) throw new Error(`no block starts at offset ${end}`)
+  } finally {
+    await file.close()
+  }
+}
+
+function decodeFooter(footer: Buffer): { readonly metaIndex: Handle; readonly index: Handle } {
+  const fields = new FieldReader(footer.subarray(0, -footerEnd.length))
+  if (footer.subarray(-footerEnd.length).equals(footerEnd) && fields.byte() === crc32cChecksumType) {
+    const handles = { metaIndex: readHandle(fields), index: readHandle(fields) }
+    if (fields.bytes(fields.bytesLeft).every((byte) => byte === 0)) return handles
+  }
+  throw new Error('its footer is invalid')
+}
+
+function readHandle(fields: FieldReader): Handle {
+  return { offset: fields.varint(), size: fields.varint() }
+}
+
+/** Each entry is | shared key length | rest of the key length | value length | rest of the key | handle |. */
+function* decodeMetaIndex(block: Buffer): Generator<Handle> {
+  for (const entries = readEntries(block); entries.bytesLeft > 0; ) {
+    entries.varint()
+    const [keyBytes, valueBytes] = [entries.varint(), entries.varint()]
+    entries.bytes(keyBytes)
+    yield readHandle(new FieldReader(entries.bytes(valueBytes)))
+  }
+}
+
+/** Each entry is | 0 | key length | key | handle |, because RocksDB does not share key prefixes in an index. */
+function* decodeIndex(block: Buffer): Generator<Handle> {
+  for (const entries = readEntries(block); entries.bytesLeft > 0; ) {
+    if (entries.varint() !== 0) throw new Error('its index has an unknown format')
+    entries.lengthPrefixed()
+    yield readHandle(entries)
+  }
+}
+
+/** A block's entries are followed by | restart offset u32le ... | number of restart offsets u32le |. */
+function readEntries(block: Buffer): FieldReader {
+  const end = block.length < 4 ? -1 : block.length - 4 - 4 * block.readUInt32LE(block.length - 4)
+  if (end < 0) throw new Error('its index has an unknown format')
+  return new FieldReader(block.subarray(0, end))
+}
+
+/** Reads many small blocks with each call to the file. */
+class BlockReader {
+  readonly #file: OpenFile
+  readonly #end: number
+  #buffer = Buffer.allocUnsafeSlow(readBytes)
+  #from = 0
+  #to = 0
+
+  constructor(file: OpenFile, end: number) {
+    this.#file = file
+    this.#end = end
+  }
+
+  isLoaded({ offset, size }: Handle): boolean {
+    return offset >= this.#from && offset + size + trailerBytes <= this.#to
+  }
+
+  async load(handle: Handle): Promise<void> {
+    const { offset, size } = handle
+    if (offset + size + trailerBytes <= this.#end) {
+      if (size + trailerBytes > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(size + trailerBytes)
+      this.#from = offset
+      this.#to = offset + (await this.#file.read(this.#buffer, offset))
+      if (this.isLoaded(handle)) return
+    }
+    throw new Error(`the block at offset ${offset} is truncated`)
+  }
+
+  /** The block must be loaded. */
+  verify({ offset, size }: Handle): void {
+    const at = offset - this.#from
+    const crcAt = at + size + 1
+    if (this.#buffer.readUInt32LE(crcAt) !== maskedCrc(this.#buffer, at, crcAt))
+      throw new Error(`the block at offset ${offset} fails its checksum`)
+  }
+
+  /** Returns a block's verified and decompressed contents, which are valid until the next read. */
+  async readContents(handle: Handle): Promise<Buffer> {
+    await this.load(handle)
+    this.verify(handle)
+    const contents = this.#buffer.subarray(0, handle.size)
+    return this.#buffer[handle.size] === snappyCompression ? decompressSnappy(contents) : contents
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Checks a copy of a database (`rocksdb-copy.ts`) before RocksDB opens it. Without `paranoid_checks`, RocksDB itself
+ * accepts a truncated MANIFEST, a missing table file and a hole in its log.
+ */
+import { basename, join } from 'node:path'
+import { errorMessage } from '../../base/error-message.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { checkpointFileName } from './checkpoint-file.ts'
+import { parseLogNumber } from './rocksdb-files.ts'
+import { findHoleInLogs } from './rocksdb-log.ts'
+import { Manifest, readManifestName } from './rocksdb-manifest.ts'
+import { verifyTable } from './rocksdb-table.ts'
+
+export interface VerifyOptions {
+  /** Also verify every block of every table file, which reads the whole database. */
+  readonly verifyTables: boolean
+  readonly signal: AbortSignal
+}
+
+/** @throws Error that names the first damaged, missing or extra file */
+export async function verifyDatabaseFiles(directory: string, { verifyTables, signal }: VerifyOptions): Promise<void> {
+  const sizeOf = async (name: string): Promise<number> => {
+    const found = await realFiles.stat(join(directory, name))
+    if (found === undefined) throw new Error(`${name} is missing`)
+    return found.bytes
+  }
+  await sizeOf('CURRENT')
+  const manifest = new Manifest(directory, await readManifestName(directory))
+  const manifestBytes = await sizeOf(manifest.name)
+  await manifest.readNewEdits()
+  if (manifest.bytes !== manifestBytes) throw new Error(`${manifest.name} is damaged at offset ${manifest.bytes}`)
+
+  const names = await realFiles.list(directory)
+  for (const name of names) {
+    const isListed = manifest.tables.has(name) || (parseLogNumber(name) ?? -1) >= manifest.firstLiveLog
+    if (!isListed && !['CURRENT', manifest.name, checkpointFileName].includes(name))
+      throw new Error(`${name} is not part of the database`)
+  }
+  const hole = await findHoleInLogs(directory, names, manifest.firstLiveLog)
+  if (hole !== undefined) throw new Error(`${basename(hole.file)} is damaged at offset ${hole.offset}`)
+
+  for (const [name, bytes] of manifest.tables) {
+    signal.throwIfAborted()
+    const found = await sizeOf(name)
+    if (found !== bytes) throw new Error(`${name} has ${found} bytes instead of ${bytes}`)
+    if (!verifyTables) continue
+    await verifyTable(join(directory, name), bytes).catch((error: unknown) => {
+      throw new Error(`${name} is damaged: ${errorMessage(error)}`)
+    })
+  }
+}

@@ -1,0 +1,100 @@
+/** Snapshots of files between real processes. `test/chaos/file-snapshot-crash.test.ts` covers crashes. */
+import assert from 'node:assert/strict'
+import { open, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { methods } from '../support/client.ts'
+import { type ClusterMember, startCluster } from '../support/cluster.ts'
+import {
+  addLearner,
+  assertCaughtUp,
+  assertNoLeftovers,
+  fillStore,
+  installedFormat,
+  shortLogArgs,
+  truncateLog,
+} from '../support/large-store.ts'
+import { SmallDisk } from '../support/small-disk.ts'
+
+const waitForError = ({ running }: ClusterMember, pattern: RegExp): Promise<unknown> =>
+  running.waitForLine((line) => pattern.test(JSON.stringify(line['error'] ?? '')))
+
+test('a receiver with a full disk says so, and catches up once there is space', async (t) => {
+  await using cluster = await startCluster({ members: 1, args: shortLogArgs })
+  const sender = cluster.member(0)
+  await fillStore(sender)
+  const receiver = await addLearner(cluster)
+  const mounted = SmallDisk.mount(receiver.dataDir)
+  if (typeof mounted === 'string') return t.skip(mounted)
+  using disk = mounted
+  // The WAL is elsewhere, so that only the snapshot runs out of space.
+  receiver.args = [...receiver.args, `--wal-dir=${receiver.dataDir}-wal`]
+  await receiver.start()
+  assert.equal(await installedFormat(receiver), 'files')
+  await receiver.stop()
+  await truncateLog(sender)
+  sender.pause()
+  await receiver.spawn().waitForLine(({ msg }) => msg === 'now serving peer')
+  disk.fill()
+  sender.resume()
+  for (const member of [receiver, sender]) await waitForError(member, /no space for a snapshot of 10(\.\d)? MiB/)
+  disk.free()
+  await assertCaughtUp(receiver, sender)
+  for (const member of [receiver, sender]) await assertNoLeftovers(member)
+})
+
+test('a damaged table file does not spread, and another leader sends the snapshot', async () => {
+  await using cluster = await startCluster({ args: [...shortLogArgs, '--election-timeout=5000'] })
+  const leader = await cluster.leader()
+  const [receiver = assert.fail(), healthy = assert.fail()] = await cluster.followers()
+  await receiver.stop()
+  await fillStore(leader)
+  await truncateLog(healthy)
+  await truncateLog(leader)
+  const state = join(leader.dataDir, 'member/state')
+  for (const name of (await readdir(state)).filter((file) => file.endsWith('.sst'))) {
+    const { size } = await stat(join(state, name))
+    if (size < 1 << 20) continue
+    const file = await open(join(state, name), 'r+')
+    await file.write(Buffer.alloc(64), 0, 64, (size >> 1) + 100_000)
+    await file.close()
+  }
+  receiver.spawn()
+  await waitForError(receiver, /\.sst is damaged: the block at offset \d+ fails its checksum/)
+  await leader.running.waitForLine(({ msg }) => msg.startsWith('cannot send a snapshot of a damaged state'))
+  await assertCaughtUp(receiver, healthy)
+  for (const member of cluster.members) await assertNoLeftovers(member)
+})
+
+const previous = process.env['KEELSON_PREVIOUS']
+const skip = previous === undefined && "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js"
+
+test('this release and the previous one exchange snapshots, and read the files that the other wrote', {
+  skip,
+}, async () => {
+  await using cluster = await startCluster({ members: 1, args: shortLogArgs })
+  const sender = cluster.member(0)
+  await fillStore(sender)
+  const receiver = await addLearner(cluster)
+  await receiver.start()
+  const rounds = [
+    { from: undefined, to: previous, format: undefined },
+    { from: previous, to: undefined, format: 'rows' },
+    { from: undefined, to: undefined, format: 'files' },
+    { from: previous, to: previous, format: undefined },
+  ]
+  for (const { from, to, format } of rounds) {
+    await Promise.all([receiver.stop(), sender.stop()])
+    sender.program = from
+    receiver.program = to
+    await sender.start()
+    await truncateLog(sender)
+    await receiver.start()
+    assert.equal(await installedFormat(receiver), format)
+    await receiver.stop()
+    receiver.program = to === undefined ? previous : undefined
+    await sender.client.call(methods.put, { key: 'after', value: Buffer.from(`${format}`) })
+    await receiver.start()
+    await assertCaughtUp(receiver, sender)
+  }
+})

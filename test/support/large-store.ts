@@ -1,0 +1,66 @@
+/** Steps for tests with a store that is large enough to be sent as files. */
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { methods } from './client.ts'
+import type { ClusterMember, TestCluster } from './cluster.ts'
+import { eventually } from './eventually.ts'
+
+/** With these flags, a member that misses the writes of `truncateLog` needs a snapshot. */
+export const shortLogArgs = ['--snapshot-count=10', '--snapshot-catchup-entries=2']
+
+/** Writes 10 MiB that do not compress, and flushes them to table files. */
+export async function fillStore({ client }: ClusterMember): Promise<void> {
+  for (let i = 0; i < 20; i++) await client.put(`large/${i}`, randomBytes(1 << 19))
+  await client.call(methods.defragment, {})
+}
+
+/** Writes until the log no longer has any of its present entries. */
+export async function truncateLog(leader: ClusterMember): Promise<void> {
+  const { raftIndex } = await leader.status()
+  await eventually('the log is truncated', async () => {
+    for (let i = 0; i < 10; i++) await leader.client.put(`small/${i}`, `${raftIndex}`)
+    const page = await (await fetch(`${leader.clientUrl}/metrics`)).text()
+    return Number(/^keelson_raft_log_first_index (\d+)/m.exec(page)?.[1]) > raftIndex + 2 || undefined
+  })
+}
+
+/** Waits until `member` has the present revision of `leader`, and compares their keys. Works for a learner too. */
+export async function assertCaughtUp(member: ClusterMember, leader: ClusterMember): Promise<void> {
+  const everything = { key: '\0', rangeEnd: '\0', serializable: true }
+  const expected = await leader.client.call(methods.range, everything)
+  const revision = expected.header?.revision ?? 0
+  const { kvs } = await eventually(`${member.name} has revision ${revision}`, () =>
+    member.client.call(methods.range, { ...everything, revision }),
+  )
+  assert.ok(isDeepStrictEqual(kvs, expected.kvs), `${member.name} has the keys of ${leader.name}`)
+}
+
+/** Adds a learner to a cluster of one member, without starting it. */
+export async function addLearner(cluster: TestCluster): Promise<ClusterMember> {
+  const voter = cluster.member(0)
+  const learner = await cluster.newMember()
+  await voter.client.call(methods.memberAdd, { peerUrls: [learner.peerUrl], isLearner: true })
+  const initialCluster = [voter, learner].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')
+  learner.args = [...learner.args, `--initial-cluster=${initialCluster}`, '--initial-cluster-state=existing']
+  return learner
+}
+
+/** Returns the format of the snapshot that the member's current process installs. Older releases log none. */
+export async function installedFormat({ running }: ClusterMember): Promise<unknown> {
+  return (await running.waitForLine(({ msg }) => msg === 'applied database snapshot'))['format']
+}
+
+/** Waits until no copy and no part of a snapshot is left in the member's data directory. */
+export async function assertNoLeftovers({ name, dataDir }: ClusterMember): Promise<void> {
+  await eventually(`${name} has no leftovers`, async () => {
+    const names = await readdir(join(dataDir, 'member'))
+    assert.deepEqual(
+      names.filter((file) => file.startsWith('state')),
+      ['state'],
+    )
+    return true
+  })
+}
