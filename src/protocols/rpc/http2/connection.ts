@@ -21,6 +21,7 @@ import { areValidTrailers, type RequestHead } from './request-head.ts'
 import { Sender } from './sender.ts'
 import { StallMonitor } from './stall-monitor.ts'
 import type { Stream } from './stream.ts'
+import { StreamTable } from './stream-table.ts'
 import { StreamWindows } from './stream-windows.ts'
 
 /**
@@ -47,7 +48,7 @@ export class Connection {
   readonly backlog: Backlog
   readonly windows: StreamWindows
   readonly #ports: ConnectionPorts
-  readonly #streams = new Map<number, Stream>()
+  readonly #streams = new StreamTable<Stream>()
   readonly #frames: FrameReader
   readonly #headers: HeaderReader
   readonly #floodLimiter = new FloodLimiter()
@@ -436,7 +437,7 @@ export class Connection {
       return
     }
     const stream = this.#ports.openStream(this, id, head)
-    this.#streams.set(id, stream)
+    this.#streams.add(stream)
     if (endStream && head.contentLength > 0) {
       this.failStream(stream, ErrorCode.ProtocolError)
       return

@@ -8,6 +8,7 @@
 import { Setting } from './frames.ts'
 import type { Sender } from './sender.ts'
 import type { Stream } from './stream.ts'
+import type { StreamTable } from './stream-table.ts'
 
 /** Enough for a get, or a put of a small value. */
 export const narrowWindowBytes = 1024
@@ -15,12 +16,12 @@ export const narrowWindowBytes = 1024
 export class StreamWindows {
   readonly #normalBytes: number
   readonly #sender: Sender
-  readonly #streams: ReadonlyMap<number, Stream>
+  readonly #streams: StreamTable<Stream>
   /** The connection's first SETTINGS frame is unacknowledged at the start. */
   #unacknowledged = 1
   #state: 'normal' | 'narrowing' | 'narrow' = 'normal'
 
-  constructor(normalBytes: number, sender: Sender, streams: ReadonlyMap<number, Stream>) {
+  constructor(normalBytes: number, sender: Sender, streams: StreamTable<Stream>) {
     this.#normalBytes = normalBytes
     this.#sender = sender
     this.#streams = streams
