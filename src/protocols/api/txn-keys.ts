@@ -16,6 +16,8 @@ import type { DeleteRangeRequest, RequestOp } from '../../generated/etcdserverpb
 
 /** True if a put in this list or a nested transaction conflicts with another put or a delete of the same key. */
 export function putsCollide(ops: readonly RequestOp[]): boolean {
+  // Each branch of a Kubernetes transaction has at most one operation.
+  if (ops.length <= 1 && ops[0]?.request?.case !== 'requestTxn') return false
   return collectWrites(ops) === undefined
 }
 
