@@ -44,6 +44,11 @@ export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'onFailur
 const directCostMax = workCost.slice
 /** A range with more watchers is always served in rounds, so that it cannot use up the direct messages of other ranges. */
 const directWatchersMax = 8
+/**
+ * In a flush with more revisions, a range gets only its first revision directly. The others share one message, which
+ * costs the member and the client a fraction of one message each.
+ */
+const directRevisionsMax = 4
 
 /** Heap usage of a watcher, its group and their map entries. */
 const watcherHeapBytes = 300
@@ -85,6 +90,8 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   #blocked = 0
   /** The cost of the current flush. */
   #flushCost = 0
+  /** The first revision of the current flush, if it has more than `directRevisionsMax`. */
+  #busyFlushRevision: number | undefined = undefined
   /** The changes of the current flush that will be queued for a round. */
   readonly #openBatches = new Map<WatcherGroup, EventBatch>()
 
@@ -115,6 +122,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     const long = this.#pending.findIndex(({ changes }) => changes.length > changesPerYield)
     const batches = this.#pending.splice(0, long < 0 ? this.#pending.length : long)
     this.#beginFlush()
+    this.#busyFlushRevision = batches.length > directRevisionsMax ? batches[0]?.revision : undefined
     for (const batch of batches) this.#publish(batch)
     this.#queueOpenBatches()
     if (long >= 0) this.#incrementalPublish = this.#publishIncrementally()
@@ -282,11 +290,13 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
 
   #maySendDirectly(group: WatcherGroup, changes: readonly Change[]): boolean {
     if (group.size > directWatchersMax || this.#flushCost >= directCostMax) return false
+    if (this.#busyFlushRevision !== undefined && group.directRevision >= this.#busyFlushRevision) return false
     if (this.#rounds.bytes > 0 && group.watchers.some(({ queued }) => queued !== undefined)) return false
     return group.size === 1 || group.size * changes.reduce((sum, each) => sum + changeBytes(each), 0) <= directCostMax
   }
 
   #sendDirectly(group: WatcherGroup, revision: number, changes: readonly Change[]): void {
+    group.directRevision = revision
     const lists = new EventLists(changes)
     const previousOnDisk = changes.some((change) => change.previousOnDisk)
     group.forEach((watcher) => {

@@ -26,7 +26,7 @@ async function scene(roundBytesMax?: number) {
       await yieldToLoop()
     } while (hub.stats.slowWatchers > 0)
   }
-  return { loop, hub, open, put, settle, noisy: open('noisy', 1000) }
+  return { loop, hub, store: fixture.store, open, put, settle, noisy: open('noisy', 1000) }
 }
 
 function revisionsOf(client: Client, watchId: number): number[][] {
@@ -54,6 +54,18 @@ test("a few watchers of another key are served directly, and another client's wa
   loop.iterate()
   assert.deepEqual(revisionsOf(sameKey, 0), [[2]])
   assert.ok(noisy.messages.length < 200)
+})
+
+test('of a batch of many revisions, a lone watcher gets the first directly and the others in one message', async () => {
+  const { hub, store, open, settle } = await scene()
+  const [busy, calm] = [open('quiet', 1, 'busy'), open('quiet', 1, 'calm')]
+  for (const key of ['busy', 'busy', 'busy', 'busy', 'calm']) store.applyPut(putOf(key, 'v'))
+  hub.flush()
+  assert.deepEqual([revisionsOf(busy, 0), revisionsOf(calm, 0)], [[[2]], [[6]]])
+  await settle()
+  for (const key of ['busy', 'busy']) store.applyPut(putOf(key, 'v'))
+  hub.flush()
+  assert.deepEqual(revisionsOf(busy, 0), [[2], [3, 4, 5], [7], [8]])
 })
 
 test('a progress request gets its response after the queued events', async () => {
