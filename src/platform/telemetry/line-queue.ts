@@ -2,7 +2,8 @@
 import { type Clock, sleep, type Timer } from '../io/clock.ts'
 import type { LineOutput } from './line-output.ts'
 
-export const flushDelayMs = 50
+/** A batch costs several system calls on other threads, whatever its size. */
+export const flushDelayMs = 200
 export const retryDelayMs = 1000
 const closeTimeoutMs = 2000
 /** Text is encoded in pieces of this length, so that its strings die young. */

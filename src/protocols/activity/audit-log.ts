@@ -45,17 +45,17 @@ export class AuditLog {
   readonly totals = { dropped: 0, rejected: 0 }
   readonly queue: LineQueue
   readonly #options: AuditLogOptions
-  readonly #member: string
+  readonly #afterTime: string
   readonly #callers = new WeakMap<Client, string>()
   #unreportedDrops = 0
-  /** The start of a line, which is the same for a whole millisecond. */
+  /** The start of a line up to its milliseconds, which is the same for a whole second. */
   #start = ''
-  #startMs = -1
+  #startSecond = -1
 
   constructor(options: AuditLogOptions) {
     const { output, clock, log, memberName, memberId } = options
     this.#options = options
-    this.#member = members({ member: memberName, member_id: hexId(memberId) })
+    this.#afterTime = flatten(`Z"${members({ member: memberName, member_id: hexId(memberId) })}`)
     this.queue = new LineQueue(output, clock, {
       onFailed: (error) => log.error('cannot write the audit log', { error, policy: options.onFailure }),
       onRecovered: () => log.info('writing the audit log again'),
@@ -134,12 +134,13 @@ export class AuditLog {
   }
 
   #lineStart(): string {
-    const nowMs = this.#options.clock.wallMs()
-    if (nowMs !== this.#startMs) {
-      this.#startMs = nowMs
-      this.#start = `{"time":"${new Date(nowMs).toISOString()}"${this.#member}`
+    const nowMs = Math.floor(this.#options.clock.wallMs())
+    const second = Math.floor(nowMs / 1000)
+    if (second !== this.#startSecond) {
+      this.#startSecond = second
+      this.#start = flatten(`{"time":"${new Date(nowMs).toISOString().slice(0, -'000Z'.length)}`)
     }
-    return this.#start
+    return this.#start + String(nowMs % 1000).padStart(3, '0') + this.#afterTime
   }
 }
 
