@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { cacheDirectory, installOnce, isInstalled, step } from '../../support/install.ts'
 
@@ -79,6 +80,10 @@ class Generator {
     })
   }
 
+  signal(name: NodeJS.Signals): void {
+    this.#child.kill(name)
+  }
+
   writeLine(): void {
     this.#child.stdin.write('\n')
   }
@@ -99,6 +104,26 @@ class Generator {
 export async function kubeload(flags: Flags, signal: AbortSignal): Promise<KubeloadResult> {
   await using generator = new Generator('kubeload', flags, [], signal)
   return await generator.nextResult()
+}
+
+/** Short against the drift of a machine's speed, and long against a request. */
+const turnMs = 100
+
+/** Runs one `kubeload` for each set of flags. They take turns, because all but one are suspended at any time. */
+export async function kubeloadsInTurns(flagSets: readonly Flags[], signal: AbortSignal): Promise<KubeloadResult[]> {
+  const generators = flagSets.map((flags) => new Generator('kubeload', flags, [], signal))
+  const results = Promise.all(generators.map((generator) => generator.nextResult<KubeloadResult>()))
+  try {
+    for (let turn = 0; ; turn++) {
+      for (const [i, generator] of generators.entries())
+        generator.signal(i === turn % generators.length ? 'SIGCONT' : 'SIGSTOP')
+      const finished = await Promise.race([results, pause(turnMs, undefined)])
+      if (finished !== undefined) return finished
+    }
+  } finally {
+    for (const generator of generators) generator.signal('SIGKILL')
+    await Promise.all(generators.map((generator) => generator[Symbol.asyncDispose]()))
+  }
 }
 
 export async function large<Command extends keyof LargeResults>(

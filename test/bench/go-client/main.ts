@@ -159,7 +159,7 @@ async function compareRequestCost(name: string, { servers, pairs }: Plan): Promi
   const server = defined(servers[0], 'Keelson is measured')
   const results: Figures[][] = []
   for (let pair = 1; pair <= pairs; pair++) {
-    const measure = (run: Run) => requestCost(run, servers[1], pair)
+    const measure = (run: Run) => requestCost(run, servers[1])
     const figures = await runIsolated(measure, { server, scale, signal: interruption.signal })
     results.push(figures)
     printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])

@@ -1,19 +1,19 @@
 /**
  * The server's CPU time per lease renewal in several settings, next to another server in its default setting.
  *
- * The differences are a few percent, which is less than a machine drifts between runs. All servers therefore stay up
- * together, and take the load in turn, in short rounds.
+ * The differences are a few percent, which is less than a machine drifts within seconds. All servers therefore stay up
+ * together, and their loads take turns ten times a second.
  */
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Client } from '../../../src/client/index.ts'
 import { cpuSeconds, type Subject } from '../subjects.ts'
-import { kubeload } from './generators.ts'
+import { type KubeloadResult, kubeloadsInTurns } from './generators.ts'
 import { type Figures, type Run, type Server, scaled, startCluster } from './run.ts'
 
-const warmUpSeconds = 3.5
-const roundSeconds = 1.75
-const rounds = 4
+/** The load that each server gets. */
+const warmUpSeconds = 8
+const measuredSeconds = 8
 const quotaCount = 1000
 
 interface Setting {
@@ -27,35 +27,29 @@ const settings: Readonly<Record<string, Setting>> = {
   '1,000 quotas': { prepare: setQuotas },
 }
 
-/**
- * Returns the figures of `run.server`, then those of `other`, which has the same figure in each row.
- * @param turn rotates the order in which the servers take the load
- */
-export async function requestCost(run: Run, other: Server | undefined, turn: number): Promise<Figures[]> {
+/** Returns the figures of `run.server`, then those of `other`, which has the same figure in each row. */
+export async function requestCost(run: Run, other: Server | undefined): Promise<Figures[]> {
   const ours = Object.values(settings).map((setting) => ({ server: run.server, setting }))
   const plans = other === undefined ? ours : [...ours, { server: other, setting: {} }]
-  const members = await Promise.all(
-    plans.map(async ({ server, setting }, i) => {
-      const subject = await startMember({ ...run, server, directory: join(run.directory, String(i)) }, setting)
-      return { subject, startSeconds: 0, requests: 0, failed: 0 }
-    }),
+  const subjects = await Promise.all(
+    plans.map(({ server, setting }, i) =>
+      startMember({ ...run, server, directory: join(run.directory, String(i)) }, setting),
+    ),
   )
-  const renew = async (member: (typeof members)[number], seconds: number): Promise<void> => {
-    const flags = { endpoints: member.subject.endpoint, nodes: scaled(run, 5000), seconds: seconds * run.scale }
-    const { renewals } = await kubeload(flags, run.signal)
-    member.requests += renewals.count
-    member.failed += renewals.failed
+  const renew = (secondsEach: number): Promise<KubeloadResult[]> => {
+    const flags = { nodes: scaled(run, 5000), seconds: secondsEach * subjects.length * run.scale }
+    return kubeloadsInTurns(
+      subjects.map(({ endpoint }) => ({ ...flags, endpoints: endpoint })),
+      run.signal,
+    )
   }
-  const order = [...members.slice(turn % members.length), ...members.slice(0, turn % members.length)]
-  for (const member of order) await renew(member, warmUpSeconds)
-  for (const member of members) Object.assign(member, { startSeconds: cpuSeconds(member.subject.pids), requests: 0 })
-  for (let round = 0; round < rounds; round++)
-    for (const member of round % 2 === 0 ? order : order.toReversed()) await renew(member, roundSeconds)
-  // The total includes the work that a server finishes between its rounds, such as writing its log files.
-  const costs = members.map(({ subject, startSeconds, requests, failed }) => ({
-    microseconds: (1e6 * (cpuSeconds(subject.pids) - startSeconds)) / requests,
-    failed,
-  }))
+  await renew(warmUpSeconds)
+  const startSeconds = subjects.map(({ pids }) => cpuSeconds(pids))
+  const results = await renew(measuredSeconds)
+  const costs = subjects.map(({ pids }, i) => {
+    const { count, failed } = (results[i] as KubeloadResult).renewals
+    return { microseconds: (1e6 * (cpuSeconds(pids) - (startSeconds[i] as number))) / count, failed }
+  })
   const groups = [costs.slice(0, ours.length), costs.slice(ours.length)].filter((group) => group.length > 0)
   return groups.map((group) => ({
     ...Object.fromEntries(
