@@ -18,7 +18,7 @@ export function quoteText(whole: string): string {
 
 /** Formats the members of a JSON object. A key that is not UTF-8 also gets a member with its exact bytes. */
 function formatKey(name: 'key' | 'range_end', key: string): string {
-  if (!needsEscape.test(key)) return `"${name}":${quoteText(key)}`
+  if (!needsEscape.test(key)) return `"${name}":${key.length > textLengthMax ? quoteText(key) : `"${key}"`}`
   const bytes = keyToBytes(key)
   const text = `"${name}":${quoteText(bytes.toString('utf8', 0, 4 * (textLengthMax + 1)))}`
   return isUtf8(bytes) ? text : `${text},"${name}_base64":"${bytes.toString('base64', 0, textLengthMax)}"`

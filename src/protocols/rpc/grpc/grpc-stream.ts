@@ -17,7 +17,7 @@ import type { RequestHead } from '../http2/request-head.ts'
 import { Stream } from '../http2/stream.ts'
 import type { DeadlineEntry } from './deadlines.ts'
 import { PartialMessage, prefixBytes } from './message-reader.ts'
-import type { Route, RoutingResult } from './routes.ts'
+import { findMetadata, type Route, type RoutingResult } from './routes.ts'
 import type { GrpcSession } from './session.ts'
 import { metadataField, responseHeaderFields, statusTrailers, trailersOnlyFields } from './status.ts'
 
@@ -112,17 +112,13 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   }
 
   metadata(name: string): string | undefined {
-    const { metadata } = this.#routed
-    for (let i = 0; i < metadata.length; i++) {
-      const field = metadata[i]
-      if (field !== undefined && field.name === name) return name.endsWith('-bin') ? undefined : field.value
-    }
-    return undefined
+    const value = findMetadata(this.#routed.fields, name)
+    return value === undefined || name.endsWith('-bin') ? undefined : value
   }
 
   metadataBytes(name: string): Buffer | undefined {
-    const field = this.#routed.metadata.find((each) => each.name === name)
-    return field === undefined ? undefined : Buffer.from(field.value, 'base64')
+    const value = findMetadata(this.#routed.fields, name)
+    return value === undefined ? undefined : Buffer.from(value, 'base64')
   }
 
   setResponseMetadata(place: 'initial' | 'trailing', name: string, value: string | Buffer): void {

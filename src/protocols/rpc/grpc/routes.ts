@@ -27,8 +27,8 @@ export type RoutingResult =
       readonly timeoutMs: number | undefined
       /** The encoding of compressed messages, or undefined for no compression. */
       readonly encoding: 'gzip' | undefined
-      /** The headers that are visible to handlers. */
-      readonly metadata: readonly HeaderField[]
+      /** All headers. Read them with `findMetadata`. */
+      readonly fields: readonly HeaderField[]
     }
   | { readonly kind: 'rejected'; readonly code: Code; readonly text: string; readonly httpStatus: number }
   /** A non-gRPC request on a connection that also serves HTTP. */
@@ -43,6 +43,15 @@ const transportFields: ReadonlySet<string> = new Set([
   'grpc-encoding',
   'grpc-accept-encoding',
 ])
+
+/** Returns the first value of a header that is visible to handlers. */
+export function findMetadata(fields: readonly HeaderField[], name: string): string | undefined {
+  for (let i = 0; i < fields.length; i++) {
+    const field = fields[i] as HeaderField
+    if (field.name === name) return name.startsWith(':') || transportFields.has(name) ? undefined : field.value
+  }
+  return undefined
+}
 
 export class Routes {
   readonly #routes = new Map<string, Route>()
@@ -64,7 +73,7 @@ export class Routes {
    */
   read(head: RequestHead, servesHttp: boolean): RoutingResult {
     const contentType = head.get('content-type') ?? ''
-    if (!/^application\/grpc(?:$|[+;])/.test(contentType)) {
+    if (contentType !== 'application/grpc' && !/^application\/grpc(?:$|[+;])/.test(contentType)) {
       if (servesHttp) return { kind: 'http' }
       return rejectRequest(
         Code.InvalidArgument,
@@ -92,7 +101,7 @@ export class Routes {
       route,
       timeoutMs: timeout?.ms,
       encoding: encoding === 'gzip' ? encoding : undefined,
-      metadata: head.fields.filter(({ name }) => !name.startsWith(':') && !transportFields.has(name)),
+      fields: head.fields,
     }
   }
 }

@@ -20,15 +20,20 @@ export class RequestHead {
 
   constructor(fields: readonly HeaderField[]) {
     this.fields = fields
-    const pseudo = new Map<string, string>()
+    // Every request with a deadline has a head of its own, so this allocates nothing.
+    let method: string | undefined, scheme: string | undefined, path: string | undefined, authority: string | undefined
     let wellFormed = true
     let sawRegularField = false
     let contentLength = -1
     for (const { name, value, valid } of fields) {
       if (!valid) wellFormed = false
       if (name.startsWith(':')) {
-        if (sawRegularField || pseudo.has(name) || !pseudoFields.has(name)) wellFormed = false
-        pseudo.set(name, value)
+        if (sawRegularField) wellFormed = false
+        if (name === ':method' && method === undefined) method = value
+        else if (name === ':scheme' && scheme === undefined) scheme = value
+        else if (name === ':path' && path === undefined) path = value
+        else if (name === ':authority' && authority === undefined) authority = value
+        else wellFormed = false
         continue
       }
       sawRegularField = true
@@ -38,10 +43,10 @@ export class RequestHead {
         contentLength = Number(value)
       }
     }
-    this.method = pseudo.get(':method') ?? ''
-    this.scheme = pseudo.get(':scheme') ?? ''
-    this.path = pseudo.get(':path') ?? ''
-    this.authority = pseudo.get(':authority')
+    this.method = method ?? ''
+    this.scheme = scheme ?? ''
+    this.path = path ?? ''
+    this.authority = authority
     this.contentLength = contentLength
     this.wellFormed = wellFormed && this.method !== '' && this.scheme !== '' && this.path !== ''
   }
@@ -57,8 +62,6 @@ export class RequestHead {
 export function areValidTrailers(fields: readonly HeaderField[]): boolean {
   return fields.every(({ name, valid }) => valid && !name.startsWith(':') && !connectionFields.has(name))
 }
-
-const pseudoFields: ReadonlySet<string> = new Set([':method', ':scheme', ':path', ':authority'])
 
 /** Connection-specific headers, which are valid only in HTTP/1 (RFC 9113 8.2.2). */
 const connectionFields: ReadonlySet<string> = new Set([
