@@ -40,15 +40,12 @@ export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'onFailur
   readonly roundBytesMax?: (() => number) | undefined
 }
 
-/** One flush sends at most this much work directly. Direct messages skip the queue, and carry one revision each. */
+/** One flush sends at most this much work directly. Direct messages skip the queue. */
 const directCostMax = workCost.slice
 /** A range with more watchers is always served in rounds, so that it cannot use up the direct messages of other ranges. */
 const directWatchersMax = 8
-/**
- * In a flush with more revisions, a range gets only its first revision directly. The others share one message, which
- * costs the member and the client a fraction of one message each.
- */
-const directRevisionsMax = 4
+/** In a flush with more revisions, those of a range share one message. Otherwise each has its own, as in etcd. */
+const separateRevisionsMax = 4
 
 /** Heap usage of a watcher, its group and their map entries. */
 const watcherHeapBytes = 300
@@ -90,9 +87,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   #blocked = 0
   /** The cost of the current flush. */
   #flushCost = 0
-  /** The first revision of the current flush, if it has more than `directRevisionsMax`. */
-  #busyFlushRevision: number | undefined = undefined
-  /** The changes of the current flush that will be queued for a round. */
+  /** The changes that are sent or queued together at the end of the current flush. */
   readonly #openBatches = new Map<WatcherGroup, EventBatch>()
 
   constructor(store: Store, options: WatchHubOptions) {
@@ -122,9 +117,10 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     const long = this.#pending.findIndex(({ changes }) => changes.length > changesPerYield)
     const batches = this.#pending.splice(0, long < 0 ? this.#pending.length : long)
     this.#beginFlush()
-    this.#busyFlushRevision = batches.length > directRevisionsMax ? batches[0]?.revision : undefined
-    for (const batch of batches) this.#publish(batch)
-    this.#queueOpenBatches()
+    const isMerged = batches.length > separateRevisionsMax
+    for (const { changes } of batches)
+      for (const group of this.#synced.routeChanges(changes)) this.#notifyGroup(group, group.takeChanges(), isMerged)
+    this.#closeOpenBatches()
     if (long >= 0) this.#incrementalPublish = this.#publishIncrementally()
   }
 
@@ -234,10 +230,6 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#streams.delete(stream)
   }
 
-  #publish({ revision, changes }: RevisionChanges): void {
-    for (const group of this.#synced.routeChanges(changes)) this.#notifyGroup(group, revision, group.takeChanges())
-  }
-
   /**
    * Publishes the first pending batch incrementally, then flushes the rest. Watchers added in the meantime need only
    * later revisions.
@@ -245,15 +237,15 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   async #publishIncrementally(): Promise<void> {
     const { waitForTurn } = this.#store.state
     try {
-      const { revision, changes } = defined(this.#pending[0], 'a large revision is pending')
+      const { changes } = defined(this.#pending[0], 'a large revision is pending')
       for (const group of await this.#synced.routeChangesIncrementally(changes, waitForTurn)) {
         if (this.#closed) return
         if (this.#flushCost >= directCostMax) {
           await waitForTurn()
           this.#beginFlush()
         }
-        this.#notifyGroup(group, revision, group.takeChanges())
-        this.#queueOpenBatches()
+        this.#notifyGroup(group, group.takeChanges(), false)
+        this.#closeOpenBatches()
       }
       this.#pending.shift()
     } catch (error) {
@@ -274,10 +266,10 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     for (const watcher of this.#rounds.takeWaitingWatchers()) this.#fallBehind(watcher)
   }
 
-  #notifyGroup(group: WatcherGroup, revision: number, changes: readonly Change[]): void {
+  #notifyGroup(group: WatcherGroup, changes: readonly Change[], isMerged: boolean): void {
     let batch = this.#openBatches.get(group)
-    if (batch === undefined && this.#maySendDirectly(group, changes)) {
-      this.#sendDirectly(group, revision, changes)
+    if (batch === undefined && !isMerged && this.#maySendDirectly(group, changes)) {
+      this.#sendDirectly(group, changes)
       return
     }
     if (batch === undefined || batch.isFull) {
@@ -290,32 +282,35 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
 
   #maySendDirectly(group: WatcherGroup, changes: readonly Change[]): boolean {
     if (group.size > directWatchersMax || this.#flushCost >= directCostMax) return false
-    if (this.#busyFlushRevision !== undefined && group.directRevision >= this.#busyFlushRevision) return false
     if (this.#rounds.bytes > 0 && group.watchers.some(({ queued }) => queued !== undefined)) return false
     return group.size === 1 || group.size * changes.reduce((sum, each) => sum + changeBytes(each), 0) <= directCostMax
   }
 
-  #sendDirectly(group: WatcherGroup, revision: number, changes: readonly Change[]): void {
-    group.directRevision = revision
+  #sendDirectly(group: WatcherGroup, changes: readonly Change[]): void {
+    const firstRevision = (changes[0] as Change).kv.modRevision
+    const lastRevision = (changes.at(-1) as Change).kv.modRevision
     const lists = new EventLists(changes)
     const previousOnDisk = changes.some((change) => change.previousOnDisk)
     group.forEach((watcher) => {
-      if (revision < watcher.next) return
-      const events = lists.for(watcher)
+      if (lastRevision < watcher.next) return
+      const events = lists.undeliveredFor(watcher)
       if (events.length === 0) return
       if ((previousOnDisk && watcher.prevKv) || watcher.stream.full) {
-        watcher.next = revision
+        watcher.next = Math.max(watcher.next, firstRevision)
         this.#fallBehind(watcher)
         return
       }
-      watcher.next = revision + 1
-      this.#flushCost += watcher.stream.sendEvents(watcher, revision, events)
+      watcher.next = lastRevision + 1
+      this.#flushCost += watcher.stream.sendEvents(watcher, lastRevision, events)
     })
   }
 
-  #queueOpenBatches(): void {
+  #closeOpenBatches(): void {
     if (this.#openBatches.size === 0) return
-    for (const [group, batch] of this.#openBatches) this.#queue(group, batch)
+    for (const [group, batch] of this.#openBatches) {
+      if (!batch.isFull && this.#maySendDirectly(group, batch.changes)) this.#sendDirectly(group, batch.changes)
+      else this.#queue(group, batch)
+    }
     this.#openBatches.clear()
   }
 

@@ -56,16 +56,21 @@ test("a few watchers of another key are served directly, and another client's wa
   assert.ok(noisy.messages.length < 200)
 })
 
-test('of a batch of many revisions, a lone watcher gets the first directly and the others in one message', async () => {
-  const { hub, store, open, settle } = await scene()
-  const [busy, calm] = [open('quiet', 1, 'busy'), open('quiet', 1, 'calm')]
-  for (const key of ['busy', 'busy', 'busy', 'busy', 'calm']) store.applyPut(putOf(key, 'v'))
-  hub.flush()
-  assert.deepEqual([revisionsOf(busy, 0), revisionsOf(calm, 0)], [[[2]], [[6]]])
-  await settle()
-  for (const key of ['busy', 'busy']) store.applyPut(putOf(key, 'v'))
-  hub.flush()
-  assert.deepEqual(revisionsOf(busy, 0), [[2], [3, 4, 5], [7], [8]])
+test('a flush of many revisions sends a few watchers one message each, from the revision that each needs', async () => {
+  const { hub, store, open } = await scene()
+  const [busy, calm, later] = [open('quiet', 1, 'busy'), open('quiet', 1, 'calm'), open('quiet', 0)]
+  later.stream.create(watchOf({ key: 'busy', rangeEnd: '', startRevision: 4 }))
+  later.take()
+  for (const keys of [
+    ['busy', 'busy', 'busy', 'busy', 'calm'],
+    ['busy', 'busy'],
+  ]) {
+    for (const key of keys) store.applyPut(putOf(key, 'v'))
+    hub.flush()
+  }
+  assert.deepEqual(revisionsOf(busy, 0), [[2, 3, 4, 5], [7], [8]])
+  assert.deepEqual(revisionsOf(later, 0), [[4, 5], [7], [8]])
+  assert.deepEqual(revisionsOf(calm, 0), [[6]])
 })
 
 test('a progress request gets its response after the queued events', async () => {

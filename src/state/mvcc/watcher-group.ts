@@ -14,8 +14,6 @@ import { eventKinds, type Watcher } from './watcher.ts'
 export class WatcherGroup implements Interval {
   readonly from: string
   readonly to: string | undefined
-  /** The latest revision that the hub sent to this group outside a round. */
-  directRevision = 0
   /** Most groups have one watcher, and a one-element set would use more memory than the watcher itself. */
   #watcherOrSet: Watcher | Set<Watcher> | undefined
   #changes: Change[] | undefined = undefined
