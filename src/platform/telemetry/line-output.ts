@@ -9,7 +9,7 @@ import { realFiles } from '../io/real-files.ts'
 export interface LineOutput {
   /**
    * Writes whole lines. After a rejection, the next call must pass the same bytes, and continues where the write
-   * stopped. Calls must not overlap.
+   * stopped. Calls must not overlap. The caller may reuse the buffer after a successful write.
    */
   write(lines: Buffer): Promise<void>
   close(): void

@@ -7,7 +7,10 @@ export const flushDelayMs = 200
 export const retryDelayMs = 1000
 const closeTimeoutMs = 2000
 /** Text is encoded in pieces of this length, so that its strings die young. */
-const pieceLength = 32 * 1024
+const pieceLength = 4 * 1024
+/** A buffer up to this size is reused, because fresh memory costs more in page faults than the lines cost to format. */
+const reusedBytesMax = 2 * 1024 * 1024
+const noBytes = Buffer.alloc(0)
 
 export interface LineQueueListener {
   /** Called for the first of consecutive failures. */
@@ -25,9 +28,13 @@ export class LineQueue {
   readonly #clock: Clock
   readonly #listener: LineQueueListener
   #text = ''
-  #pieces: Buffer[] = []
+  /** Collects the next batch. */
+  #buffer: Buffer = noBytes
+  #bufferedBytes = 0
+  /** The buffer of the last batch that was written. */
+  #spare: Buffer = noBytes
   /** The batch that is being written, or that waits for a retry. */
-  #batch: { readonly bytes: Buffer; readonly lines: number } | undefined
+  #batch: { readonly buffer: Buffer; readonly length: number; readonly lines: number } | undefined
   #encodedBytes = 0
   #pushedLines = 0
   #timer: Timer | undefined
@@ -80,9 +87,16 @@ export class LineQueue {
   }
 
   #encode(): void {
-    const piece = Buffer.from(this.#text)
-    this.#pieces.push(piece)
-    this.#encodedBytes += piece.length
+    // A UTF-16 code unit takes at most three bytes.
+    const neededBytes = this.#bufferedBytes + 3 * this.#text.length
+    if (neededBytes > this.#buffer.length) {
+      const larger = Buffer.allocUnsafeSlow(Math.ceil(1.5 * neededBytes))
+      this.#buffer.copy(larger, 0, 0, this.#bufferedBytes)
+      this.#buffer = larger
+    }
+    const length = this.#buffer.write(this.#text, this.#bufferedBytes)
+    this.#bufferedBytes += length
+    this.#encodedBytes += length
     this.#text = ''
   }
 
@@ -90,19 +104,22 @@ export class LineQueue {
     if (this.bytes === 0) return
     if (this.#batch === undefined) {
       this.#encode()
-      this.#batch = { bytes: Buffer.concat(this.#pieces), lines: this.#pushedLines - this.writtenLines }
-      this.#pieces = []
+      this.#batch = { buffer: this.#buffer, length: this.#bufferedBytes, lines: this.#pushedLines - this.writtenLines }
+      this.#buffer = this.#spare
+      this.#bufferedBytes = 0
+      this.#spare = noBytes
     }
-    const { bytes, lines } = this.#batch
+    const { buffer, length, lines } = this.#batch
     try {
-      await this.#output.write(bytes)
+      await this.#output.write(buffer.subarray(0, length))
     } catch (error) {
       if (!this.isFailing) this.#listener.onFailed(error)
       this.isFailing = true
       return
     }
     this.#batch = undefined
-    this.#encodedBytes -= bytes.length
+    if (buffer.length <= reusedBytesMax) this.#spare = buffer
+    this.#encodedBytes -= length
     this.writtenLines += lines
     if (this.isFailing) this.#listener.onRecovered()
     this.isFailing = false

@@ -88,6 +88,19 @@ test('every method gives a valid line, without the passwords and values of its r
   assert.doesNotMatch(JSON.stringify(lines), /secret/)
 })
 
+test('lines stay whole and in order while the buffers grow and are reused', async () => {
+  const { record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
+  const keys: string[] = []
+  for (const count of [1, 500, 3, 2000, 1]) {
+    for (let i = 0; i < count; i++) {
+      keys.push(`ключ-${keys.length}`)
+      record(put, { key: Buffer.from(`ключ-${keys.length - 1}`).toString('latin1') })
+    }
+    const logged = (await flush()).map((line) => (line['keys'] as { key: string }[])[0]?.key)
+    assert.deepEqual(logged, keys)
+  }
+})
+
 test('closing the log writes the lines that wait', async () => {
   const { audit, record, flush } = createAuditLog({ level: 'writes', onFailure: 'drop' })
   await flush()
