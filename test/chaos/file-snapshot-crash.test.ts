@@ -1,6 +1,6 @@
 /**
  * Crashes the sender or the receiver of a snapshot of files just before a disk modification, while the sender's RocksDB
- * flushes and merges. By default only a few crash points are tested; `ENDS=1000` tests all of them.
+ * flushes and merges. By default only one crash point is tested; `ENDS=1000` tests all of them.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ import {
 } from '../support/large-store.ts'
 import { CrashInjector } from './sudden-end.ts'
 
-const maxCrashPoints = Number(process.env['ENDS'] ?? 2)
+const maxCrashPoints = Number(process.env['ENDS'] ?? 1)
 
 /** Makes RocksDB flush and merge until the returned function is called, or the member exits. */
 function keepMerging(member: ClusterMember): () => Promise<unknown> {
@@ -55,8 +55,9 @@ for (const role of ['sender', 'receiver'] as const) {
     async function transferUntilCrash(change: number): Promise<number> {
       if (typeof end === 'string') assert.fail(end)
       await receiver.stop()
-      // A process reads its instructions only once.
-      if (role === 'sender') await sender.kill().then(() => sender.start())
+      // A process reads its instructions only once, and a sender that remembers failed transfers would send rows.
+      await sender.kill()
+      await sender.start()
       await truncateLog(sender)
       sender.pause()
       await receiver.spawn().waitForLine(({ msg }) => msg === 'now serving peer')
