@@ -51,6 +51,15 @@ test('calls succeed by id and by URL, singly and concurrently', { timeout }, asy
   )
 })
 
+test('a call by id goes to the address that the streams use, if an earlier one is broken', { timeout }, async () => {
+  const one = await TestMember.start({ id: 1n })
+  const two = await TestMember.start({ id: 2n, handlers: { rpc: { echo } } })
+  const other = await TestMember.start({ id: 3n, handlers: { rpc: { echo } } })
+  one.transport.setPeer(2n, [other.url, two.url])
+  await one.connected(two)
+  assert.equal((await one.transport.call(2n, 'echo', Buffer.from('hello'), soon)).toString(), '1 said hello')
+})
+
 test('a large request and a large response are delivered', { timeout }, async () => {
   const [one] = await startPair({
     double: { from: 'members', handle: (_, body) => Promise.resolve(Buffer.concat([body, body])) },

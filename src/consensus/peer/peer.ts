@@ -70,6 +70,13 @@ export class Peer {
     return urls[this.#urlIndex[kind] % urls.length] ?? ''
   }
 
+  /** All URLs, starting with the one that this stream uses or will try next. */
+  urlsFrom(kind: StreamKind): readonly string[] {
+    const { urls } = this
+    const first = this.#urlIndex[kind] % urls.length
+    return [...urls.slice(first), ...urls.slice(0, first)]
+  }
+
   get activeSinceMs(): number | undefined {
     return this.#activeSinceMs
   }

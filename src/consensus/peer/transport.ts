@@ -183,12 +183,13 @@ export class PeerTransport<M> {
   }
 
   /**
-   * Calls another member, either at a URL or by id at the first of its URLs that is reachable.
+   * Calls another member, either at a URL or by id. A call by id tries the URL that the log stream uses first, because
+   * another URL may accept connections without leading to the member. It then tries the others until one is reachable.
    * @throws RequestError if the remote handler threw one, and PeerCallError for every other failure
    */
   async call(to: bigint | string, name: string, body: Buffer, options: CallOptions): Promise<Buffer> {
     if (typeof to === 'string') return this.#client.call(to, name, body, options)
-    const urls = this.#peers.get(to)?.urls ?? []
+    const urls = this.#peers.get(to)?.urlsFrom('log') ?? []
     let failure = new PeerCallError('unreachable', `no address of member ${hexId(to)} is known`)
     for (const url of urls) {
       try {
