@@ -10,7 +10,7 @@ import { openRocksDb, openRocksDbCopy } from './rocksdb.ts'
 import { decompressSnappy } from './rocksdb-coding.ts'
 import { copyDatabase } from './rocksdb-copy.ts'
 import { isCopiedFileName } from './rocksdb-files.ts'
-import { logBlockBytes, maskedCrc } from './rocksdb-log.ts'
+import { logBlockBytes, maskedCrc, readLog } from './rocksdb-log.ts'
 import { Manifest } from './rocksdb-manifest.ts'
 import { verifyTable } from './rocksdb-table.ts'
 import { batchOf, rowsPerBatch, scanChecked, verifiedIndex } from './rows.fixture.ts'
@@ -126,6 +126,30 @@ for (const [name, damage, message] of damages) {
     await assert.rejects(openCopy(paths.directory), message)
   })
 }
+
+test('the loss of the older of two logs is detected, although the newer one has the last write', async (t) => {
+  const root = testDirectory(t)
+  const put = (engine: Engine, key: string): Promise<void> =>
+    engine.write([{ key: Buffer.from(key), value: Buffer.from('v') }])
+  {
+    await using earlier = await openRocksDb(join(root, 'state'))
+    await put(earlier, 'flushed by the next start')
+  }
+  await using engine = await openRocksDb(join(root, 'state'))
+  for (const key of ['older', 'newer']) await put(engine, key)
+  const directory = join(root, 'copy')
+  await copy(engine, directory)
+  // Split the log, as a flush between the two writes would.
+  const older = join(directory, (await readdir(directory)).find((name) => name.endsWith('.log')) ?? assert.fail())
+  const bytes = await readFile(older)
+  const { offset } = readLog(bytes).records.at(-1) ?? assert.fail()
+  await writeFile(join(directory, '000999.log'), bytes.subarray(offset))
+  await truncate(older, offset)
+  await (await openCopy(directory)).close()
+  await rm(join(directory, 'IDENTITY'), { force: true })
+  await rm(older)
+  await assert.rejects(openCopy(directory), /the log before 000999\.log is missing/)
+})
 
 test('a corrupt byte is detected anywhere in a table file, including its filter, index and footer', async (t) => {
   const { table } = await smallCopy(t)

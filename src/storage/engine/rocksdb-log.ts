@@ -113,8 +113,7 @@ export async function findHoleInLogs(
   names: readonly string[],
   live: number,
 ): Promise<LogHole | undefined> {
-  const logs = names.filter((name) => (parseLogNumber(name) ?? -1) >= live)
-  logs.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+  const logs = liveLogs(names, live)
   let next: bigint | undefined
   for (const [i, name] of logs.entries()) {
     const file = join(directory, name)
@@ -125,6 +124,25 @@ export async function findHoleInLogs(
     next = found.next
   }
   return undefined
+}
+
+/** Returns the oldest write in the live logs, or undefined if they are empty. They must have no hole. */
+export async function findFirstWrite(
+  directory: string,
+  names: readonly string[],
+  live: number,
+): Promise<{ readonly log: string; readonly sequence: bigint } | undefined> {
+  for (const log of liveLogs(names, live)) {
+    const [first] = readLog(await realFiles.readFile(join(directory, log))).records
+    if (first !== undefined) return { log, sequence: first.data.readBigUInt64LE(0) }
+  }
+  return undefined
+}
+
+/** Oldest first. */
+function liveLogs(names: readonly string[], live: number): string[] {
+  const logs = names.filter((name) => (parseLogNumber(name) ?? -1) >= live)
+  return logs.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
 }
 
 /** The version edit tags up to and including the log number (RocksDB's `db/version_edit.cc`). */

@@ -37,6 +37,8 @@ export class Manifest {
   readonly tables = new Map<string, number>()
   /** Logs with a lower number have been flushed to table files. */
   firstLiveLog = 0
+  /** No write in those flushed logs has a higher sequence number. */
+  flushedSequenceMax = 0
   /** The offset after the last edit that has been read. */
   bytes = 0
   readonly #directory: string
@@ -72,6 +74,7 @@ export class Manifest {
   }
 
   #apply(edit: FieldReader): void {
+    let isFlush = false
     while (edit.bytesLeft > 0) {
       const tag = edit.varint()
       switch (tag) {
@@ -80,9 +83,15 @@ export class Manifest {
           break
         case tags.logNumber:
           this.firstLiveLog = Math.max(this.firstLiveLog, edit.varint())
+          isFlush = true
           break
+        case tags.lastSequence: {
+          // This field follows the log number.
+          const sequence = edit.varint()
+          if (isFlush) this.flushedSequenceMax = sequence
+          break
+        }
         case tags.nextFileNumber:
-        case tags.lastSequence:
         case tags.previousLogNumber:
         case tags.minLogNumberToKeep:
         case tags.maxColumnFamily:

@@ -7,7 +7,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { checkpointFileName } from './checkpoint-file.ts'
 import { parseLogNumber } from './rocksdb-files.ts'
-import { findHoleInLogs } from './rocksdb-log.ts'
+import { findFirstWrite, findHoleInLogs } from './rocksdb-log.ts'
 import { Manifest, readManifestName } from './rocksdb-manifest.ts'
 import { verifyTable } from './rocksdb-table.ts'
 
@@ -38,6 +38,11 @@ export async function verifyDatabaseFiles(directory: string, { verifyTables, sig
   }
   const hole = await findHoleInLogs(directory, names, manifest.firstLiveLog)
   if (hole !== undefined) throw new Error(`${basename(hole.file)} is damaged at offset ${hole.offset}`)
+  // A copy taken during a flush has two logs. The applied record is in the newer one, and the row counts would not reveal
+  // the loss of an older one that only overwrites rows.
+  const first = await findFirstWrite(directory, names, manifest.firstLiveLog)
+  if (first !== undefined && first.sequence > manifest.flushedSequenceMax + 1)
+    throw new Error(`the log before ${first.log} is missing`)
 
   for (const [name, bytes] of manifest.tables) {
     signal.throwIfAborted()
