@@ -276,7 +276,10 @@ export class Host implements MemberPort {
         this.#options.onRemoved()
       },
       onSnapshotOffer: (offer) =>
-        chooseFormat({ files, directory: this.#directory.member, engineKind: config.storageEngine }, offer),
+        chooseFormat(
+          { files, directory: this.#directory.member, engineKind: config.storageEngine, isReceiving: this.#receiving },
+          offer,
+        ),
       onSnapshot: (message, chunks) => this.#onSnapshot(message, chunks),
       observe: observePeers,
       tracer: this.#options.tracer,

@@ -115,6 +115,17 @@ test("an engine adopts another engine's checkpoint, unless it is damaged", async
   assert.deepEqual(await readdir(directory), [])
 })
 
+test('a checkpoint that cannot be adopted on a full disk is not reported as unreadable', async () => {
+  const disk = new SimulatedDisk(1)
+  const files = disk.start()
+  await files.makeDirectory('/state')
+  const checkpoint = new CheckpointFile(files, '/state', options)
+  await checkpoint.write([Buffer.from('a block')])
+  disk.fail('write', 'ENOSPC')
+  assert.match(JSON.stringify(await checkpoint.adopt()), /it cannot be rewritten: .*ENOSPC/)
+  assert.deepEqual(await files.list('/state'), [])
+})
+
 test('a failed sync is reported to the engine, but running out of space only loses the checkpoint', async () => {
   for (const [operation, code, hears] of [
     ['sync', 'EIO', true],

@@ -99,7 +99,7 @@ export class CheckpointFile implements CheckpointStorage {
   }
 
   read(take: (block: Buffer) => string | undefined): Promise<CheckpointReadResult> {
-    return this.#read(this.#options.owner, async (blocks) => {
+    return this.#read({ owner: this.#options.owner, action: 'read' }, async (blocks) => {
       for await (const block of blocks) {
         const unusable = take(block)
         if (unusable !== undefined) throw new UnusableCheckpoint(unusable)
@@ -109,14 +109,14 @@ export class CheckpointFile implements CheckpointStorage {
 
   async adopt(): Promise<CheckpointReadResult> {
     // The checksums are chained, so a new owner changes all of them.
-    const result = await this.#read(undefined, (blocks) => this.write(blocks))
+    const result = await this.#read({ owner: undefined, action: 'rewritten' }, (blocks) => this.write(blocks))
     if (typeof result !== 'string') await this.remove()
     return result
   }
 
-  /** @param owner undefined accepts any owner */
+  /** An undefined `owner` accepts any owner. `action` describes `consume` in the message for an I/O error. */
   async #read(
-    owner: Buffer | undefined,
+    { owner, action }: { readonly owner: Buffer | undefined; readonly action: 'read' | 'rewritten' },
     consume: (blocks: AsyncIterable<Buffer>) => Promise<void>,
   ): Promise<CheckpointReadResult> {
     const path = join(this.#directory, checkpointFileName)
@@ -130,7 +130,7 @@ export class CheckpointFile implements CheckpointStorage {
     } catch (error) {
       if (error instanceof UnusableCheckpoint) return { unusable: error.message }
       if (errorCode(error) === undefined) throw error
-      return { unusable: `it cannot be read: ${errorMessage(error)}` }
+      return { unusable: `it cannot be ${action}: ${errorMessage(error)}` }
     } finally {
       await reader.end()
       await file.close()

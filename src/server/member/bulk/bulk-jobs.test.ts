@@ -1,6 +1,7 @@
 /** Backups and hashes from the worker thread, compared with those from the main thread. */
 import assert from 'node:assert/strict'
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
@@ -9,7 +10,7 @@ import { FullScanOperations } from '../background/full-scan-operations.ts'
 import { startThread } from './start-thread.ts'
 
 const source = await openLargeState()
-after(() => source.close())
+after(() => source[Symbol.asyncDispose]())
 const base = { machine: source.machine, clock: new SimulatedClock(), logger: silentLogger, observe: undefined }
 const inline = new FullScanOperations(base)
 
@@ -81,6 +82,14 @@ test('stopping the member ends the thread of a stalled backup, and fails the bac
   await assert.rejects(download(backup), /server stopped/)
 })
 
+test('a verification that the shutdown interrupts does not report damage', async () => {
+  const { bulkJobs, copies, assertReleased } = withThread()
+  const { directory, applied } = (await copies.copy(source.engine)) ?? assert.fail()
+  await Promise.all([assert.rejects(bulkJobs.verify(directory, applied), /server stopped/), bulkJobs.close()])
+  await copies.close()
+  await assertReleased()
+})
+
 test('a scan runs on the main thread if memory is short', async () => {
   const { scans, started, memory } = withThread()
   memory.limitBytes = 64 << 20
@@ -95,4 +104,30 @@ test('a scan runs on the main thread if its thread fails', async () => {
   assert.equal(await scans.hash(), await inline.hash())
   assert.match(lines.join(), /cannot scan a copy of the state.*CURRENT is missing/)
   await assertReleased()
+})
+
+test('a scan runs on the main thread if no thread can be created', async () => {
+  const { scans, lines, assertReleased } = withThread({
+    start: () => {
+      throw Object.assign(new Error('EAGAIN'), { code: 'ERR_WORKER_INIT_FAILED' })
+    },
+  })
+  assert.equal(await scans.hash(), await inline.hash())
+  assert.match(lines.join(), /cannot scan a copy of the state.*EAGAIN/)
+  await assertReleased()
+})
+
+test('a backup that finds damage names the state, not its temporary copy', async () => {
+  await using damaged = await openLargeState()
+  const { directory } = damaged.engine
+  for (const name of (await readdir(directory)).filter((file) => file.endsWith('.sst'))) {
+    const bytes = await readFile(join(directory, name))
+    const at = bytes.indexOf('large/450')
+    // The value follows the key, so this changes the row but not the structure of its block.
+    if (at >= 0) await writeFile(join(directory, name), bytes.fill(0, at + 1_000, at + 1_008), { flag: 'r+' })
+  }
+  const { bulkJobs, started } = createBulkParts(damaged.directory)
+  const backup = await new FullScanOperations({ ...base, machine: damaged.machine, bulkJobs }).snapshot('')
+  await assert.rejects(download(backup), /the state in \S+\/state is damaged: .* keep \S+\/state, in case/)
+  assert.deepEqual([started, await readdir(damaged.directory)], [['backup'], ['state']])
 })

@@ -8,7 +8,7 @@ import { type Applied, encodeApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { rebuildAdvice } from '../../../storage/engine/storage-error.ts'
 import type { BulkJob, BulkTask, RunningJob, StartJob } from './jobs.ts'
-import type { StateCopies } from './state-copies.ts'
+import type { StateCopies, StateCopy } from './state-copies.ts'
 
 /** A thread's heap, the memtables that it recovers from RocksDB's log, and its uncollected rows. */
 const jobBytes = 96 * 1024 * 1024
@@ -33,6 +33,8 @@ export interface ScanOutput {
   close(): Promise<void>
 }
 
+type Cleanup = () => Promise<void> | void
+
 export class BulkJobs {
   readonly #options: BulkJobsOptions
   readonly #running = new Set<RunningJob>()
@@ -45,17 +47,17 @@ export class BulkJobs {
 
   /**
    * Checks every file and row of a closed database.
-   * @throws Error that describes the first damage
+   * @throws Error that describes the first damage, or RequestError `Stopped`
    */
   async verify(directory: string, applied: Applied): Promise<void> {
     const job = this.#start({ task: { kind: 'verify' }, directory, applied: encodeApplied(applied) })
     try {
       await job.output[Symbol.asyncIterator]().next()
     } catch (error) {
-      // That advice is for a member's own state.
-      throw new Error(
-        `its files failed verification: ${errorMessage(error).replace(` ${rebuildAdvice(directory)}`, '')}`,
-      )
+      if (this.#isClosed) throw new RequestError('Stopped')
+      // The repair advice applies to a member's own state, not to received files.
+      const damage = errorMessage(error).replace(` ${rebuildAdvice(directory)}`, '')
+      throw new Error(`its files failed verification: ${damage}`)
     } finally {
       await job.stop()
     }
@@ -71,7 +73,7 @@ export class BulkJobs {
     const hasMemory = memory.usedBytes + jobBytes <= scanPoolFractionMax * memory.limitBytes
     if (this.#isScanning || !hasMemory || !copies.isWorthCopying(engine)) return undefined
     this.#isScanning = true
-    const cleanups: (() => Promise<void> | void)[] = [
+    const cleanups: Cleanup[] = [
       () => {
         this.#isScanning = false
       },
@@ -86,14 +88,12 @@ export class BulkJobs {
       cleanups.push(copy.remove)
       const task = await createTask()
       if (task === undefined) return undefined
-      const job = this.#start({ task, directory: copy.directory, applied: encodeApplied(copy.applied) })
-      cleanups.push(job.stop)
-      const chunks = job.output[Symbol.asyncIterator]()
+      const chunks = this.#runOnCopy(task, { copy, engine, cleanups })
       const first = await chunks.next().catch((error: unknown) => {
-        if (this.#isClosed) throw new RequestError('Stopped')
+        if (this.#isClosed) throw error
         logger.warn('cannot scan a copy of the state: reading it on the main thread instead', { error })
       })
-      if (first?.done === false) output = { first: first.value, rest: this.#readRest(chunks, close), close }
+      if (first?.done === false) output = { first: first.value, rest: closeAfter(chunks, close), close }
       return output
     } finally {
       if (output === undefined) await close()
@@ -106,13 +106,18 @@ export class BulkJobs {
     await Promise.all([...this.#running].map((job) => job.stop()))
   }
 
-  async *#readRest(chunks: AsyncIterator<Buffer>, close: () => Promise<void>): AsyncGenerator<Buffer> {
+  async *#runOnCopy(
+    task: BulkTask,
+    { copy, engine, cleanups }: { readonly copy: StateCopy; readonly engine: Engine; readonly cleanups: Cleanup[] },
+  ): AsyncGenerator<Buffer> {
     try {
-      yield* { [Symbol.asyncIterator]: () => chunks }
+      const job = this.#start({ task, directory: copy.directory, applied: encodeApplied(copy.applied) })
+      cleanups.push(job.stop)
+      yield* job.output
     } catch (error) {
-      throw this.#isClosed ? new RequestError('Stopped') : error
-    } finally {
-      await close()
+      if (this.#isClosed) throw new RequestError('Stopped')
+      // The copy shares its table files with the state, and is gone by the time that an operator reads the message.
+      throw new Error(errorMessage(error).replaceAll(copy.directory, engine.directory), { cause: error })
     }
   }
 
@@ -131,5 +136,13 @@ export class BulkJobs {
     }
     this.#running.add(job)
     return job
+  }
+}
+
+async function* closeAfter(chunks: AsyncIterable<Buffer>, close: () => Promise<void>): AsyncGenerator<Buffer> {
+  try {
+    yield* chunks
+  } finally {
+    await close()
   }
 }

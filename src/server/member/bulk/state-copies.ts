@@ -57,16 +57,17 @@ export class StateCopies {
 
   /** False if the engine should be read row by row instead. */
   isWorthCopying(engine: Engine): boolean {
-    return engine.copyFiles !== undefined && this.#hasHardLinks && engine.sizes().totalBytes >= stateBytesMin
+    return engine.copyFiles !== undefined && engine.sizes().totalBytes >= stateBytesMin
   }
 
   /**
    * Copies an engine for which `isWorthCopying` is true.
-   * @returns undefined, after logging the reason, if the caller has to read the engine itself
+   * @returns undefined if the caller has to read the engine itself. The reason is logged, a lack of hard links only once.
    * @throws RequestError `Stopped`, or StorageError `Closed`
    */
   async copy(engine: Engine): Promise<StateCopy | undefined> {
     if (this.#isClosed) throw new RequestError('Stopped')
+    if (!this.#hasHardLinks) return undefined
     const { files, logger } = this.#options
     const directory = join(this.#options.directory, `${namePrefix}${++this.#count}`)
     const filling = this.#fill(engine, directory)

@@ -40,17 +40,20 @@ export interface OfferReceiver {
   /** The directory that contains `state`. */
   readonly directory: string
   readonly engineKind: EngineKind
+  /** True while another snapshot is being received, whose files take up space only until it succeeds or fails. */
+  readonly isReceiving: boolean
 }
 
-/** @throws Error if the snapshot would fill the disk, which would make this member's own writes fail */
+/** @throws Error if neither format fits on the disk, because a full disk would make this member's own writes fail */
 export async function chooseFormat(
-  { files, directory, engineKind }: OfferReceiver,
+  { files, directory, engineKind, isReceiving }: OfferReceiver,
   offer: Buffer,
 ): Promise<SnapshotFormat> {
   const { format, fileBytes, rowBytes } = JSON.parse(offer.toString()) as SnapshotSizes & { readonly format: unknown }
   const free = (await files.freeBytes?.(directory)) ?? Number.POSITIVE_INFINITY
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
-  if (rowBytes <= free) return 'rows'
+  // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.
+  if (rowBytes <= free || isReceiving) return 'rows'
   throw new Error(
     `no space for a snapshot of ${formatBinarySize(rowBytes)}: the disk of ${directory} has ${formatBinarySize(free)} free. ` +
       'Enlarge the disk, or replace this member with one that has an empty data directory',

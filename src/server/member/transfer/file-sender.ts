@@ -4,14 +4,16 @@
  * A receiver rejects files with any damage, even in a part that holds no live row, so the same files could fail forever.
  * After repeated failures the sender therefore alternates with the row stream, which reads only the live rows.
  */
+import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { checkpointFileName } from '../../../storage/engine/checkpoint-file.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { StateCopies } from '../bulk/state-copies.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
-import { offerFiles } from './file-offer.ts'
+import { offerFiles, type SnapshotSizes } from './file-offer.ts'
 import { encodeFileStream } from './file-stream.ts'
 import type { StateStream } from './state-stream.ts'
 
@@ -50,7 +52,7 @@ export class FileSender {
    * @throws PeerCallError if the receiver is unreachable, or has no space for the snapshot
    */
   async open(to: bigint): Promise<StateStream | undefined> {
-    const { engine, logicalBytes, copies, files, peers, clock, logger } = this.#options
+    const { engine, copies, files, peers, clock, logger } = this.#options
     if (!copies.isWorthCopying(engine)) return undefined
     const attempts = this.#attempts.get(to) ?? { fileFailures: 0, lastStartMs: Number.NEGATIVE_INFINITY }
     this.#attempts.set(to, attempts)
@@ -58,9 +60,7 @@ export class FileSender {
     if (waitMs > 0) await sleep(clock, waitMs)
     attempts.lastStartMs = clock.monotonicMs()
 
-    const { totalBytes, liveBytes } = engine.sizes()
-    const sizes = { fileBytes: totalBytes, rowBytes: Math.min(liveBytes, logicalBytes()) }
-    if ((await offerFiles(peers, to, sizes)) === 'rows') return undefined
+    if ((await offerFiles(peers, to, await this.#estimateSizes())) === 'rows') return undefined
     if (attempts.fileFailures >= fileFailuresMax) {
       attempts.fileFailures--
       logger.warn('snapshots of files keep failing: sending rows instead', { 'to-peer': hexId(to) })
@@ -78,6 +78,14 @@ export class FileSender {
   /** `to` has installed a snapshot in either format. */
   onInstalled(to: bigint): void {
     this.#attempts.delete(to)
+  }
+
+  async #estimateSizes(): Promise<SnapshotSizes> {
+    const { engine, logicalBytes, files } = this.#options
+    const checkpointBytes = (await files.stat(join(engine.directory, checkpointFileName)))?.bytes ?? 0
+    const { totalBytes, liveBytes } = engine.sizes()
+    // The receiver has two copies of the index checkpoint while it rewrites it.
+    return { fileBytes: totalBytes + 2 * checkpointBytes, rowBytes: Math.min(liveBytes, logicalBytes()) }
   }
 }
 

@@ -17,7 +17,9 @@ import type { Engine } from '../../../storage/engine/engine.ts'
 import { idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { openRocksDb } from '../../../storage/engine/rocksdb.ts'
+import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
+import { spareDiskBytes } from '../bulk/state-copies.ts'
 import { stepDownIfDamaged } from './damaged-sender.ts'
 import { chooseFormat } from './file-offer.ts'
 import { FileSender } from './file-sender.ts'
@@ -25,7 +27,7 @@ import { hasWalMarkerKey } from './incoming-state.ts'
 import { receiveStateSnapshot, sendStateSnapshot } from './snapshot-transfer.ts'
 
 const source = await openLargeState()
-after(() => source.close())
+after(() => source[Symbol.asyncDispose]())
 const { engine, machine } = source
 
 interface Setup {
@@ -79,7 +81,7 @@ function connect(t: TestContext, setup: Setup = {}) {
     peers: {
       call: async (_to, name, body) => {
         if (setup.isOlderRelease) throw new PeerCallError('refused', `unknown call ${name}`, { status: 404 })
-        return Buffer.from(await chooseFormat({ files, directory, engineKind }, body))
+        return Buffer.from(await chooseFormat({ files, directory, engineKind, isReceiving: false }, body))
       },
     },
   })
@@ -235,6 +237,15 @@ test('a sender without hard links sends rows, and says so once', async (t) => {
   assert.equal(link.lines.filter((line) => line.includes('no hard links')).length, 1)
 })
 
+test('a sender without hard links still asks whether the rows fit', async (t) => {
+  t.mock.method(engine as Required<Engine>, 'copyFiles', () => Promise.reject(failure('EPERM')))
+  let freeBytes = 1 << 30
+  const link = connect(t, { receiverFiles: { ...realFiles, freeBytes: async () => freeBytes } })
+  assert.equal(await link.transfer(), 'rows')
+  freeBytes = 0
+  await assert.rejects(link.transfer(), /no space for a snapshot/)
+})
+
 test('a sender with a full disk sends rows', async (t) => {
   const link = connect(t, { senderFiles: withFreeBytes(1 << 20) })
   assert.equal(await link.transfer(), 'rows')
@@ -250,6 +261,20 @@ test('a receiver without space rejects the offer, and one whose disk fills up re
   const filling = connect(t, { receiverFiles: { ...realFiles, open } })
   await assert.rejects(filling.transfer(), /failed to receive the snapshot at index \d+: the disk of .* is full/)
   await filling.assertNothingLeft()
+})
+
+test('a receiver with space for the tables but not for the index checkpoint gets rows', async (t) => {
+  await engine.checkpointStorage?.write([Buffer.alloc(1 << 20)])
+  const withSpaceFor = (bytes: number) =>
+    connect(t, { receiverFiles: withFreeBytes(engine.sizes().totalBytes + spareDiskBytes + bytes) })
+  // The receiver has two copies of the checkpoint while it adopts it.
+  assert.deepEqual([await withSpaceFor(2 << 20).transfer(), await withSpaceFor(3 << 20).transfer()], ['rows', 'files'])
+})
+
+test('a receiver does not report a lack of space while another snapshot occupies its disk', async () => {
+  const receiver = { files: withFreeBytes(0), directory: '', engineKind: 'rocksdb', isReceiving: true } as const
+  const offer = Buffer.from(JSON.stringify({ format: fileFormat, fileBytes: 1, rowBytes: 1 }))
+  assert.equal(await chooseFormat(receiver, offer), 'rows')
 })
 
 test('a leader with a damaged state steps down, at most once a minute', async (t) => {
