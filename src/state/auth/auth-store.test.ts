@@ -182,7 +182,7 @@ test('a permission for the same range is added, not replaced, if another permiss
   ])
 })
 
-test('while an early 0.1 build is a member, a permission replaces all imported permissions for its range', () => {
+test('while a member is at protocol level 0, a permission replaces all imported permissions for its range', () => {
   const { READ, WRITE, READWRITE } = PermissionType
   const store = newStore()
   store.addRole('r')

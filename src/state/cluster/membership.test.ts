@@ -168,7 +168,7 @@ test('the written rows restore the same membership and row counts', async () => 
 
 const lateVersions = [
   { name: 'does not lower the protocol level', rules: 2, want: '3.7.0' },
-  { name: 'is accepted at protocol level 0, as in early 0.1 builds', rules: 0, want: '3.0.0' },
+  { name: 'is accepted at protocol level 0, as in 03699e5', rules: 0, want: '3.0.0' },
 ]
 for (const { name, rules, want } of lateVersions) {
   // Found by the member simulation: seed 2600094 at 83be224.

@@ -214,7 +214,7 @@ export class Membership implements Members {
   setVersion(version: string): { readonly from: string | undefined; readonly to: string } {
     const from = this.version
     // A leader that has not applied the current version yet may propose `lowestClusterVersion`. Ignore that proposal,
-    // except at the initial protocol level: early 0.1 builds apply it, and all members must agree.
+    // except at the initial protocol level: builds at that level apply it, and all members must agree.
     if (from !== undefined && version === lowestClusterVersion && this.protocolLevel > ProtocolLevel.Initial)
       return { from, to: from }
     // The same leader may propose a lower protocol level. Ignore that proposal too if the current level is above

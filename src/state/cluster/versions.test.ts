@@ -147,7 +147,7 @@ test('a server must not be older than its cluster or have a different major vers
   assert.ok(!isCompatibleWithCluster({ server: '3.7.1', cluster: 'not_decided' }))
 })
 
-test("a server that does not support the cluster's protocol level cannot serve, including early 0.1 builds", () => {
+test("a server that does not support the cluster's protocol level cannot serve, including one at level 0", () => {
   const cluster = encodeVersion('3.7.0', 2)
   assert.ok(isCompatibleWithCluster({ server: encodeVersion('3.7.1', 2), cluster }))
   assert.ok(!isCompatibleWithCluster({ server: encodeVersion('3.7.1', 1), cluster }))
