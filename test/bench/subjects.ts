@@ -29,6 +29,8 @@ export const serverEnvironment: Readonly<Record<string, string>> = JSON.parse(
   readFileSync(new URL('../../deploy/environment.json', import.meta.url), 'utf8'),
 )
 
+export const quotaFlag = '--quota-backend-bytes=16000000000'
+
 export interface KeelsonOptions {
   /** Options for Node itself, such as profiling flags. */
   readonly nodeArgs?: readonly string[]
@@ -78,7 +80,7 @@ export async function bootstrapFlags(nodes: number): Promise<string[][]> {
     `--listen-peer-urls=${url}`,
     `--initial-advertise-peer-urls=${url}`,
     `--initial-cluster=${initialCluster}`,
-    '--quota-backend-bytes=16000000000',
+    quotaFlag,
   ])
 }
 

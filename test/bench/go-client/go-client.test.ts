@@ -13,13 +13,16 @@ const skip = process.platform === 'linux' && hasGo() ? false : 'the benchmark ne
 
 const groups = [
   {
-    flags: ['--only=leases-1,objects,keys,20gb,6gb', '--scale=0.0005'],
+    flags: ['--only=leases-1,objects,keys,1gb,20gb,6gb,20gb-3', '--scale=0.0005'],
     rows: [
       'fill, objects/s',
       'second list, objects/s',
       'V8 heap in use after the fill, MiB',
       'whole run: peak anonymous memory, MiB',
+      'adding a member, s',
       'replacement: duration, s',
+      'follower returns: duration, s',
+      'rolling restart: largest member, MiB',
     ],
   },
   {

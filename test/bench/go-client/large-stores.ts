@@ -1,27 +1,21 @@
 /** The workloads beyond etcd's advised size, which run only on Keelson. */
 import { statfs } from 'node:fs/promises'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { defined } from '../../../src/base/assert.ts'
-import { methods, TestClient } from '../../support/client.ts'
-import { eventually } from '../../support/eventually.ts'
-import { freePorts } from '../../support/free-port.ts'
-import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { formatDecimal } from '../figures.ts'
-import { anonymousBytes, type Subject, serverEnvironment } from '../subjects.ts'
-import { large, startSteadyLoad } from './generators.ts'
+import { anonymousBytes } from '../subjects.ts'
+import { large } from './generators.ts'
+import { endpointOf, OperatedCluster, type OperatedMember } from './operated-cluster.ts'
 import { type Figures, type Run, scaled, startCluster } from './run.ts'
-import { MiB, objectBytes } from './workloads.ts'
+import { Steps, withPeak } from './steps.ts'
+import { compactAll } from './whole-store.ts'
+import { objectBytes } from './workloads.ts'
 
 const GB = 1e9
 const quotaFlag = `--quota-backend-bytes=${64 * GB}`
 /** Disk space per byte of values, with room for the log, for RocksDB's compactions and for a snapshot. */
 const diskPerValueByte = 1.5
-const sampleIntervalMs = 50
-/** Long enough that the polling takes little CPU time from the members. */
-const catchUpPollMs = 200
-const stepTimeoutMs = 30 * 60_000
-const updatesPerSecond = 500
+const stoppedMs = 5 * 60_000
 /** The share of the objects that is overwritten before the compaction. */
 const overwrittenShare = 0.25
 
@@ -54,131 +48,66 @@ async function withPeakMemory<Result extends { readonly seconds: number }>(
   pids: readonly number[],
   work: Promise<Result>,
 ): Promise<Result & { readonly peakMiB: number }> {
-  let peakMiB = 0
-  let result: Result | undefined
-  while (result === undefined) {
-    result = await Promise.race([work, pause(sampleIntervalMs, undefined)])
-    peakMiB = Math.max(peakMiB, anonymousBytes(pids) / MiB)
-  }
+  const { result, peakMiB } = await withPeak(() => anonymousBytes(pids), work)
   console.log(`  ${phase}: ${formatDecimal(result.seconds)} s, peak anonymous memory ${Math.round(peakMiB)} MiB`)
   return { ...result, peakMiB }
 }
 
-/** Runs maintenance on three members with 6 GB, under a steady update load, and counts the elections. */
+/** Runs maintenance on three members with 6 GB, under a steady update load. */
 export async function sixGigabytes(run: Run): Promise<Figures> {
   const objects = scaled(run, (6 * GB) / objectBytes)
   await requireDiskSpace(run, 3 * (1 + overwrittenShare) * objects * objectBytes)
-  const cluster = await startCluster(run, 3, [quotaFlag])
-  const flags = { endpoints: cluster.endpoint, objects, size: objectBytes }
-  using client = new TestClient(cluster.endpoint)
-  const figures: Record<string, number> = {}
-  let { raftTerm } = await client.call(methods.status, {})
+  const cluster = await OperatedCluster.start(run, [quotaFlag])
+  const steps = await Steps.start(run, cluster, objects)
+  await steps.fill('fill')
+  await steps.fill('overwrite', { requests: Math.ceil(overwrittenShare * objects), seed: 2 })
 
-  async function record(name: string, stepFigures: Figures): Promise<void> {
-    const previousTerm = raftTerm
-    raftTerm = (await client.call(methods.status, {})).raftTerm
-    const rows = Object.entries({ ...stepFigures, elections: Number(raftTerm) - Number(previousTerm) })
-    for (const [row, figure] of rows) figures[`${name}: ${row}`] = figure
-    console.log(`  ${name}: ${rows.map(([row, figure]) => `${row} ${Number(figure.toFixed(2))}`).join('; ')}`)
-  }
-
-  const overwrite = { ...flags, requests: Math.ceil(overwrittenShare * objects), seed: 2 }
-  for (const [name, fillFlags] of Object.entries({ fill: flags, overwrite })) {
-    const { seconds, failed } = await large('bulk-fill', fillFlags, run.signal)
-    await record(name, { 'duration, s': seconds, 'failed requests': failed })
-  }
-
-  // The load avoids the follower that is replaced, so that a failed request always indicates a loss of availability.
-  const follower = await findFollower(cluster)
-  const remaining = cluster.endpoints.filter((endpoint) => endpoint !== follower.endpoint)
-  const loadFlags = { ...flags, endpoints: remaining.join(','), rate: scaled(run, updatesPerSecond) }
-  await using load = await startSteadyLoad('steady-update', loadFlags, run.signal)
-  const steps = {
-    'load alone': () => pause(10_000 * run.scale, undefined, { signal: run.signal }),
-    compaction: () => compact(client),
-    snapshot: () => large('snapshot', flags, run.signal),
-    replacement: () => replaceFollower(run, client, follower),
-  }
-  for (const [name, step] of Object.entries(steps)) {
-    const startMs = performance.now()
-    await step()
-    const seconds = (performance.now() - startMs) / 1000
-    const { p99Ms, maxMs, failed } = await load.endInterval()
-    await record(name, { 'duration, s': seconds, 'p99, ms': p99Ms, 'max, ms': maxMs, 'failed requests': failed })
-  }
-  return figures
+  const follower = await cluster.follower()
+  await using load = await steps.startLoad({ avoiding: follower })
+  using client = await cluster.connectToLeader()
+  await steps.underLoad('load alone', load, () => pause(10_000 * run.scale, undefined, { signal: run.signal }))
+  await steps.underLoad('compaction', load, () => compactAll(client))
+  await steps.underLoad('snapshot', load, async () => large('snapshot', await steps.leaderFlags(), run.signal))
+  await steps.underLoad('replacement', load, () => cluster.replace(follower))
+  // The load does not use the new member either.
+  const newest = cluster.members.at(-1) as OperatedMember
+  await steps.underLoad('follower stopped', load, async () => {
+    await cluster.stop(newest)
+    await pause(stoppedMs * run.scale, undefined, { signal: run.signal })
+  })
+  await steps.underLoad('follower returns', load, () => cluster.start(newest))
+  return { ...steps.figures, 'follower returns: snapshots received': await snapshotsReceivedBy(newest) }
 }
 
-async function compact(client: TestClient): Promise<void> {
-  const { header } = await client.call(methods.status, {})
-  const { revision } = defined(header, 'a response has a header')
-  await client.call(methods.compact, { revision, physical: true }, { deadlineMs: stepTimeoutMs })
-}
-
-interface Follower {
-  readonly id: bigint
-  readonly endpoint: string
-}
-
-/** Returns a current follower other than the first leader, which serves the benchmark's own requests. */
-async function findFollower(cluster: Subject): Promise<Follower> {
-  for (const endpoint of cluster.endpoints) {
-    using client = new TestClient(endpoint)
-    const { header, leader } = await client.call(methods.status, {})
-    const id = defined(header, 'a response has a header').memberId
-    if (endpoint === cluster.endpoint || id === leader) continue
-    return { id, endpoint }
+/** Restarts three members with 20 GB in turn, and then replaces one, under a steady update load. */
+export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
+  const objects = scaled(run, (20 * GB) / objectBytes)
+  await requireDiskSpace(run, 3 * objects * objectBytes)
+  const cluster = await OperatedCluster.start(run, [quotaFlag])
+  const steps = await Steps.start(run, cluster, objects)
+  await steps.fill('fill')
+  {
+    await using load = await steps.startLoad({})
+    await steps.underLoad('load alone', load, () => pause(10_000 * run.scale, undefined, { signal: run.signal }))
+    // As in the upgrade guide, the leader goes last. Its handover is the one planned election.
+    const leader = await cluster.leader()
+    await steps.underLoad('rolling restart', load, async () => {
+      for (const member of [...cluster.members.filter((other) => other !== leader), leader]) {
+        await cluster.stop(member)
+        await cluster.start(member)
+      }
+    })
   }
-  throw new Error('all other members claim to be the leader')
+  const follower = await cluster.follower()
+  await using load = await steps.startLoad({ avoiding: follower })
+  await steps.underLoad('replacement', load, () => cluster.replace(follower))
+  return steps.figures
 }
 
-/** Returns when the new member serves a linearizable read, for which it must have applied all committed entries. */
-async function replaceFollower(run: Run, client: TestClient, follower: Follower): Promise<void> {
-  // A cluster rejects membership changes until its members have been connected for a few seconds.
-  // A change that timed out may still have been applied, so each attempt lists the members first.
-  await eventually('the follower is removed', async () => {
-    const list = await client.call(methods.memberList, {})
-    return list.members.some(({ id }) => id === follower.id)
-      ? client.call(methods.memberRemove, { id: follower.id })
-      : list
-  })
-  const [peerPort, port = 0] = await freePorts(2)
-  const peerUrl = `http://127.0.0.1:${peerPort}`
-  const { members } = await eventually('a member is added', async () => {
-    const list = await client.call(methods.memberList, {})
-    const added = list.members.some(({ peerUrls }) => peerUrls.includes(peerUrl))
-    return added ? list : client.call(methods.memberAdd, { peerUrls: [peerUrl] })
-  })
-  const name = 'replacement'
-  const initialCluster = members.map((member) => `${member.name || name}=${member.peerUrls[0]}`)
-  run.signal.throwIfAborted()
-  // `KeelsonProcess.start` would time out during the transfer of a large snapshot.
-  const replacement = KeelsonProcess.spawn({
-    ...run.server.build,
-    dataDir: join(run.directory, name),
-    port,
-    env: serverEnvironment,
-    args: [
-      `--name=${name}`,
-      `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=${initialCluster.join(',')}`,
-      '--initial-cluster-state=existing',
-      quotaFlag,
-    ],
-  })
-  const read = async () => {
-    await pause(catchUpPollMs)
-    // A new client for each attempt avoids gRPC's reconnection back-off.
-    using reader = new TestClient(`127.0.0.1:${port}`)
-    return await reader.call(methods.range, { key: 'none' })
-  }
-  let exited = false
-  void replacement.exited.then(() => {
-    exited = true
-  })
-  await eventually('the new member catches up', () => (exited ? null : read()), stepTimeoutMs)
-  if (exited) throw new Error(`the new member exited:\n${replacement.transcript()}`)
+async function snapshotsReceivedBy(member: OperatedMember): Promise<number> {
+  const samples = [...parseMetricSamples(await scrape(endpointOf(member)))]
+  const received = samples.filter(([name]) => name.startsWith('etcd_network_snapshot_receive_success'))
+  return received.reduce((sum, [, count]) => sum + count, 0)
 }
 
 async function requireDiskSpace({ directory }: Run, valueBytes: number): Promise<void> {

@@ -7,10 +7,11 @@ import { defined } from '../../../src/base/assert.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { buildGenerators, type Overload } from './generators.ts'
-import { sixGigabytes, twentyGigabytes } from './large-stores.ts'
+import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { requestCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
+import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objects } from './workloads.ts'
 
 const help = `npm run bench -- go-client [flags]
@@ -23,8 +24,11 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              each next to the other server's default
   objects    200,000 objects of 5 KB on one member: create, list twice, get, update, anonymous memory
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart
+  1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
   20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
-  6gb        6 GB on three members: compaction, snapshot and member replacement under load; without etcd
+  6gb        6 GB on three members, under load: compaction, snapshot, member replacement, and a follower that is
+             stopped for five minutes; without etcd
+  20gb-3     20 GB on three members, under load: a rolling restart and a member replacement; without etcd
   neighbor-1, neighbor-3
              a well-behaved client alone and next to each overload, with mutual TLS, on one or three members
   apart-3    the same on three members, with each client on a different member
@@ -33,7 +37,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              ten minutes of each overload and of all together, in a cgroup of that many MiB; without etcd
 
   --only LIST    workloads to run (leases-3,leases-1,objects)
-  --pairs N      runs of each server (5; 1 for 20gb and 6gb)
+  --pairs N      runs of each server (5; 1 for those without etcd)
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
@@ -75,6 +79,8 @@ const workloads: Readonly<Record<string, Workload>> = {
   cost: { run: compareRequestCost },
   objects: { run: (name, plan) => compare(name, plan, objects) },
   keys: { run: compareKeyCounts },
+  '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
+  '20gb-3': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytesOnThree) },
   '20gb': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytes) },
   '6gb': { huge: true, run: (name, plan) => compare(name, plan, sixGigabytes) },
   'neighbor-1': { run: (name, plan) => compare(name, plan, (run) => noisyNeighbor(run, 1, choose(neighborOverloads))) },

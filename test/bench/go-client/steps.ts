@@ -1,0 +1,100 @@
+/** Runs the steps of a workload on three members, and records the latency, memory and elections during each. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { methods } from '../../support/client.ts'
+import { residentBytes } from '../subjects.ts'
+import { type Flags, large, type SteadyLoad, startSteadyLoad } from './generators.ts'
+import { endpointOf, type OperatedCluster, type OperatedMember } from './operated-cluster.ts'
+import { type Figures, type Run, scaled } from './run.ts'
+import { secondsOf } from './whole-store.ts'
+import { MiB, objectBytes } from './workloads.ts'
+
+const sampleIntervalMs = 50
+const updatesPerSecond = 500
+
+export class Steps {
+  readonly figures: Record<string, number> = {}
+  readonly #cluster: OperatedCluster
+  readonly #run: Run
+  readonly #objects: number
+  #term = 0
+
+  private constructor(run: Run, cluster: OperatedCluster, objects: number) {
+    this.#run = run
+    this.#cluster = cluster
+    this.#objects = objects
+  }
+
+  static async start(run: Run, cluster: OperatedCluster, objects: number): Promise<Steps> {
+    const steps = new Steps(run, cluster, objects)
+    await steps.#countElections()
+    return steps
+  }
+
+  async leaderFlags(): Promise<Flags> {
+    return { endpoints: endpointOf(await this.#cluster.leader()), objects: this.#objects, size: objectBytes }
+  }
+
+  async fill(name: string, flags: Flags = {}): Promise<void> {
+    const { seconds, failed } = await large('bulk-fill', { ...(await this.leaderFlags()), ...flags }, this.#run.signal)
+    await this.#record(name, { 'duration, s': seconds, 'failed requests': failed })
+  }
+
+  /** The load avoids a member that will be removed, so that a failed request always indicates a loss of availability. */
+  async startLoad({ avoiding }: { readonly avoiding?: OperatedMember }): Promise<SteadyLoad> {
+    const endpoints = this.#cluster.members.filter((member) => member !== avoiding).map(endpointOf)
+    const rate = scaled(this.#run, updatesPerSecond)
+    const flags = { ...(await this.leaderFlags()), endpoints: endpoints.join(','), rate }
+    return await startSteadyLoad('steady-update', flags, this.#run.signal)
+  }
+
+  async underLoad(name: string, load: SteadyLoad, step: () => Promise<unknown>): Promise<void> {
+    const largestBytes = (): number => Math.max(...this.#cluster.pids.map(residentBytesIfRunning))
+    const { result: seconds, peakMiB } = await withPeak(largestBytes, secondsOf(step))
+    const { p99Ms, maxMs, failed } = await load.endInterval()
+    await this.#record(name, {
+      'duration, s': seconds,
+      'p99, ms': p99Ms,
+      'max, ms': maxMs,
+      'largest member, MiB': peakMiB,
+      'failed requests': failed,
+    })
+  }
+
+  async #record(name: string, figures: Figures): Promise<void> {
+    const rows = Object.entries({ ...figures, elections: await this.#countElections() })
+    for (const [row, figure] of rows) this.figures[`${name}: ${row}`] = figure
+    console.log(`  ${name}: ${rows.map(([row, figure]) => `${row} ${Number(figure.toFixed(2))}`).join('; ')}`)
+  }
+
+  /** Returns the number of terms since the last call. */
+  async #countElections(): Promise<number> {
+    using client = await this.#cluster.connectToLeader()
+    const previous = this.#term
+    this.#term = Number((await client.call(methods.status, {})).raftTerm)
+    return this.#term - previous
+  }
+}
+
+/** Samples an amount of memory until `work` is done. */
+export async function withPeak<Result>(
+  sampleBytes: () => number,
+  work: Promise<Result>,
+): Promise<{ readonly result: Result; readonly peakMiB: number }> {
+  let peakBytes = 0
+  let result: Result | undefined
+  while (result === undefined) {
+    result = await Promise.race([work, pause(sampleIntervalMs, undefined)])
+    peakBytes = Math.max(peakBytes, sampleBytes())
+  }
+  return { result, peakMiB: peakBytes / MiB }
+}
+
+/** A member that is exiting first loses its memory figures, and then its entry in /proc. */
+function residentBytesIfRunning(pid: number): number {
+  try {
+    return residentBytes([pid]) || 0
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code ?? '')) return 0
+    throw error
+  }
+}
