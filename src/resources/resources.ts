@@ -1,4 +1,5 @@
 import { Clients } from './clients.ts'
+import { InputTurns } from './input-turns.ts'
 import { MemoryAccount } from './memory-account.ts'
 import { RecentAuthors } from './recent-authors.ts'
 import { WorkScheduler } from './work-scheduler.ts'
@@ -8,11 +9,13 @@ export class Resources {
   readonly clients = new Clients()
   readonly authors = new RecentAuthors()
   readonly scheduler: WorkScheduler
+  readonly inputTurns: InputTurns
   readonly memory: MemoryAccount
 
   /** @param soon runs a callback in the next event loop iteration */
   constructor(soon: (next: () => void) => void) {
     this.scheduler = new WorkScheduler(soon)
+    this.inputTurns = new InputTurns(soon)
     this.memory = new MemoryAccount(soon)
   }
 }

@@ -100,8 +100,10 @@ export class NativeHost {
       getVerifiedCommonName(socket),
       socket,
     )
-    const transport = new SocketTransport(socket, this.#ports.timers, this.#ports.log)
-    const { resources, log } = this.#ports
+    const { resources, timers, log } = this.#ports
+    const transport = new SocketTransport(socket, timers, log, (resume) =>
+      resources.inputTurns.wait(session.client, resume),
+    )
     const connection = new Connection(this.#limits, {
       transport,
       nowMs: () => this.#cachedNowMs(),

@@ -15,19 +15,24 @@ const unsentBytesMax = bodyBytesMax + 1024 * 1024
 /** Time for the client to read our GOAWAY. If we closed while it was still sending, TCP would reset the connection. */
 const closeDelayMs = 1_000
 
+/** Calls `resume` when the connection may read again. */
+type WaitForTurn = (resume: () => void) => Timer
+
 export class SocketTransport implements Transport {
   readonly #socket: Duplex
   readonly #timers: Timers
   readonly #log: Log
+  readonly #waitForTurn: WaitForTurn
   #closeTimer: Timer | undefined
   /** True while reading is paused because too much is unsent. */
   #full = false
   #throttleTimer: Timer | undefined
 
-  constructor(socket: Duplex, timers: Timers, log: Log) {
+  constructor(socket: Duplex, timers: Timers, log: Log, waitForTurn: WaitForTurn) {
     this.#socket = socket
     this.#log = log
     this.#timers = timers
+    this.#waitForTurn = waitForTurn
   }
 
   start(connection: Connection, onClose: () => void): void {
@@ -80,7 +85,7 @@ export class SocketTransport implements Transport {
       this.#throttleTimer = undefined
       this.#resumeReading()
     }
-    this.#throttleTimer = ms > 0 ? this.#timers.after(ms, resume) : nextIteration(resume)
+    this.#throttleTimer = ms > 0 ? this.#timers.after(ms, resume) : this.#waitForTurn(resume)
   }
 
   #resumeReading(): void {
@@ -97,9 +102,4 @@ export class SocketTransport implements Transport {
   destroy(): void {
     this.#socket.destroy()
   }
-}
-
-function nextIteration(callback: () => void): Timer {
-  const immediate = setImmediate(callback)
-  return { cancel: () => clearImmediate(immediate) }
 }

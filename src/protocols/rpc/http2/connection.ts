@@ -31,8 +31,8 @@ import { StreamWindows } from './stream-windows.ts'
 const streamsMax = 50_000
 const earlyFlushBytes = 128 * 1024
 /**
- * While other clients are active, reading pauses for one event loop iteration after this much input. Node.js would
- * otherwise read up to 2 MiB from each connection before it does anything else.
+ * While other clients are active, reading pauses until the connection's next turn after this much input. Node.js
+ * would otherwise read up to 2 MiB from each connection before it does anything else.
  */
 const inputPerIterationBytes = 128 * 1024
 /** Handling a small request takes as long as receiving this many bytes. */
@@ -79,6 +79,8 @@ export class Connection {
   #throttleMs = 0
   /** The input since reading last paused for other clients. */
   #inputBytes = 0
+  /** True from a pause for other clients until the next input. */
+  #hasYielded = false
   #keepalivePingSentMs: number | undefined
 
   constructor(limits: ConnectionLimits, ports: ConnectionPorts) {
@@ -140,10 +142,13 @@ export class Connection {
    */
   receive(chunk: Buffer): number {
     if (this.#closed) return chunk.length
-    this.#lastReadMs = this.#ports.nowMs()
+    const nowMs = this.#ports.nowMs()
+    if (this.#hasYielded) this.#stalls.addPause(nowMs - this.#lastReadMs)
+    this.#lastReadMs = nowMs
     this.#keepalivePingSentMs = undefined
     const used = this.#frames.receive(chunk)
-    if (this.#throttleMs > 0 || this.#mustYield) this.#ports.transport.pauseReading(this.#throttleMs)
+    this.#hasYielded = this.#mustYield
+    if (this.#throttleMs > 0 || this.#hasYielded) this.#ports.transport.pauseReading(this.#throttleMs)
     if (this.#inputBytes >= inputPerIterationBytes) this.#inputBytes = 0
     this.#throttleMs = 0
     return this.#closed ? chunk.length : used

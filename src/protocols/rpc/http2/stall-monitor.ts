@@ -12,18 +12,26 @@ import type { Stream } from './stream.ts'
 interface Progress {
   readonly bytes: number
   readonly sinceMs: number
+  /** The connection's total pause at that time. */
+  readonly pausedMs: number
 }
 
 export class StallMonitor {
   #streams = new Map<Stream, Progress>()
   #connection: Progress | undefined
+  #pausedMs = 0
+
+  /** Reports time for which the server did not read the connection. Its uploads are not at fault for that time. */
+  addPause(ms: number): void {
+    this.#pausedMs += ms
+  }
 
   /**
    * Call periodically. Returns for how long the connection has sent nothing although it has data to send.
    * @param sentBytes the cumulative bytes sent, or undefined if nothing is waiting to be sent
    */
   checkConnection(sentBytes: number | undefined, nowMs: number): number {
-    this.#connection = sentBytes === undefined ? undefined : update(this.#connection, sentBytes, nowMs)
+    this.#connection = sentBytes === undefined ? undefined : this.#update(this.#connection, sentBytes, nowMs)
     return nowMs - (this.#connection?.sinceMs ?? nowMs)
   }
 
@@ -38,7 +46,7 @@ export class StallMonitor {
     for (const stream of streams) {
       const { isSending } = stream
       if (!isSending && !stream.isUploading) continue
-      const progress = update(before.get(stream), stream.transferredBytes, nowMs)
+      const progress = this.#update(before.get(stream), stream.transferredBytes, nowMs)
       this.#streams.set(stream, progress)
       // A stream with an open window is waiting for other streams, so it is stalled only if they are.
       const sinceMs =
@@ -46,12 +54,13 @@ export class StallMonitor {
           ? Math.max(progress.sinceMs, this.#connection?.sinceMs ?? nowMs)
           : progress.sinceMs
       const blocked = isSending && isMemoryShort ? 'requests' : stream.blocks
-      if (blocked !== undefined && nowMs - sinceMs >= stallTimeoutsMs[blocked]) stalled.push([stream, blocked])
+      const stalledMs = nowMs - sinceMs - (isSending ? 0 : this.#pausedMs - progress.pausedMs)
+      if (blocked !== undefined && stalledMs >= stallTimeoutsMs[blocked]) stalled.push([stream, blocked])
     }
     return stalled
   }
-}
 
-function update(before: Progress | undefined, bytes: number, nowMs: number): Progress {
-  return before?.bytes === bytes ? before : { bytes, sinceMs: nowMs }
+  #update(before: Progress | undefined, bytes: number, nowMs: number): Progress {
+    return before?.bytes === bytes ? before : { bytes, sinceMs: nowMs, pausedMs: this.#pausedMs }
+  }
 }
