@@ -6,7 +6,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { LeaseKeepAliveResponse } from '../../src/generated/etcdserverpb/lease.ts'
-import { methods, StreamReader, TestClient } from '../support/client.ts'
+import { type Connect, connectPlain, methods, StreamReader, type TestClient } from '../support/client.ts'
 import type { SeededEntropy } from '../support/simulated/entropy.ts'
 import type { Journal } from '../support/workloads/journal.ts'
 import { callMs } from '../support/workloads/load.ts'
@@ -20,6 +20,7 @@ const failedPauseMs = 50
 export class LeaseHolder {
   readonly #prefix: string
   readonly #endpoints: () => readonly string[]
+  readonly #connect: Connect
   readonly #entropy: SeededEntropy
   readonly #journal: Journal
   readonly #name: string
@@ -37,6 +38,7 @@ export class LeaseHolder {
   constructor(options: {
     prefix: string
     endpoints: () => readonly string[]
+    connect?: Connect
     entropy: SeededEntropy
     journal: Journal
     /** Index of the first member to contact. */
@@ -44,6 +46,7 @@ export class LeaseHolder {
   }) {
     this.#prefix = options.prefix
     this.#endpoints = options.endpoints
+    this.#connect = options.connect ?? connectPlain
     this.#entropy = options.entropy
     this.#journal = options.journal
     this.#turn = options.turn
@@ -146,7 +149,7 @@ export class LeaseHolder {
 
   get #client(): TestClient {
     const all = this.#endpoints()
-    this.#connection ??= new TestClient(all[this.#turn % all.length] ?? '')
+    this.#connection ??= this.#connect(all[this.#turn % all.length] ?? '')
     return this.#connection
   }
 

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { EventType } from '../../src/generated/mvccpb/kv.ts'
-import { methods, StreamReader, TestClient } from '../support/client.ts'
+import { type Connect, connectPlain, methods, StreamReader } from '../support/client.ts'
 
 /** Prefix of all keys that a run writes. */
 export const watchedPrefix = 'c/'
@@ -18,11 +18,13 @@ export class Watcher {
   lastRevision = 1
   breaks = 0
   readonly #endpoints: () => readonly string[]
+  readonly #connect: Connect
   #turn: number
   #end = Number.POSITIVE_INFINITY
   #cancel: () => void = () => undefined
 
-  constructor(endpoints: () => readonly string[], turn: number) {
+  constructor(endpoints: () => readonly string[], turn: number, connect = connectPlain) {
+    this.#connect = connect
     this.#endpoints = endpoints
     this.#turn = turn
   }
@@ -31,7 +33,7 @@ export class Watcher {
   async follow(): Promise<void> {
     while (!this.#reachedEnd) {
       const endpoints = this.#endpoints()
-      using client = new TestClient(endpoints[this.#turn % endpoints.length] ?? '')
+      using client = this.#connect(endpoints[this.#turn % endpoints.length] ?? '')
       const stream = client.stream(methods.watch)
       this.#cancel = () => stream.cancel()
       const reader = new StreamReader<WatchResponse>(stream)

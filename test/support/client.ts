@@ -2,6 +2,7 @@
  * A small gRPC client for tests. It uses `@grpc/grpc-js` with the project's own codecs, so a test can send any message,
  * even an invalid one.
  */
+import { readFileSync } from 'node:fs'
 import * as grpc from '@grpc/grpc-js'
 import { ClusterService } from '../../src/generated/etcdserverpb/cluster.ts'
 import { KvService } from '../../src/generated/etcdserverpb/kv.ts'
@@ -97,6 +98,19 @@ export class TestClient implements Disposable {
   [Symbol.dispose](): void {
     this.grpc.close()
   }
+}
+
+/** Opens a connection to `host:port`. */
+export type Connect = (endpoint: string) => TestClient
+
+export const connectPlain: Connect = (endpoint) => new TestClient(endpoint)
+
+/** Connects to members on 127.0.0.1 over TLS. The arguments are paths, and `pair` is the client's certificate. */
+export function connectWithTls(ca: string, pair?: { readonly cert: string; readonly key: string }): Connect {
+  const [key = null, cert = null] = pair === undefined ? [] : [readFileSync(pair.key), readFileSync(pair.cert)]
+  const credentials = grpc.credentials.createSsl(readFileSync(ca), key, cert)
+  // grpc-js sends the host as the TLS server name, which must not be an IP address.
+  return (endpoint) => new TestClient(endpoint.replace('127.0.0.1', 'localhost'), credentials)
 }
 
 /** Reads a stream's messages one at a time. Rejects with the stream's error once it has closed. */

@@ -8,12 +8,11 @@
  */
 
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { credentials } from '@grpc/grpc-js'
 import type { StatusResponse } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { lowestClusterVersion } from '../../src/state/cluster/versions.ts'
-import { methods, TestClient } from './client.ts'
+import type { PairFiles } from './certificates.ts'
+import { connectPlain, connectWithTls, methods, type TestClient } from './client.ts'
 import { eventually } from './eventually.ts'
 import { freePorts } from './free-port.ts'
 import { type Exit, KeelsonProcess, type LogLine } from './keelson-process.ts'
@@ -26,6 +25,15 @@ export interface TlsFiles {
   readonly ca: string
   readonly cert: string
   readonly key: string
+  /** The certificate that the test presents to members that require one. */
+  readonly client?: PairFiles
+}
+
+/** Takes part in every start of a member. */
+export interface Supervisor {
+  /** A command and arguments that wrap the member's command. */
+  wrapper(member: ClusterMember): readonly string[]
+  onSpawn(member: ClusterMember, process: KeelsonProcess): void
 }
 
 export interface ClusterOptions {
@@ -39,6 +47,9 @@ export interface ClusterOptions {
   /** Node options for every member, such as a preloaded module that receives `tell` messages. */
   readonly nodeArgs?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
+  /** The `keelson.js` of every member. Defaults to this checkout's build. */
+  readonly program?: string | undefined
+  readonly supervisor?: Supervisor
 }
 
 export class ClusterMember {
@@ -57,6 +68,7 @@ export class ClusterMember {
   readonly #tls: TlsFiles | undefined
   readonly #nodeArgs: readonly string[]
   readonly #env: Readonly<Record<string, string>>
+  readonly #supervisor: Supervisor | undefined
   #client: TestClient | undefined
   #id = 0n
 
@@ -70,6 +82,7 @@ export class ClusterMember {
     args: readonly string[]
     nodeArgs: readonly string[]
     env?: Readonly<Record<string, string>> | undefined
+    supervisor?: Supervisor | undefined
   }) {
     const { name, directory, clientPort, peerPort, proxy, args, nodeArgs } = options
     this.#tls = options.tls
@@ -82,6 +95,7 @@ export class ClusterMember {
     this.args = args
     this.#nodeArgs = nodeArgs
     this.#env = options.env ?? {}
+    this.#supervisor = options.supervisor
   }
 
   get endpoint(): string {
@@ -112,12 +126,13 @@ export class ClusterMember {
   }
 
   get client(): TestClient {
-    // grpc-js sends the host as the TLS server name, which must not be an IP address.
-    this.#client ??=
-      this.#tls === undefined
-        ? new TestClient(this.endpoint)
-        : new TestClient(`localhost:${this.clientPort}`, credentials.createSsl(readFileSync(this.#tls.ca)))
+    this.#client ??= this.connect()
     return this.#client
+  }
+
+  /** Opens a new connection, which the caller closes. */
+  connect(): TestClient {
+    return (this.#tls === undefined ? connectPlain : connectWithTls(this.#tls.ca, this.#tls.client))(this.endpoint)
   }
 
   /** Starts the process without waiting for it. */
@@ -127,6 +142,7 @@ export class ClusterMember {
       dataDir: this.dataDir,
       port: this.clientPort,
       program: this.program,
+      wrapper: this.#supervisor?.wrapper(this) ?? [],
       nodeArgs: this.#nodeArgs,
       env: this.#env,
       told: this.#nodeArgs.length > 0,
@@ -140,6 +156,7 @@ export class ClusterMember {
       ],
     })
     this.process = started
+    this.#supervisor?.onSpawn(this, started)
     return started
   }
 
@@ -251,7 +268,9 @@ export class TestCluster implements AsyncDisposable {
       args: [...(this.#options.args ?? []), ...args],
       nodeArgs: this.#options.nodeArgs ?? [],
       env: this.#options.env,
+      supervisor: this.#options.supervisor,
     })
+    member.program = this.#options.program
     if (member.proxy !== undefined) member.proxy.latencyMs = this.#latencyMs
     this.members.push(member)
     return member

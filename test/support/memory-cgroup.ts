@@ -36,6 +36,15 @@ export class MemoryCgroup implements AsyncDisposable {
     return new MemoryCgroup(path, version1 !== undefined)
   }
 
+  get path(): string {
+    return this.#path
+  }
+
+  /** The memory of the cgroup's processes that no file backs. */
+  get anonymousBytes(): number {
+    return Number(/^(?:rss|anon) (\d+)$/m.exec(readFileSync(join(this.#path, 'memory.stat'), 'utf8'))?.[1])
+  }
+
   /** Put these words before a command to run it in the cgroup, with the same process ID. */
   get wrapper(): readonly string[] {
     return ['sh', '-c', 'echo $$ > "$0/cgroup.procs" && exec "$@"', this.#path]

@@ -1,10 +1,10 @@
 /** The workloads beyond etcd's advised size, which run only on Keelson. */
 import { statfs } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
+import { large } from '../../support/load-generators.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { formatDecimal } from '../figures.ts'
 import { anonymousBytes } from '../subjects.ts'
-import { large } from './generators.ts'
 import { endpointOf, OperatedCluster, type OperatedMember } from './operated-cluster.ts'
 import { type Figures, type Run, scaled, startCluster } from './run.ts'
 import { Steps, withPeak } from './steps.ts'

@@ -7,8 +7,8 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Client } from '../../../src/client/index.ts'
+import { type KubeloadResult, kubeloadsInTurns } from '../../support/load-generators.ts'
 import { cpuSeconds, type Subject } from '../subjects.ts'
-import { type KubeloadResult, kubeloadsInTurns } from './generators.ts'
 import { type Figures, type Run, type Server, scaled, startCluster } from './run.ts'
 
 /** The load that each server gets. */

@@ -1,8 +1,8 @@
 /** Runs the steps of a workload on three members, and records the latency, memory and elections during each. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { methods } from '../../support/client.ts'
+import { type Flags, large, type SteadyLoad, startSteadyLoad } from '../../support/load-generators.ts'
 import { residentBytes } from '../subjects.ts'
-import { type Flags, large, type SteadyLoad, startSteadyLoad } from './generators.ts'
 import { endpointOf, type OperatedCluster, type OperatedMember } from './operated-cluster.ts'
 import { type Figures, type Run, scaled } from './run.ts'
 import { secondsOf } from './whole-store.ts'

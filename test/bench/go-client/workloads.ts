@@ -2,8 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
+import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
 import { anonymousBytes, residentBytes } from '../subjects.ts'
-import { type Flags, kubeload, large, startSteadyLoad } from './generators.ts'
 import { type Figures, prepareCluster, type Run, scaled, startCluster } from './run.ts'
 
 export const MiB = 1024 * 1024

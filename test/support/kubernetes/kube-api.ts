@@ -4,7 +4,7 @@
  */
 import { Agent, type RequestOptions, request } from 'node:https'
 import type { Readable } from 'node:stream'
-import { json } from 'node:stream/consumers'
+import { json, text } from 'node:stream/consumers'
 import { KubeConfig } from '@kubernetes/client-node'
 
 export interface KubeObject {
@@ -49,9 +49,17 @@ export class KubeApi implements Disposable {
     })
   }
 
-  async call(method: 'GET' | 'POST' | 'DELETE', path: string, body?: object): Promise<KubeResponse> {
+  async call(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: object): Promise<KubeResponse> {
     const { status, stream } = await this.#send({ method, path }, body)
     return { status, body: (await json(stream)) as KubeObject }
+  }
+
+  /** Reads a page that is not JSON, such as `/metrics`. Rejects unless the status is 200. */
+  async text(path: string): Promise<string> {
+    const { status, stream } = await this.#send({ path })
+    const page = await text(stream)
+    if (status !== 200) throw new Error(`${path} returned ${status}: ${page}`)
+    return page
   }
 
   /** Yields the changes after `resourceVersion`, until `signal` is aborted or the server closes the watch. */

@@ -20,7 +20,7 @@ interface Link {
 
 interface Hold {
   readonly directions: readonly Direction[]
-  readonly only: (head: string) => boolean
+  readonly only: (head: string, clientPort: number) => boolean
 }
 
 export interface ProxyTarget {
@@ -104,8 +104,8 @@ export class TcpProxy {
     }
   }
 
-  /** Holds all data in one or both directions, on the connections whose head matches. */
-  hold(direction: Direction | 'both', only: (head: string) => boolean = () => true): void {
+  /** Holds all data in one or both directions, on the connections that match. With TLS, only the port identifies a client. */
+  hold(direction: Direction | 'both', only: Hold['only'] = () => true): void {
     this.#hold = { directions: direction === 'both' ? ['toTarget', 'toClient'] : [direction], only }
   }
 
@@ -178,6 +178,6 @@ export class TcpProxy {
 
   #isHeld(link: Link, direction: Direction): boolean {
     const hold = this.#hold
-    return hold?.directions.includes(direction) === true && hold.only(link.head)
+    return hold?.directions.includes(direction) === true && hold.only(link.head, link.client.remotePort ?? 0)
   }
 }

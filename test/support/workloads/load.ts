@@ -5,7 +5,7 @@
  * allow for calls without a response, which may or may not have taken effect.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { TestClient } from '../client.ts'
+import { type Connect, connectPlain, type TestClient } from '../client.ts'
 import type { SeededEntropy } from '../simulated/entropy.ts'
 
 /** A client moves on after one in this many calls, so that clients do not all gather on one member. */
@@ -39,6 +39,7 @@ export interface Workload {
 
 export interface LoadOptions {
   readonly endpoints: () => readonly string[]
+  readonly connect?: Connect
   readonly clients: number
   readonly entropy: SeededEntropy
   readonly workloads: readonly Workload[]
@@ -77,12 +78,12 @@ export class Load {
   }
 
   async #run(client: number): Promise<void> {
-    const { endpoints, entropy, workloads, gentle = false, pauseMs = 0 } = this.#options
+    const { endpoints, connect = connectPlain, entropy, workloads, gentle = false, pauseMs = 0 } = this.#options
     let turn = client
     let connection: TestClient | undefined
     for (let i = 0; !this.#stopped; i++) {
       const all = endpoints()
-      connection ??= new TestClient(all[turn % all.length] ?? '')
+      connection ??= connect(all[turn % all.length] ?? '')
       const workload = workloads[entropy.below(workloads.length)]
       if (gentle) await pause(beatMs - (performance.now() % beatMs))
       if (pauseMs > 0) await pause(entropy.below(pauseMs))

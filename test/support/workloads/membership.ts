@@ -3,7 +3,7 @@
  * any responsive member until its effect is visible.
  */
 import assert from 'node:assert/strict'
-import { methods, TestClient } from '../client.ts'
+import { methods } from '../client.ts'
 import type { ClusterMember, TestCluster } from '../cluster.ts'
 import { eventually } from '../eventually.ts'
 import type { SeededEntropy } from '../simulated/entropy.ts'
@@ -32,7 +32,7 @@ export async function removeClusterMember(
     const others = cluster.running.filter((other) => other !== member)
     const asked = others[entropy.below(others.length)]
     assert.ok(asked !== undefined, 'somebody stays')
-    using client = new TestClient(asked.endpoint)
+    using client = asked.connect()
     const { members } = await client.call(methods.memberList, { linearizable: true }, { deadlineMs: callTimeoutMs })
     if (members.every(({ id }) => id !== member.id)) return true
     await client.call(methods.memberRemove, { id: member.id }, { deadlineMs: callTimeoutMs })

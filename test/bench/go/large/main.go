@@ -32,6 +32,7 @@ import (
 
 	"keelson.invalid/bench/internal/bulk"
 	"keelson.invalid/bench/internal/report"
+	"keelson.invalid/bench/internal/secure"
 )
 
 const (
@@ -43,6 +44,7 @@ const (
 
 var (
 	endpoints  = flag.String("endpoints", "127.0.0.1:2379", "comma-separated members")
+	certs      = flag.String("certs", "", "directory with ca.crt, quiet.crt and quiet.key, for mutual TLS")
 	objects    = flag.Int("objects", 200000, "objects in the store")
 	valueBytes = flag.Int("size", 5000, "bytes per object")
 	longKeys   = flag.Bool("long-keys", false, "use keys of 60 bytes instead of 33")
@@ -63,12 +65,19 @@ func main() {
 	if *objects < 1 || *rate < 1 || *requests < 0 || *valueBytes < 0 {
 		log.Fatal("-objects and -rate must be at least 1, and -requests and -size at least 0")
 	}
-	client, err := clientv3.New(clientv3.Config{
+	config := clientv3.Config{
 		Endpoints:   strings.Split(*endpoints, ","),
 		DialTimeout: 5 * time.Second,
 		// The default logger prints a line for each failed request.
 		Logger: zap.NewNop(),
-	})
+	}
+	if *certs != "" {
+		var err error
+		if config.TLS, err = secure.Config(*certs, "quiet"); err != nil {
+			log.Fatalf("cannot load the certificates in %s: %v", *certs, err)
+		}
+	}
+	client, err := clientv3.New(config)
 	if err != nil {
 		log.Fatalf("cannot connect to %s: %v", *endpoints, err)
 	}

@@ -8,14 +8,10 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"flag"
 	"fmt"
 	"log"
 	"math/rand"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"keelson.invalid/bench/internal/report"
+	"keelson.invalid/bench/internal/secure"
 )
 
 var (
@@ -78,19 +75,13 @@ func run(command string) (any, error) {
 }
 
 func connect(name string) (*clientv3.Client, error) {
-	pair, err := tls.LoadX509KeyPair(filepath.Join(*certs, name+".crt"), filepath.Join(*certs, name+".key"))
+	config, err := secure.Config(*certs, name)
 	if err != nil {
 		return nil, err
 	}
-	ca, err := os.ReadFile(filepath.Join(*certs, "ca.crt"))
-	if err != nil {
-		return nil, err
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
 	return clientv3.New(clientv3.Config{
 		Endpoints:          strings.Split(*endpoints, ","),
-		TLS:                &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots},
+		TLS:                config,
 		MaxCallSendMsgSize: 8 << 20,
 		Logger:             zap.NewNop(),
 	})

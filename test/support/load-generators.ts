@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { cacheDirectory, installOnce, isInstalled, step } from '../../support/install.ts'
+import { cacheDirectory, installOnce, isInstalled, step } from './install.ts'
 
 export interface Throughput {
   readonly count: number
@@ -40,7 +40,7 @@ interface LargeResults {
 /** A generator's flags, without the leading dash. */
 export type Flags = Readonly<Record<string, string | number | boolean>>
 
-const goModule = fileURLToPath(new URL('../go', import.meta.url))
+const goModule = fileURLToPath(new URL('../bench/go', import.meta.url))
 const sources = readdirSync(goModule, { recursive: true, encoding: 'utf8' })
   .filter((name) => /\.(go|mod|sum)$/.test(name))
   .sort()
@@ -51,14 +51,14 @@ export function buildGenerators(): void {
   if (isInstalled(binaries)) return
   // The same settings as in the build of etcd, so that both share Go's build cache.
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
-  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './kubeload', './large', './neighbor']
+  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './...']
   if (!installOnce(binaries, () => step('go', args, { cwd: goModule, env }))) {
     throw new Error(`cannot build the load generators in ${goModule}: they need Go on the PATH`)
   }
 }
 
 /** A running generator. Its stderr goes to this process's stderr, and `signal` kills it. */
-class Generator {
+export class Generator {
   readonly #child
   readonly #lines: AsyncIterator<string>
   /** Resolves to undefined after a clean exit. */
@@ -84,8 +84,8 @@ class Generator {
     this.#child.kill(name)
   }
 
-  writeLine(): void {
-    this.#child.stdin.write('\n')
+  writeLine(text = ''): void {
+    this.#child.stdin.write(`${text}\n`)
   }
 
   async nextResult<Result>(): Promise<Result> {
