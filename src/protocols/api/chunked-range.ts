@@ -1,9 +1,10 @@
 /** A large range response whose keys are read from the store while it is sent. */
 
 import { RangeResponse, type RangeResponseInit } from '../../generated/etcdserverpb/kv.ts'
+import { noBytes } from '../../generated/runtime/codec.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import type { KeyValue } from '../../state/mvcc/key-value.ts'
-import type { DeferredKeyValues } from '../../state/mvcc/requests.ts'
+import type { DeferredKeyValues, EncodedKeyValues } from '../../state/mvcc/requests.ts'
 import type { ClientRead } from './client-read.ts'
 import type { Blocked, ChunkedResponse } from './service.ts'
 
@@ -27,16 +28,17 @@ export function chunkShareBytes({ key, value }: KeyValue): number {
   return keyCostBytes + key.length + value.length
 }
 
+const noBatch: EncodedKeyValues = { buffer: noBytes, sizes: [] }
+
 export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> {
   readonly bytes: number
   readonly summary: RangeResponseInit
   readonly #deferred: DeferredKeyValues
   readonly #read: ClientRead
-  /** All fields except the keys. They are sent with the first chunk. */
-  #otherFields: RangeResponseInit
-  /** The batch being sent. `#at` is the number of its keys already sent. */
-  #kvs: readonly KeyValue[] = []
+  /** The batch being sent. `#at` is the number of its keys already sent, and `#offset` is their size. */
+  #batch = noBatch
   #at = 0
+  #offset = 0
   #unsentKeys: number
 
   /** @param response the response without its keys */
@@ -45,7 +47,6 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     this.summary = response
     this.#deferred = deferred
     this.#read = read
-    this.#otherFields = response
     this.#unsentKeys = deferred.keyCount
   }
 
@@ -54,10 +55,10 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
   }
 
   prepare(): Promise<void> | undefined {
-    if (this.#unsentKeys === 0 || this.#at < this.#kvs.length) return undefined
-    return this.#deferred.next().then((kvs) => {
-      this.#kvs = kvs
-      this.#at = 0
+    if (this.#unsentKeys === 0 || this.#at < this.#batch.sizes.length) return undefined
+    return this.#deferred.next().then((batch) => {
+      this.#batch = batch
+      this.#at = this.#offset = 0
     })
   }
 
@@ -65,20 +66,41 @@ export class ChunkedRangeResponse implements ChunkedResponse<RangeResponseInit> 
     return this.#read.turn(workCost.slice)
   }
 
+  /** The first chunk has all other fields. */
   next(): RangeResponseInit | undefined {
     if (this.#unsentKeys === 0) return undefined
-    const end = findChunkEnd(this.#kvs, this.#at, chunkShareBytes)
-    const chunk = { ...this.#otherFields, kvs: this.#kvs.slice(this.#at, end) }
-    this.#otherFields = {}
-    this.#unsentKeys -= end - this.#at
-    this.#at = end
-    return chunk
+    const otherFields = this.#isAtStart ? this.summary : {}
+    return { ...otherFields, kvs: RangeResponse.decode(Buffer.from(this.#takeKeys())).kvs }
+  }
+
+  /** The fields are in the order of a response that is encoded whole. */
+  nextEncoded(): Buffer | undefined {
+    if (this.#unsentKeys === 0) return undefined
+    const { header, more, count } = this.summary
+    const before = this.#isAtStart ? RangeResponse.encode({ header }) : noBytes
+    const keys = this.#takeKeys()
+    const after = this.#unsentKeys === 0 ? RangeResponse.encode({ more, count }) : noBytes
+    return Buffer.concat([before, keys, after])
   }
 
   close(): void {
     this.#unsentKeys = 0
-    this.#kvs = []
+    this.#batch = noBatch
     this.#deferred.close()
     this.#read.release()
+  }
+
+  get #isAtStart(): boolean {
+    return this.#unsentKeys === this.#deferred.keyCount
+  }
+
+  /** Returns the keys of the next chunk, as a view that is valid until the next `prepare`. */
+  #takeKeys(): Buffer {
+    const { buffer, sizes } = this.#batch
+    const end = findChunkEnd(sizes, this.#at, (bytes) => keyCostBytes + bytes)
+    const start = this.#offset
+    this.#unsentKeys -= end - this.#at
+    while (this.#at < end) this.#offset += sizes[this.#at++] as number
+    return buffer.subarray(start, this.#offset)
   }
 }

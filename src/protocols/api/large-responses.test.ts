@@ -13,6 +13,8 @@ import {
   TxnResponse,
 } from '../../generated/etcdserverpb/kv.ts'
 import type { Codec } from '../../generated/runtime/codec.ts'
+import { revisionKey } from '../../storage/engine/keyspace.ts'
+import { header } from './header.ts'
 import { kvHandlers } from './kv.ts'
 import { LargeResponseSender } from './large-responses.ts'
 import type { ChunkedResponse } from './service.ts'
@@ -136,6 +138,39 @@ test('a long list of keys without values, among many deleted keys, equals the pl
     store.applyDeleteRange({ key: `more ${100_000 + i}`, rangeEnd: '', prevKv: false })
   const { chunks, want } = await list({ keysOnly: true })
   assert.deepEqual([want.count, await receive(RangeResponse, chunks)], [17_300, want])
+})
+
+test('the encoded chunks of a list stay valid, and together equal the response that is encoded whole', async () => {
+  const { store, backend, list } = await scene({ valueCacheBytes: 2_000_000 })
+  const { chunks, want } = await list({ limit: 250 })
+  const parts: Buffer[] = []
+  for (let bytes = 0; bytes < chunks.bytes; bytes += parts.at(-1)?.length ?? 0) {
+    await chunks.prepare?.()
+    parts.push(defined(chunks.nextEncoded?.(), 'the list has another chunk'))
+  }
+  assert.equal(chunks.nextEncoded?.(), undefined)
+  chunks.close()
+  assert.ok(Buffer.concat(parts).equals(RangeResponse.encode({ ...want, header: header(backend, store.revision) })))
+})
+
+test('a row with another size than the key index expects fails the list', async () => {
+  const { fixture, list } = await scene()
+  const { chunks } = await list()
+  const key = revisionKey(100, 0).toString('latin1')
+  fixture.engine.rows.set(key, defined(fixture.engine.rows.get(key), 'the row exists').subarray(1))
+  await assert.rejects(receive(RangeResponse, chunks), /a row of revision 100 has \d+ bytes, but the key index expects/)
+  chunks.close()
+})
+
+test('a get of a large value waits for memory before it reads the value', async () => {
+  const { store, memory, start } = await scene({ poolBytes: 16 * MiB })
+  const held = memory.responses.reserve({ id: 'address:10.0.0.1', connection: {} }, 16 * MiB)
+  const call = start({ key: 'key 1008', rangeEnd: '' })
+  await settle()
+  assert.deepEqual([store.stats.cacheMisses, memory.responses.waiting], [0, 1])
+  held.release()
+  await call.answered
+  assert.deepEqual([call.failure, store.stats.cacheMisses, memory.responses.usedBytes], [undefined, 1, 0])
 })
 
 test('a client that does not read causes only a few values to be read', async () => {

@@ -53,8 +53,23 @@ export interface ChunkedResponse<Response> {
   waitForTurn?(): Promise<void>
   /** Returns the next chunk, or undefined after the last. Called once the previous chunk has been sent. */
   next(): Response | undefined
+  /**
+   * Like `next`, for a response that already has its protobuf encoding. The caller owns the bytes. A host uses only one
+   * of the two methods.
+   */
+  nextEncoded?(): Buffer | undefined
   /** Called when no more chunks are needed, whether or not all were sent. */
   close(): void
+}
+
+/** Returns the next chunk in its protobuf encoding, or undefined after the last. */
+export function encodeNextChunk<Response>(
+  response: ChunkedResponse<Response>,
+  codec: { encode(message: Response): Buffer },
+): Buffer | undefined {
+  if (response.nextEncoded !== undefined) return response.nextEncoded()
+  const chunk = response.next()
+  return chunk === undefined ? undefined : codec.encode(chunk)
 }
 
 export interface UnaryCall<Response> extends CallContext {

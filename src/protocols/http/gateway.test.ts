@@ -7,6 +7,7 @@ import test, { type TestContext } from 'node:test'
 import fc from 'fast-check'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
 import { RequestError } from '../../base/errors.ts'
+import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import type { RangeResult } from '../../state/mvcc/requests.ts'
 import type { WatchMessage } from '../../state/mvcc/watch-stream.ts'
 import type { CommandRequest } from '../api/member-port.ts'
@@ -298,7 +299,8 @@ function deferredRange(kvs: readonly (typeof kv)[], onRead: (at: number) => void
   let at = 0
   const next = async () => {
     onRead(at)
-    return kvs.slice(at, ++at)
+    const buffer = RangeResponse.encode({ kvs: kvs.slice(at, ++at) })
+    return { buffer, sizes: [buffer.length] }
   }
   const deferred = { keyCount: kvs.length, encodedBytes: 0, blocksCompaction: false, next, close: () => undefined }
   return { revision: 7, kvs: [], more: false, count: kvs.length, deferred }

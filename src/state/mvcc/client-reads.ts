@@ -21,6 +21,12 @@ export async function readRange(state: StoreState, run: RangeExecution, control:
   // The first step has run inline.
   if (run.keysVisited > 1) state.scheduler.chargeInline(workCost.key * run.keysVisited)
   try {
+    const keySize = run.measureSingleKey()
+    if (keySize !== undefined) {
+      await control.reserve(keySize.memoryBytes)
+      const loaded = new LoadedRows()
+      return await runSteps(state, run.steps(loaded), loaded, control)
+    }
     const size = await runSteps(state, run.measure(), new LoadedRows(), control)
     const { count } = run
     const again = run.restart()

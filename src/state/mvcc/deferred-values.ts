@@ -1,7 +1,7 @@
 /**
- * Reads the keys and values of a large range while its response is being sent, so that a range of any size holds only
- * a few batches in memory. The index knows the size of each row, so the response can announce its length before any
- * value is read.
+ * Reads and encodes the keys and values of a large range while its response is being sent, so that a range of any size
+ * holds only a few batches in memory. The index knows the size of each row, so the response can announce its length
+ * before any value is read.
  *
  * The range's revision stays pinned until the last value is read, so a compaction cannot cut the response short. Once
  * a compaction waits for the pin, the remaining values are read at once if there is memory for them. Otherwise the
@@ -9,24 +9,20 @@
  */
 import { defined } from '../../base/assert.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import { type FoundKey, fillValues } from './found-key.ts'
-import { type KeyValue, retainedValueBytes } from './key-value.ts'
+import { encodeRange } from './encode-range.ts'
+import type { FoundKey } from './found-key.ts'
 import type { RangeExecution } from './range.ts'
-import { type RangeSize, resultKeyHeapBytes } from './range-size.ts'
-import type { DeferredKeyValues, ReadControl } from './requests.ts'
-import { LoadedRows, type StoreState } from './state.ts'
+import { encodedKeyValueBytes, fieldBytes, type RangeSize, resultKeyHeapBytes } from './range-size.ts'
+import type { DeferredKeyValues, EncodedKeyValues, ReadControl } from './requests.ts'
+import type { StoreState } from './state.ts'
 
 const batchBytes = 384 << 10
 /** Batches that are read ahead of the sender: one for each of the engine's reading threads, and one ready to send. */
 const batchesAhead = 3
-/** A buffer for copied values is rounded up to this size, so that it usually fits the next batch too. */
-const copyStepBytes = 32 << 10
+/** A batch's buffer is rounded up to this size, so that it usually fits a later batch too. */
+const bufferStepBytes = 32 << 10
 
-interface Batch {
-  readonly kvs: readonly KeyValue[]
-  /** The buffer that holds the values, if they were copied. */
-  readonly copy?: Buffer | undefined
-}
+const noBatch: EncodedKeyValues = { buffer: Buffer.alloc(0), sizes: [] }
 
 /** The most memory that a deferred range holds: the batches read ahead, and the one being sent. */
 export function deferredMemoryBytes({ memoryBytes, largestBytes }: RangeSize): number {
@@ -40,9 +36,10 @@ export class DeferredValues implements DeferredKeyValues {
   readonly #state: StoreState
   readonly #control: ReadControl
   readonly #keysOnly: boolean
+  readonly #batchBytesMax: number
   readonly #keys: AsyncGenerator<FoundKey[], void>
   /** The batches that have been started and not yet returned, in order. */
-  #batches: Promise<Batch>[] = []
+  #batches: Promise<EncodedKeyValues>[] = []
   /**
    * The buffer of the batch that was returned last, and the one before it, which may be reused. New buffers would live
    * long enough to leave the young generation, and V8 runs a full collection for every 64 MiB of those.
@@ -63,6 +60,7 @@ export class DeferredValues implements DeferredKeyValues {
     this.#state = state
     this.#control = control
     this.#keysOnly = run.keysOnly
+    this.#batchBytesMax = batchBytes + size.largestBytes
     this.#keys = this.#findKeys(run)
     this.#remainingBytes = size.memoryBytes
     this.#unpin = state.pins.pin(run.at, () => {
@@ -72,14 +70,14 @@ export class DeferredValues implements DeferredKeyValues {
     })
   }
 
-  async next(): Promise<readonly KeyValue[]> {
+  async next(): Promise<EncodedKeyValues> {
     this.#spare = this.#lent ?? this.#spare
     this.#lent = undefined
     this.#readAhead()
-    const { kvs, copy } = await defined(this.#batches.shift(), 'some values have not been returned yet')
-    this.#lent = copy
-    for (const { value } of kvs) this.#remainingBytes -= value.length + resultKeyHeapBytes
-    return kvs
+    const batch = await defined(this.#batches.shift(), 'some values have not been returned yet')
+    this.#lent = batch.buffer
+    for (const bytes of batch.sizes) this.#remainingBytes -= bytes + resultKeyHeapBytes
+    return batch
   }
 
   close(): void {
@@ -113,9 +111,8 @@ export class DeferredValues implements DeferredKeyValues {
     while (left > 0 && !this.#isExhausted) {
       const found = run.takeSlice(this.#state.steps.values)
       for (const key of defined(found, 'a pinned revision keeps its keys').slice(0, left)) {
-        // A copy, because `found` would keep the values of sent batches alive.
-        batch.push(key.copy())
-        bytes += resultKeyHeapBytes + (this.#keysOnly ? key.key.length : key.rowBytes)
+        batch.push(key)
+        bytes += resultKeyHeapBytes + encodedKeyValueBytes(key, this.#keysOnly)
         if (--left > 0 && bytes < batchBytes) continue
         yield batch
         batch = []
@@ -126,32 +123,24 @@ export class DeferredValues implements DeferredKeyValues {
     }
   }
 
-  async #readBatch(): Promise<Batch> {
+  async #readBatch(): Promise<EncodedKeyValues> {
     const { value: keys, done } = await this.#keys.next()
-    if (done === true) this.#isExhausted = true
-    if (done === true || this.#keysOnly) return { kvs: keys ?? [] }
-    const state = this.#state
-    const loaded = new LoadedRows()
-    for (let missing = fillValues(keys, state, loaded); missing.length > 0; missing = fillValues(keys, state, loaded)) {
-      await state.load(missing, loaded, true)
+    if (done === true) {
+      this.#isExhausted = true
+      return noBatch
     }
-    return { kvs: keys, copy: this.#detachFromLargeBuffers(keys) }
+    const sizes = keys.map((key) => fieldBytes(encodedKeyValueBytes(key, this.#keysOnly)))
+    const buffer = this.#takeBuffer(sizes.reduce((sum, bytes) => sum + bytes, 0))
+    await encodeRange(this.#state, keys, this.#keysOnly, buffer)
+    return { buffer, sizes }
   }
 
-  /** Copies the values if they are small views of many cache segments, which a slow client would keep alive. */
-  #detachFromLargeBuffers(keys: readonly FoundKey[]): Buffer | undefined {
-    const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0)
-    if (retainedValueBytes(keys) <= valueBytes + batchBytes) return undefined
+  #takeBuffer(bytes: number): Buffer {
     const spare = this.#spare
     this.#spare = undefined
-    const fits = spare !== undefined && spare.length >= valueBytes
-    const copy = fits ? spare : Buffer.allocUnsafeSlow(Math.ceil(valueBytes / copyStepBytes) * copyStepBytes)
-    let at = 0
-    for (const key of keys) {
-      copy.set(key.value, at)
-      key.value = copy.subarray(at, at + key.value.length)
-      at += key.value.length
-    }
-    return copy
+    if (spare !== undefined && spare.length >= bytes) return spare
+    // The reservation for all remaining values has no room for rounding.
+    if (this.#mayReadAll) return Buffer.allocUnsafeSlow(bytes)
+    return Buffer.allocUnsafeSlow(Math.min(Math.ceil(bytes / bufferStepBytes) * bufferStepBytes, this.#batchBytesMax))
   }
 }

@@ -32,19 +32,6 @@ export class FoundKey implements KeyValue {
     return found
   }
 
-  /** Returns a copy without the value. */
-  copy(): FoundKey {
-    const copy = new FoundKey()
-    copy.key = this.key
-    copy.createRevision = this.createRevision
-    copy.modRevision = this.modRevision
-    copy.version = this.version
-    copy.sub = this.sub
-    copy.slot = this.slot
-    copy.rowBytes = this.rowBytes
-    return copy
-  }
-
   /** @returns the row that must be loaded first, or undefined once value and lease are set */
   fill(state: StoreState, loaded: LoadedRows): RowRef | undefined {
     if (this.filled) return undefined

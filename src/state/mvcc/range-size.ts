@@ -31,8 +31,7 @@ export class RangeSize {
   }
 
   add(key: FoundKey): void {
-    // A row is stored in the encoding that the response uses.
-    const bytes = fieldBytes(this.#keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes)
+    const bytes = fieldBytes(encodedKeyValueBytes(key, this.#keysOnly))
     if (this.found++ < this.#limit) this.encodedBytes += bytes
     this.#foundBytes += bytes
     if (this.#sortsByValue) this.#sortedBytes += key.rowBytes
@@ -46,11 +45,16 @@ export class RangeSize {
   }
 }
 
+/** The size of a key's KeyValue message in a response. A row is stored in the same encoding. */
+export function encodedKeyValueBytes(key: FoundKey, keysOnly: boolean): number {
+  return keysOnly ? bytesWithoutValue(key) : key.rowBytes - revisionKeyBytes
+}
+
 function bytesWithoutValue({ key, createRevision, modRevision, version }: FoundKey): number {
   return fieldBytes(key.length) + 3 + varintSize(createRevision) + varintSize(modRevision) + varintSize(version)
 }
 
 /** The size of a length-delimited protobuf field with a one-byte tag. */
-function fieldBytes(bytes: number): number {
+export function fieldBytes(bytes: number): number {
   return 1 + varintSize(bytes) + bytes
 }

@@ -100,6 +100,14 @@ export class RangeExecution {
     return this.#request.keysOnly
   }
 
+  /** The size of a single key's result, which `trySync` has found. Undefined for a range of keys. */
+  measureSingleKey(): RangeSize | undefined {
+    if (!this.#span.isSingleKey) return undefined
+    const size = new RangeSize(this.#request)
+    for (const key of this.#found) size.add(key)
+    return size
+  }
+
   /** Completes the index scan without keeping the keys. To read the result afterwards, use `restart`. */
   *measure(): Steps<RangeSize> {
     const size = new RangeSize(this.#request)

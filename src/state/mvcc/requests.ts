@@ -96,6 +96,14 @@ export interface RangeResult {
   readonly deferred?: DeferredKeyValues
 }
 
+/** Consecutive key-values, encoded as the `kvs` field of a RangeResponse. */
+export interface EncodedKeyValues {
+  /** May be longer than the sum of `sizes`. */
+  readonly buffer: Buffer
+  /** The size of each key-value, with its tag and length. */
+  readonly sizes: readonly number[]
+}
+
 /** The complete key-values of a large range, which are read on demand. */
 export interface DeferredKeyValues {
   readonly keyCount: number
@@ -104,10 +112,10 @@ export interface DeferredKeyValues {
   /** True while a compaction cannot delete its rows until the remaining key-values are read. */
   readonly blocksCompaction: boolean
   /**
-   * Returns the next key-values, at least one. The call may overwrite the values that the previous call returned. Must
+   * Returns the next key-values, at least one. The call may overwrite the buffer that the previous call returned. Must
    * not be called after the last ones, or after `close`.
    */
-  next(): Promise<readonly KeyValue[]>
+  next(): Promise<EncodedKeyValues>
   close(): void
 }
 

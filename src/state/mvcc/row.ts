@@ -7,6 +7,7 @@
  * row holds only the key.
  */
 import { assert } from '../../base/assert.ts'
+import type { RawBuffer } from '../../generated/runtime/codec.ts'
 import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../storage/engine/keyspace.ts'
 import { finishPackedRow, trailerBytes } from '../../storage/engine/row-envelope.ts'
 import { emptyValue, type KeyValue } from './key-value.ts'
@@ -30,7 +31,7 @@ export function encodeRow(
   lease: bigint,
 ): Buffer {
   const row = Buffer.allocUnsafe(rowBytes(key, createRevision, modRevision, version, value, lease))
-  writeRow(row, key, createRevision, modRevision, version, value, lease)
+  writeRow(row, 0, key, createRevision, modRevision, version, value, lease)
   return row
 }
 
@@ -47,7 +48,7 @@ export function packRow(
 ): Buffer {
   const bytes = rowBytes(key, createRevision, modRevision, version, value, lease)
   const packed = slab.allocate(bytes + revisionKeyBytes + trailerBytes)
-  const end = writeRow(packed, key, createRevision, modRevision, version, value, lease)
+  const end = writeRow(packed, 0, key, createRevision, modRevision, version, value, lease)
   writeRevisionKey(packed, modRevision, sub, end)
   finishPackedRow(packed, revisionKeyBytes)
   return packed
@@ -109,9 +110,10 @@ export function valueBytesOfRow(
   return valueBytes
 }
 
-/** Returns the offset at which the row ends. */
-function writeRow(
+/** Like `encodeRow`, but writes to `row` at `start`. Returns the offset at which the row ends. */
+export function writeRow(
   row: Buffer,
+  start: number,
   key: string,
   createRevision: number,
   modRevision: number,
@@ -120,10 +122,9 @@ function writeRow(
   lease: bigint,
 ): number {
   const valueLength = value.length
-  row[0] = tagKey
-  let at = writeVarint(row, 1, key.length)
-  row.write(key, at, 'latin1')
-  at += key.length
+  row[start] = tagKey
+  let at = writeVarint(row, start + 1, key.length)
+  at += (row as RawBuffer).latin1Write(key, at, key.length)
   row[at] = tagCreate
   at = writeVarint(row, at + 1, createRevision)
   row[at] = tagMod

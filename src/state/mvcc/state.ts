@@ -98,7 +98,7 @@ export class StoreState {
   /** Waits until the member's own deferrable work may run its next slice. */
   readonly waitForTurn = (): Promise<void> => this.scheduler.turn(memberItself)
   readonly steps: StepSizes
-  readonly #recentMisses = new RecentMisses()
+  readonly #recentMisses: RecentMisses
   /** The revision of the last apply that changed a key, or 1 for an empty store. */
   revision = 1
   /**
@@ -129,6 +129,7 @@ export class StoreState {
     this.scheduler = options.scheduler ?? new WorkScheduler((next) => void options.yieldToLoop().then(next))
     this.steps = options.steps ?? defaultStepSizes
     this.cache = new ValueCache(options.valueCacheBytes)
+    this.#recentMisses = new RecentMisses(options.valueCacheBytes)
     this.usage = new UsageTracker(this.index, this.steps.keys)
   }
 
@@ -184,27 +185,36 @@ export class StoreState {
     return { main: this.index.mainRevisionOf(slot, newestRecord), sub: this.index.subRevisionOf(slot, newestRecord) }
   }
 
-  /**
-   * Reads rows from the storage engine in batches. A key's newest revision is cached if the cache has room, or if the
-   * row was also read recently. The caller must hold a pin, so that compaction does not delete the rows in the
-   * meantime.
-   * @param isScan true if the values are unlikely to be read again soon, and so must not evict others
-   */
-  async load(refs: readonly RowRef[], into: LoadedRows, isScan = refs.length >= scanRowsMin): Promise<void> {
+  /** Like `readRows`, for any number of rows. A large number counts as a scan. */
+  async load(refs: readonly RowRef[], into: LoadedRows): Promise<void> {
     for (let start = 0; start < refs.length; start += loadRows) {
       const slice = refs.slice(start, start + loadRows)
-      this.stats.cacheMisses += slice.length
-      const rows = await this.engine.getMany(slice.map((ref) => revisionKey(ref.main, ref.sub)))
-      for (const [i, ref] of slice.entries()) {
-        const row = rows[i]
-        if (row === undefined)
-          throw new Error(`revision ${ref.main}/${ref.sub} is in the key index but missing from the storage engine`)
-        into.set(ref.main, ref.sub, row)
-        const isAdmitted =
-          this.cache.hasRoomFor(row.length) || (!isScan && this.#recentMisses.isRepeated(ref.main, ref.sub))
-        if (isAdmitted) this.#cacheIfNewest(ref, decodeRow(row))
+      const rows = await this.readRows(slice, refs.length >= scanRowsMin)
+      for (let i = 0; i < slice.length; i++) {
+        const { main, sub } = slice[i] as RowRef
+        into.set(main, sub, rows[i] as Buffer)
       }
     }
+  }
+
+  /**
+   * Reads rows from the storage engine. A key's newest revision is cached if the cache has room, or if the row was also
+   * read recently. The caller must hold a pin, so that compaction does not delete the rows in the meantime.
+   * @param isScan true if the values are unlikely to be read again soon, and so must not evict others
+   */
+  async readRows(refs: readonly RowRef[], isScan: boolean): Promise<readonly Buffer[]> {
+    this.stats.cacheMisses += refs.length
+    const rows = await this.engine.getMany(refs.map((ref) => revisionKey(ref.main, ref.sub)))
+    for (let i = 0; i < refs.length; i++) {
+      const ref = refs[i] as RowRef
+      const row = rows[i]
+      if (row === undefined)
+        throw new Error(`revision ${ref.main}/${ref.sub} is in the key index but missing from the storage engine`)
+      const isAdmitted =
+        this.cache.hasRoomFor(row.length) || (!isScan && this.#recentMisses.isRepeated(ref.main, ref.sub, row.length))
+      if (isAdmitted) this.#cacheIfNewest(ref, decodeRow(row))
+    }
+    return rows as Buffer[]
   }
 
   #cacheIfNewest(ref: RowRef, kv: KeyValue): void {

@@ -103,24 +103,37 @@ class OpenedRow implements Row {
   }
 }
 
+/** The checksum of any bytes that end with their own checksum. Comparing with it needs no view of a part of the row. */
+const crcResidue = 0x4867_4bc7
+
 /** Verifies a sealed row and returns views of its key and value, or undefined if it is corrupt. */
 export function unsealRow(sealed: Buffer): Row | undefined {
-  const crcAt = sealed.length - 4
-  if (crcAt < 2 || sealed.readUInt32LE(crcAt) !== crc32c(sealed, 0, 0, crcAt)) return undefined
-  let keyEnd = crcAt - 2
-  let keyBytes = sealed.readUInt16LE(keyEnd)
-  if (keyBytes === hasNoteMarker) {
-    keyEnd = noteOffset(sealed)
-    keyBytes = sealed.readUInt16LE(crcAt - 6)
-  }
-  const keyAt = keyEnd - keyBytes
+  if (!hasValidChecksum(sealed)) return undefined
+  const keyEnd = keyEndOffset(sealed)
+  const keyAt = keyEnd - keyLength(sealed)
   if (keyAt < 0) return undefined
   return new OpenedRow(sealed.subarray(keyAt, keyEnd), sealed.subarray(0, keyAt))
 }
 
+function hasValidChecksum(sealed: Buffer): boolean {
+  return sealed.length >= trailerBytes && crc32c(sealed) === crcResidue
+}
+
+function hasNote(sealed: Buffer): boolean {
+  return sealed.readUInt16LE(sealed.length - trailerBytes) === hasNoteMarker
+}
+
+function keyEndOffset(sealed: Buffer): number {
+  return hasNote(sealed) ? noteOffset(sealed) : sealed.length - trailerBytes
+}
+
+function keyLength(sealed: Buffer): number {
+  return sealed.readUInt16LE(sealed.length - trailerBytes - (hasNote(sealed) ? 4 : 0))
+}
+
 /** Returns a view of the note in a row that `unsealRow` accepts, or undefined if it has none. */
 export function getRowNote(sealed: Buffer): Buffer | undefined {
-  if (sealed.readUInt16LE(sealed.length - trailerBytes) !== hasNoteMarker) return undefined
+  if (!hasNote(sealed)) return undefined
   return sealed.subarray(noteOffset(sealed), sealed.length - trailerBytes - 4)
 }
 
@@ -131,6 +144,9 @@ function noteOffset(sealed: Buffer): number {
 
 /** Returns the value if `sealed` is an intact row with the given key. */
 export function unsealValue(key: Buffer, sealed: Buffer): Buffer | undefined {
-  const row = unsealRow(sealed)
-  return row?.key.equals(key) ? row.value : undefined
+  if (!hasValidChecksum(sealed) || keyLength(sealed) !== key.length) return undefined
+  const keyAt = keyEndOffset(sealed) - key.length
+  // Keys are about 18 bytes, so a loop is faster than a view and a native comparison.
+  for (let i = 0; i < key.length; i++) if (sealed[keyAt + i] !== key[i]) return undefined
+  return sealed.subarray(0, keyAt)
 }

@@ -19,17 +19,19 @@ import { okTrailers, responseHeaderFields } from './status.ts'
 
 /** The minimum space reserved for a message. */
 const minReserveBytes = 256
-/** Larger messages are encoded into their own buffer. */
+/** A response that may be larger is measured first, and a stream's message is encoded into its own buffer. */
 const maxReserveBytes = 2_048
 
 /** Sends a complete unary response and returns the size of its message. */
 export function sendReply(session: GrpcSession, stream: Stream, route: Route, response: unknown): number {
-  const reserveBytes = estimateReserveBytes(route)
+  const { sender } = stream.connection
+  const estimate = estimateReserveBytes(route)
+  const reserveBytes = estimate <= maxReserveBytes ? estimate : route.response.size(response)
   let bytes = -1
   if (
-    reserveBytes <= maxReserveBytes &&
+    prefixBytes + reserveBytes <= sender.maxFrameBytes &&
     stream.remoteClosed &&
-    session.replyBlocks.ready(stream.connection.sender.encoder)
+    session.replyBlocks.ready(sender.encoder)
   ) {
     bytes = tryWriteReply(session, stream, route, response, reserveBytes)
   }
@@ -126,14 +128,13 @@ function sendBuffered(stream: Stream, route: Route, response: unknown): number {
 }
 
 /**
- * Encodes a message with its prefix. If `bytes` is given, `response` is the first chunk of a message of that total
- * size.
+ * Encodes a message with its prefix.
  * @throws Failure see {@link checkMessageSize}
  */
-export function encodeBody(route: Route, response: unknown, bytes?: number): Buffer {
+export function encodeBody(route: Route, response: unknown): Buffer {
   const body = encode(route, response)
   body[0] = 0
-  writeUint32(body, 1, bytes ?? body.length - prefixBytes)
+  writeUint32(body, 1, body.length - prefixBytes)
   return body
 }
 

@@ -5,12 +5,12 @@ import { Code } from '../../../base/errors.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
 import type { CallOutcome, CallRecord } from '../../api/call-record.ts'
 import type { Blocked } from '../../api/service.ts'
-import { type ChunkedResponse, toFailure, type UnaryCall } from '../../api/service.ts'
+import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/service.ts'
 import { ErrorCode } from '../http2/frames.ts'
 import { narrowWindowBytes } from '../http2/stream-windows.ts'
 import { GrpcStream } from './grpc-stream.ts'
 import { prefixBytes } from './message-reader.ts'
-import { checkMessageSize, encodeBody, sendReply } from './reply.ts'
+import { checkMessageSize, encodeBody, encodeMessagePrefix, sendReply } from './reply.ts'
 import { okTrailers } from './status.ts'
 
 /** grpc-go's error for a call without a message. If a call has several messages, the first is used, as in grpc-go. */
@@ -224,7 +224,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     if (pending === undefined) return 0
     const bytesBefore = pending.remainingBytes
     try {
-      this.#writeChunk(pending, pending.chunks.next())
+      this.#writeChunk(pending, encodeNextChunk(pending.chunks, this.route.response))
     } catch (error) {
       this.#abortResponse(error)
     }
@@ -232,7 +232,7 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
     return Math.max(bytesBefore - pending.remainingBytes, workCost.slice / 2)
   }
 
-  #writeChunk(pending: PendingChunks, chunk: unknown): void {
+  #writeChunk(pending: PendingChunks, chunk: Buffer | undefined): void {
     const { sender } = this.connection
     if (chunk === undefined) {
       if (pending.remainingBytes !== 0)
@@ -241,12 +241,10 @@ export class UnaryStream extends GrpcStream implements UnaryCall<unknown>, CallR
       sender.end(this, this.withTrailingMetadata(okTrailers))
       return
     }
-    const body = pending.begun
-      ? this.route.response.encode(chunk)
-      : encodeBody(this.route, chunk, pending.remainingBytes)
-    pending.remainingBytes -= body.length - (pending.begun ? 0 : prefixBytes)
+    if (!pending.begun) sender.body(this, encodeMessagePrefix(pending.remainingBytes))
+    pending.remainingBytes -= chunk.length
     pending.begun = true
-    sender.body(this, body)
+    sender.body(this, chunk)
     if (this.waiting === undefined) this.onDrain()
     else if (this.waitingBytes > this.sendWindow) this.session.chunkSlots.park(pending)
   }

@@ -7,6 +7,7 @@ import type { MethodDefinition } from '../../../../src/generated/runtime/service
 import {
   type BidiStream,
   type ChunkedResponse,
+  encodeNextChunk,
   type RequestListener,
   runOrFail,
   toFailure,
@@ -180,9 +181,9 @@ export class SimulatedCall implements UnaryCall<unknown>, BidiStream<unknown, un
     while (!this.ended) {
       await answer.prepare?.()
       await answer.waitForTurn?.()
-      const part = answer.next()
+      const part = encodeNextChunk(answer, this.#caller.method.response)
       if (part === undefined) break
-      parts.push(this.#encode(part))
+      parts.push(part)
       await this.#server.sleep(entropy.below(entropy.chance(0.1) ? 800 : 5))
     }
     if (this.ended) return

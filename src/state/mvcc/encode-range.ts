@@ -1,0 +1,80 @@
+/**
+ * Encodes the keys of a range as the `kvs` field of a RangeResponse. A row is stored in the encoding of a KeyValue, so a
+ * row from the storage engine, which has verified its checksum, is copied without being decoded.
+ *
+ *   | 0x12 | length varint | row |   for each key
+ */
+import { assert } from '../../base/assert.ts'
+import type { FoundKey } from './found-key.ts'
+import { emptyValue } from './key-value.ts'
+import { encodedKeyValueBytes } from './range-size.ts'
+import type { RowRef } from './requests.ts'
+import { writeRow } from './row.ts'
+import { LoadedRows, type StoreState } from './state.ts'
+import { writeVarint } from './varint.ts'
+
+const tagKvs = 0x12
+const noRows = new LoadedRows()
+
+interface MissingRow extends RowRef {
+  /** The row's position in the output. */
+  readonly start: number
+  readonly end: number
+}
+
+/**
+ * Writes the keys to the start of `into`, and keeps no reference to a value. The caller must have pinned their revision.
+ * @throws StorageError if a row cannot be read
+ */
+export async function encodeRange(
+  state: StoreState,
+  keys: readonly FoundKey[],
+  keysOnly: boolean,
+  into: Buffer,
+): Promise<void> {
+  const missing = writeKeysInMemory(state, keys, keysOnly, into)
+  if (missing.length === 0) return
+  const rows = await state.readRows(missing, true)
+  for (let i = 0; i < missing.length; i++) {
+    const { main, start, end } = missing[i] as MissingRow
+    const row = rows[i] as Buffer
+    if (row.length !== end - start)
+      throw new Error(`a row of revision ${main} has ${row.length} bytes, but the key index expects ${end - start}`)
+    into.set(row, start)
+  }
+}
+
+/** Leaves a gap for each row that is only in the storage engine. */
+function writeKeysInMemory(
+  state: StoreState,
+  keys: readonly FoundKey[],
+  keysOnly: boolean,
+  into: Buffer,
+): readonly MissingRow[] {
+  const missing: MissingRow[] = []
+  let end = 0
+  for (const key of keys) {
+    const bytes = encodedKeyValueBytes(key, keysOnly)
+    into[end] = tagKvs
+    const start = writeVarint(into, end + 1, bytes)
+    end = start + bytes
+    if (!keysOnly && key.fill(state, noRows) !== undefined) {
+      missing.push({ main: key.modRevision, sub: key.sub, start, end })
+      continue
+    }
+    const written = writeRow(
+      into,
+      start,
+      key.key,
+      key.createRevision,
+      key.modRevision,
+      key.version,
+      key.value,
+      key.lease,
+    )
+    assert(written === end, 'the key index has the size of each row', key.modRevision, written - start)
+    // A cached value would keep its whole segment alive.
+    key.value = emptyValue
+  }
+  return missing
+}
