@@ -13,11 +13,12 @@ const skip = process.platform === 'linux' && hasGo() ? false : 'the benchmark ne
 
 const groups = [
   {
-    flags: ['--only=leases-1,objects,keys,1gb,20gb,6gb,20gb-3', '--scale=0.0005'],
+    flags: ['--only=leases-1,objects,keys,1gb,20gb,6gb,20gb-3', '--object-bytes=7000', '--scale=0.0005'],
     rows: [
       'fill, objects/s',
       'second list, objects/s',
       'V8 heap in use after the fill, MiB',
+      'restart after kill -9, s',
       'whole run: peak anonymous memory, MiB',
       'adding a member, s',
       'replacement: duration, s',

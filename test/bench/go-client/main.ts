@@ -12,7 +12,7 @@ import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from '
 import { requestCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
 import { wholeStore } from './whole-store.ts'
-import { growthRows, keys, leases, objects } from './workloads.ts'
+import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
 
 const help = `npm run bench -- go-client [flags]
 
@@ -22,8 +22,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   leases-1   the same on one member
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
              each next to the other server's default
-  objects    200,000 objects of 5 KB on one member: create, list twice, get, update, anonymous memory
-  keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart
+  objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
+  keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
   20gb       20 GB of 5 KB objects on one member: list, update, peak anonymous memory; without etcd
   6gb        6 GB on three members, under load: compaction, snapshot, member replacement, and a follower that is
@@ -41,6 +41,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
+  --object-bytes LIST  object sizes for objects (5000)
   --overloads LIST  of lists, replay, fanout, flood; for memory-*, also stalled and all (every one)
   --scale F      multiplies all sizes and durations, and the update rate of 6gb (1)
   --help
@@ -53,6 +54,7 @@ const { values: options } = parseArgs({
     beside: { type: 'string' },
     'no-etcd': { type: 'boolean', default: false },
     keys: { type: 'string', default: '10000000' },
+    'object-bytes': { type: 'string', default: String(objectBytes) },
     overloads: { type: 'string' },
     scale: { type: 'string', default: '1' },
     help: { type: 'boolean', default: false },
@@ -77,7 +79,7 @@ const workloads: Readonly<Record<string, Workload>> = {
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
   cost: { run: compareRequestCost },
-  objects: { run: (name, plan) => compare(name, plan, objects) },
+  objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
   '20gb-3': { huge: true, run: (name, plan) => compare(name, plan, twentyGigabytesOnThree) },
@@ -104,6 +106,7 @@ const workloads: Readonly<Record<string, Workload>> = {
 const scale = Number(options.scale)
 if (!(scale > 0 && Number.isFinite(scale))) exitWithUsageError(`--scale must be above 0, not "${options.scale}"`)
 const keyCounts = options.keys.split(',').map((text) => parseCount('--keys', text))
+const objectSizes = options['object-bytes'].split(',').map((text) => parseCount('--object-bytes', text))
 const interruption = new AbortController()
 const titleColumn = { title: '', width: 40, align: 'left' } as const
 
@@ -171,6 +174,11 @@ async function compareRequestCost(name: string, { servers, pairs }: Plan): Promi
     printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])
   }
   if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+}
+
+async function compareObjectSizes(name: string, plan: Plan): Promise<void> {
+  for (const size of objectSizes)
+    await compare(`${name} (${formatInteger(size)} bytes)`, plan, (run) => objects(run, size))
 }
 
 async function compareKeyCounts(name: string, plan: Plan): Promise<void> {

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
-import { anonymousBytes, residentBytes } from '../subjects.ts'
+import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
 import { type Figures, prepareCluster, type Run, scaled, startCluster } from './run.ts'
 
 export const MiB = 1024 * 1024
@@ -38,9 +38,10 @@ export async function leases(run: Run, members: number): Promise<Figures> {
   }
 }
 
-export async function objects(run: Run): Promise<Figures> {
+/** Uses 1 GB of objects of this size. */
+export async function objects(run: Run, size: number): Promise<Figures> {
   const { endpoint, pids } = await startCluster(run, 1)
-  const flags = { endpoints: endpoint, objects: scaled(run, 200_000), size: objectBytes }
+  const flags = { endpoints: endpoint, objects: scaled(run, 1e9 / size), size }
   const create = await large('fill', flags, run.signal)
   const firstList = await large('list', flags, run.signal)
   const secondList = await large('list', flags, run.signal)
@@ -59,7 +60,7 @@ export async function objects(run: Run): Promise<Figures> {
   }
 }
 
-/** Fills one member with keys of 60 bytes and values of 32 bytes, puts at a fixed rate, and restarts the member. */
+/** Fills one member with keys of 60 bytes and values of 32 bytes, puts at a fixed rate, and restarts the member twice. */
 export async function keys(run: Run, count: number): Promise<Figures> {
   const start = await prepareCluster(run, 1)
   const member = await start()
@@ -68,25 +69,35 @@ export async function keys(run: Run, count: number): Promise<Figures> {
   const residentFilled = residentBytes(member.pids)
   const heapFilled = await heapBytes(run, member.endpoint)
   const puts = await steadyPuts(run, flags)
-  await member.stop()
-
-  const startMs = performance.now()
-  const restarted = await start()
-  using client = new TestClient(restarted.endpoint)
-  const { kvs } = await client.call(methods.range, { ...firstWorkload, limit: 1 })
-  const restartMs = performance.now() - startMs
-  if (kvs.length === 0) throw new Error('keys are missing after the restart')
+  // The crash comes first, because a clean stop leaves a fresh index checkpoint.
+  for (const pid of member.pids) process.kill(pid, 'SIGKILL')
+  const crash = await timeRestart(member, start)
+  const { restarted, stopSeconds, startSeconds } = await timeRestart(crash.restarted, start)
   return {
     [growthRows.fill]: fill.seconds,
     'V8 heap in use after the fill, MiB': heapFilled / MiB,
     'resident memory after the fill, MiB': residentFilled / MiB,
     'p99 of 1,000 puts/s, first 10 s, ms': puts.first.p99Ms,
     'p99 of 1,000 puts/s, next 20 s, ms': puts.next.p99Ms,
-    [growthRows.restart]: restartMs / 1000,
+    'restart after kill -9, s': crash.startSeconds,
+    'clean stop, s': stopSeconds,
+    [growthRows.restart]: startSeconds,
     'resident memory after the restart, MiB': residentBytes(restarted.pids) / MiB,
     'V8 heap in use after the restart, MiB': (await heapBytes(run, restarted.endpoint)) / MiB,
     'failed requests': fill.failed + puts.first.failed + puts.next.failed,
   }
+}
+
+/** A start is timed until a read is served. */
+async function timeRestart(member: Subject, start: () => Promise<Subject>) {
+  const stopMs = performance.now()
+  await member.stop()
+  const startMs = performance.now()
+  const restarted = await start()
+  using client = new TestClient(restarted.endpoint)
+  const { kvs } = await client.call(methods.range, { ...firstWorkload, limit: 1 })
+  if (kvs.length === 0) throw new Error('keys are missing after the restart')
+  return { restarted, stopSeconds: (startMs - stopMs) / 1000, startSeconds: (performance.now() - startMs) / 1000 }
 }
 
 /** The first interval includes the background work that the fill has left. */
