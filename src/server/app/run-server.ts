@@ -1,3 +1,4 @@
+import { setYoungCollector } from '../../base/buffer-garbage.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
@@ -15,12 +16,14 @@ import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
 import { logFailedStart, logStart } from './startup-log.ts'
+import { collectYoungGeneration } from './young-collector.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
   startHeapGrowthTuning()
+  setYoungCollector(collectYoungGeneration)
   enableHardwareCrc(logger)
   const shutdownSignals = new ShutdownSignals()
   let quarantine: Quarantine | undefined

@@ -296,6 +296,8 @@ async function openMachine(
     onDiskFailure: (error) => running().consensus.onDiskFailure(error),
     onCheckpointFailed: (error) =>
       logger.warn('failed to write an index checkpoint: the next start will read more rows', { error }),
+    onStopNotRecorded: (reason) =>
+      logger.info('cannot record a clean stop: the next start counts all rows', { reason }),
     onBackendCommit: options.onBackendCommit,
     onApplied: options.onApplied,
     spans: spans?.entries,
@@ -308,6 +310,12 @@ async function openMachine(
   const { checkpointLoadResult: checkpointResult } = machine.store
   if (checkpointResult !== undefined && 'unusable' in checkpointResult) {
     logger.info('read all rows because the index checkpoint was unusable', { reason: checkpointResult.unusable })
+  } else if (checkpointResult !== undefined) {
+    logger.info('loaded the index checkpoint', {
+      'newer-rows': checkpointResult.rowsBehind,
+      'counted-rows': machine.reasonToCount !== undefined,
+      reason: machine.reasonToCount,
+    })
   }
   rejectOlderServer(config.serverVersion, machine.membership)
   rejectMissingProposalTable(machine)

@@ -351,7 +351,7 @@ test('a checkpoint written by another version is ignored', async () => {
   assert.equal((await again.store.range(rangeOf())).count, 1)
 })
 
-test('a checkpoint is written once there are many rows, and again after 50% growth or a compaction past it', async () => {
+test('a checkpoint is written once there are many rows, and again once enough are new or a compaction passes it', async () => {
   const checkpointStorage = new TestCheckpoint()
   const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
   test.store.applyPut(putOf('a', '1'))
@@ -367,7 +367,7 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
   const isMade = async (): Promise<boolean> => {
     checkpointStorage.blocks = []
     checkpointer.checkpointIfDue()
-    await checkpointer.close(() => true)
+    await state.pins.waitUntilUnpinned(1)
     return checkpointStorage.blocks.length > 0
   }
   const grow = (by: number): void => {
@@ -381,22 +381,29 @@ test('a checkpoint is written once there are many rows, and again after 50% grow
   grow(25_000)
   assert.equal(await isMade(), false)
   grow(10_000)
+  assert.equal(await isMade(), true, 'a third of a small store')
+  grow(7_000_000 - rows)
   assert.equal(await isMade(), true)
+  grow(990_000)
+  assert.equal(await isMade(), false)
+  grow(20_000)
+  assert.equal(await isMade(), true, 'an eighth of a large store')
   for (const value of ['2', '3']) test.store.applyPut(putOf('a', value))
   await test.store.applyCompaction(test.store.revision).ok?.finished
   assert.equal(await isMade(), true)
 })
 
-test('checkpoint blocks are small under light load, and larger under heavy load and at shutdown', async () => {
+test('checkpoint blocks are small under light load, and larger under heavy load, at shutdown and before a compaction', async () => {
   const keys = 20_000
-  const countBlocks = async (readsPerBlock: number, atShutdown = false): Promise<number> => {
+  const countBlocks = async ({ reads = 0, writes = 0, atShutdown = false, compacts = false }): Promise<number> => {
     const checkpointStorage = new TestCheckpoint()
     const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
     for (let i = 0; i < keys; i++) test.store.applyPut(putOf(`key ${i}`, ''))
     await test.flush()
     const { state } = test.store
     checkpointStorage.onBlock = () => {
-      state.stats.ranges += readsPerBlock
+      state.stats.ranges += reads
+      state.log.rowsAdded += writes
     }
     const checkpointer = new IndexCheckpointer(state, {
       rows: () => 60_000,
@@ -406,14 +413,29 @@ test('checkpoint blocks are small under light load, and larger under heavy load 
     })
     if (atShutdown) await checkpointer.finish()
     else checkpointer.checkpointIfDue()
+    if (compacts) await state.pins.waitUntilUnpinned(1)
     await eventually('the checkpoint', () => checkpointStorage.blocks.length > 0 || undefined)
     const { checkpointLoadResult } = (await restarted(test)).store
     assert.deepEqual(checkpointLoadResult, { revision: keys + 1, compactRevision: -1, rowsBehind: 0 })
     return checkpointStorage.blocks.length
   }
-  assert.ok((await countBlocks(0)) > keys / 200)
-  assert.ok((await countBlocks(1000)) < keys / 1000)
-  assert.ok((await countBlocks(0, true)) < keys / 1000)
+  assert.ok((await countBlocks({})) > keys / 200)
+  assert.ok((await countBlocks({ reads: 1000 })) < keys / 1000)
+  assert.ok((await countBlocks({ atShutdown: true })) < keys / 1000)
+  assert.ok((await countBlocks({ compacts: true })) < keys / 1000)
+  // Apart from the first and last blocks, the checkpoint takes no more writes than a sixteenth of the keys.
+  assert.ok((await countBlocks({ writes: 625 })) <= 2 + keys / 16 / 625)
+})
+
+test('a compaction that passes the checkpoint is followed by a new one, although nothing else is written', async () => {
+  const checkpointStorage = new TestCheckpoint()
+  const test = await TestStore.open({ engine: Object.assign(new TestEngine(), { checkpointStorage }) })
+  test.counts.add('revisions', 60_000)
+  for (const value of ['1', '2']) test.store.applyPut(putOf('a', value))
+  await test.store.applyCompaction(3).ok?.finished
+  await test.store.close()
+  const { checkpointLoadResult } = (await restarted(test)).store
+  assert.deepEqual(checkpointLoadResult, { revision: 3, compactRevision: 3, rowsBehind: 0 })
 })
 
 test('a failed checkpoint write is tolerated, but an engine failure during it is a disk failure', async () => {

@@ -12,7 +12,7 @@
  * put in random order, writing alone would take 6.5 s of CPU time instead of 1.3 s.
  *
  *   | 1 | revision | compactRevision + 1 |                               first block
- *   | 2 | key, key, ... |                                                up to 4,096 revisions per block
+ *   | 2 | key, key, ... |                                                any number of blocks
  *   | 4 | leaf, leaf, ... |                                              all keys in order; if absent, the keys were written sorted
  *   | 3 | number of revisions | newest revision seen while writing |     last block
  *
@@ -35,7 +35,7 @@ const keysTag = 2
 const endTag = 3
 const leavesTag = 4
 
-/** The most revisions, or leaf keys, in one block: a few milliseconds of work. */
+/** The revisions, or leaf keys, in a full block: a few milliseconds of work. */
 export const blockRevisionsMax = 4096
 const leaseBytes = 8
 const headBytes = 4

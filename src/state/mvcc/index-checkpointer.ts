@@ -3,9 +3,12 @@
  * instead of all rows.
  *
  * A checkpoint costs about 0.5 microseconds per key and is written in slices between other work. A new one is written:
- * - when a third of the rows are newer than the last checkpoint, which keeps the total cost low
+ * - when an eighth of the rows are newer than the last checkpoint, or up to a third in a small store
  * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
+ *
+ * A checkpoint keeps pace with the writes, so that the rows grow by at most a sixteenth while it is written. Unless a
+ * compaction intervenes, a start after a crash therefore reads at most about a fifth of a large store's rows.
  */
 import { memberItself } from '../../resources/clients.ts'
 import { blockRevisionsMax, type IndexCheckpointSource, unreachableRevision, writeIndex } from './index-checkpoint.ts'
@@ -13,6 +16,10 @@ import type { StoreState } from './state.ts'
 
 /** Below this number of rows, startup is fast without a checkpoint. */
 const rowsMin = 50_000
+/** Startup reads this many rows in a second or two, so a small store need not be checkpointed as often. */
+const quickRows = 250_000
+/** A checkpoint that a concurrent transaction has made unusable is repeated after this many rows. */
+const retryRows = 10_000
 /**
  * Reading one row at startup takes as long as writing 16 keys at shutdown. A new checkpoint pays off only if more than
  * 1/16 of the rows are new.
@@ -24,7 +31,11 @@ const rowsPerRead = 16
  */
 const blockRevisionsMin = 128
 /** Blocks grow with the load, because a busy event loop would take too long to finish many small ones. */
-const blockRevisionsPerOperation = 16
+const blockRevisionsPerRead = 16
+/** Each key is written twice, with its revisions and in its leaf, so this paces a checkpoint to a sixteenth of the rows. */
+const blockRevisionsPerRow = 32
+/** Only writes raise a block above `blockRevisionsMax`, in proportion to the time that they have taken themselves. */
+const blockRevisionsLimit = 16 * blockRevisionsMax
 
 /** Encoding one byte of a block takes as long as sending this many. */
 const costPerBlockByte = 4
@@ -55,11 +66,15 @@ export class IndexCheckpointer {
   readonly #options: IndexCheckpointerOptions
   /** The store's position when the last checkpoint was written. */
   #last: LastCheckpoint
+  #rowsAddedForRetry = 0
   #running: Promise<void> | undefined
   #hasTime: () => boolean = () => true
   #isClosing = false
-  /** The number of rows written and ranges read when the last block began. */
-  #operationsSeen = 0
+  /** True if a compaction waits for the checkpoint in progress. */
+  #blocksCompaction = false
+  /** The numbers of rows written and of ranges read when the last block began. */
+  #rowsSeen = 0
+  #readsSeen = 0
   /** Set when a checkpoint was abandoned for lack of time. */
   #timeoutError: Error | undefined
 
@@ -79,12 +94,13 @@ export class IndexCheckpointer {
     this.#last = { revision, compactRevision, rowsAdded: -rowsBehind }
   }
 
-  /** Starts a checkpoint if one is due. Call it periodically. */
+  /** Starts a checkpoint if one is due. Cheap enough to call after every write to the storage engine. */
   checkpointIfDue(): void {
     const rows = this.#options.rows()
-    if (rows < rowsMin || this.#running !== undefined) return
+    if (rows < rowsMin || this.#running !== undefined || this.#isClosing) return
+    if (this.#state.log.rowsAdded < this.#rowsAddedForRetry) return
     const passed = this.#state.compactRevision > this.#last.revision
-    if (passed || this.#rowsBehind > rows / 3) this.#write()
+    if (passed || this.#rowsBehind > Math.max(rows / 8, Math.min(rows / 3, quickRows))) this.#write()
   }
 
   /**
@@ -139,12 +155,19 @@ export class IndexCheckpointer {
     }
     // Record the attempt even if it fails, so that a full disk is not retried immediately.
     this.#last = { revision: checkpoint.revision, compactRevision, rowsAdded: log.rowsAdded - log.unflushed.length }
-    const unpin = pins.pin(0) // keep compaction from deleting rows in the meantime
+    this.#rowsSeen = log.rowsAdded
+    this.#blocksCompaction = false
+    // Keep compaction from deleting rows in the meantime.
+    const unpin = pins.pin(0, () => {
+      this.#blocksCompaction = true
+    })
     this.#running = engine
       .sync()
       .then(() => checkpointStorage.write(this.#paced(writeIndex(checkpoint))))
       .then(() => {
-        if (!usable) this.#last = this.#noCheckpoint()
+        if (usable) return
+        this.#last = this.#noCheckpoint()
+        this.#rowsAddedForRetry = log.rowsAdded + retryRows
       })
       .catch((error: Error) => {
         if (engine.failure !== undefined) this.#options.onFailure(engine.failure)
@@ -157,11 +180,16 @@ export class IndexCheckpointer {
   }
 
   #nextBlockRevisions(): number {
-    const operations = this.#state.log.rowsAdded + this.#state.stats.ranges
-    const sinceLastBlock = Math.max(0, operations - this.#operationsSeen)
-    this.#operationsSeen = operations
-    if (this.#isClosing) return blockRevisionsMax
-    return Math.min(blockRevisionsMax, blockRevisionsMin + blockRevisionsPerOperation * sinceLastBlock)
+    const { log, stats } = this.#state
+    const rows = Math.max(0, log.rowsAdded - this.#rowsSeen)
+    const reads = stats.ranges - this.#readsSeen
+    this.#rowsSeen = log.rowsAdded
+    this.#readsSeen = stats.ranges
+    const isUrgent = this.#isClosing || this.#blocksCompaction
+    const base = isUrgent
+      ? blockRevisionsMax
+      : Math.min(blockRevisionsMax, blockRevisionsMin + blockRevisionsPerRead * reads)
+    return Math.min(blockRevisionsLimit, base + blockRevisionsPerRow * rows)
   }
 
   /** Builds each block in its turn, and gives up once there is no time left. */

@@ -46,18 +46,20 @@ type RestoreTarget = Pick<StoreState, 'index' | 'yieldToLoop'>
 /**
  * Restores the index for an engine's rows. Adds the row counts to `counts`, for the caller to compare with the applied
  * record.
+ * @param provenRows the number of revision rows, if it is known without counting them
  * @throws StorageError if the engine cannot be read, Error if a row is malformed
  */
 export async function restore(
   engine: Engine,
   counts: RowCounter,
   yieldToLoop: StoreState['yieldToLoop'],
+  provenRows?: number,
 ): Promise<RestoredIndex & { readonly index: KeyIndex; readonly checkpoint: CheckpointLoadResult }> {
   const { checkpointStorage } = engine
   let checkpoint: CheckpointLoadResult
   if (checkpointStorage !== undefined) {
     const index = new KeyIndex()
-    const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, checkpointStorage, counts)
+    const found = await restoreFromCheckpoint({ index, yieldToLoop }, engine, checkpointStorage, counts, provenRows)
     if (found !== undefined && 'checkpoint' in found) return { ...found, index }
     // Remove the checkpoint before any write: although it does not match the current state, it could appear to match a
     // later one.
@@ -95,13 +97,14 @@ async function restoreFromCheckpoint(
   engine: Engine,
   checkpointStorage: CheckpointStorage,
   counts: RowCounter,
+  provenRows: number | undefined,
 ): Promise<
   (RestoredIndex & { readonly checkpoint: CheckpointLoadResult }) | { readonly unusable: string } | undefined
 > {
   const compaction = await readCompactionMarkers(engine)
   const { scheduled, finished } = compaction
   const reader = new IndexCheckpointReader(index)
-  let counting: Promise<number> | undefined
+  let counting = provenRows === undefined ? undefined : Promise.resolve(provenRows)
   const read = await checkpointStorage.read((block) => {
     const unusable = reader.readBlock(block)
     if (unusable !== undefined) return unusable

@@ -56,6 +56,8 @@ export interface StoreOptions {
    * `takeOps` returns.
    */
   readonly counts: RowCounter
+  /** The number of revision rows, if a clean stop proves it. Startup from an index checkpoint then counts none. */
+  readonly provenRows?: number | undefined
   /** The size of the cache of current values. */
   readonly valueCacheBytes: number
   /** Yields to the event loop. Called between the steps of work that must not wait for a turn, such as an apply. */
@@ -124,6 +126,10 @@ export class Store {
       ...options,
       pace: options.compaction,
       signal: this.#closing.signal,
+      onCompacted: () => {
+        options.onCompacted()
+        this.#checkpointer.checkpointIfDue()
+      },
       onBegin: (revision, previous) => this.#hashCompaction(revision, previous),
     })
     this.#compactor.setFinishedRevision(finished)
@@ -141,7 +147,7 @@ export class Store {
    * @throws StorageError if the engine cannot be read
    */
   static async open(options: StoreOptions): Promise<Store> {
-    return new Store(options, await restore(options.engine, options.counts, options.yieldToLoop))
+    return new Store(options, await restore(options.engine, options.counts, options.yieldToLoop, options.provenRows))
   }
 
   /** Resumes a compaction that was interrupted by a shutdown. Call it once the server is able to flush. */
@@ -151,7 +157,7 @@ export class Store {
     void this.#schedule(revision, undefined) // errors are reported through onFailure
   }
 
-  /** Starts an index checkpoint if one is due. Call it periodically. */
+  /** Starts an index checkpoint if one is due. Call it after each write to the storage engine. */
   checkpointIndexIfDue(): void {
     this.#checkpointer.checkpointIfDue()
   }

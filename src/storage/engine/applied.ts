@@ -202,6 +202,14 @@ export function verifyRowCounts(expected: RowCounts, found: RowCounter, director
   throw new StorageError('RowsLost', directory, text)
 }
 
+/** Returns why startup must count the rows, or undefined if the engine's last stop proves the counts in `applied`. */
+export function findReasonToCount({ lastStop }: Pick<Engine, 'lastStop'>, applied: Applied): string | undefined {
+  if (lastStop === undefined) return 'the storage engine records no clean stops'
+  if ('unproven' in lastStop) return lastStop.unproven
+  if (lastStop.appliedIndex === applied.index) return undefined
+  return `the member stopped at entry ${lastStop.appliedIndex}, but its state ends at entry ${applied.index}`
+}
+
 /** Counts the rows of all counted spaces. */
 export async function countRows(engine: Engine): Promise<RowCounter> {
   const counts = new RowCounter()

@@ -166,6 +166,8 @@ async function writeAll(
   let position = fileHeader.length
   let synced = 0
   let unsyncedBlocks = 0
+  /** One sync runs while the next blocks are produced. */
+  let syncing = Promise.resolve()
   const write = async (block: Buffer): Promise<void> => {
     const length = Buffer.allocUnsafe(lengthBytes)
     length.writeUInt32LE(block.length)
@@ -175,13 +177,19 @@ async function writeAll(
     await file.write([length, block, trailer], position)
     position += lengthBytes + block.length + crcBytes
     if (++unsyncedBlocks < blocksPerSync && position - synced < bytesPerSync) return
-    await sync()
+    await syncing
+    syncing = sync()
+    syncing.catch(() => undefined) // rethrown before the next sync
     unsyncedBlocks = 0
     synced = position
   }
-  await write(owner)
-  for await (const block of blocks) await write(block)
-  await write(Buffer.alloc(0))
+  try {
+    await write(owner)
+    for await (const block of blocks) await write(block)
+    await write(Buffer.alloc(0))
+  } finally {
+    await syncing
+  }
   await sync()
 }
 

@@ -88,6 +88,12 @@ export interface EngineStats {
 }
 
 /**
+ * `appliedIndex` is the argument of the last `recordStopAndClose`, if the engine's files have provably not changed since.
+ * Otherwise `unproven` gives the reason.
+ */
+export type LastStop = { readonly appliedIndex: number } | { readonly unproven: string }
+
+/**
  * Keys must not be empty, but values may be. Buffers passed in must not be modified until the promise resolves.
  * Returned Buffers belong to the caller. After `close`, every call rejects with StorageError `Closed`.
  */
@@ -173,6 +179,16 @@ export interface Engine extends AsyncDisposable {
    * @throws the file system's error, such as ENOSPC, or EPERM if it has no hard links
    */
   copyFiles?<T>(directory: string, readState: () => Promise<T>): Promise<T>
+
+  /** What the engine found when it was opened. Present if it implements `recordStopAndClose`. */
+  readonly lastStop?: LastStop
+
+  /**
+   * Like `close`, and records the engine's files for `lastStop`. The caller vouches that the rows match the counts in the
+   * applied record with this index.
+   * @returns the reason why nothing was recorded, or undefined
+   */
+  recordStopAndClose?(appliedIndex: number): Promise<string | undefined>
 
   /** Closes scans and views and waits for calls in flight. Idempotent. Does not imply `sync`. */
   close(): Promise<void>

@@ -118,11 +118,11 @@ export class RocksDbHandle {
     this.#batch = batch
   }
 
-  getMany(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+  getMany(keys: readonly Buffer[], { fillCache }: { readonly fillCache: boolean }): Promise<(Buffer | undefined)[]> {
     // The native call drops empty keys, which would shift all later values.
     for (const key of keys) assertValidKey(key)
     return this.#run((resolve, reject) => {
-      this.#binding.db_get_many(this.#database, keys, { fillCache: true }, (error, values = []) =>
+      this.#binding.db_get_many(this.#database, keys, { fillCache }, (error, values = []) =>
         error ? reject(error) : resolve(values),
       )
     })

@@ -9,6 +9,9 @@
  */
 import { join } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
+import { setTimeout as pause } from 'node:timers/promises'
+import { defined } from '../../base/assert.ts'
+import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { toError } from '../../base/error-message.ts'
 import { openFileBudget } from '../../platform/io/file-limit.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
@@ -21,12 +24,14 @@ import {
   type EngineView,
   type EngineWrite,
   type KeyRange,
+  type LastStop,
   type Row,
   type ScanOptions,
 } from './engine.ts'
 import { allKeys, spaceKey } from './keyspace.ts'
 import { ReadBatcher } from './read-batcher.ts'
 import type { OpenOptions } from './rocksdb-binding.ts'
+import { CleanStop } from './rocksdb-clean-stop.ts'
 import { copyDatabase } from './rocksdb-copy.ts'
 import {
   corruptionError,
@@ -47,6 +52,11 @@ import { StorageError, writeFailedError } from './storage-error.ts'
 
 const MiB = 1 << 20
 const failureCheckMs = 500
+/** A clean stop waits up to a second for a memtable's flush. */
+const flushCheckMs = 20
+const flushChecksMax = 50
+/** A block holds one or two rows of this size, so caching the block costs more than it saves for other rows. */
+const largeRowBytes = 2_000
 
 /**
  * What a cursor fetches. It never needs both keys and values, because each value contains its key (see
@@ -91,6 +101,9 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
       throw translateOpenError(error, directory)
     })
   }
+  const cleanStop = await CleanStop.check(directory).catch((error: Error) => {
+    throw notWritableError(directory, error)
+  })
   const hole = await findHole(directory)
   if (hole !== undefined) {
     // A hole is a corrupt record in RocksDB's log. A record that another process is still writing looks the same, and
@@ -104,7 +117,7 @@ export async function openRocksDb(directory: string, tuning: Partial<RocksDbTuni
   try {
     // RocksDB assigns each database a unique id on creation.
     const name = await realFiles.readFile(join(directory, 'IDENTITY'))
-    return new RocksDbEngine(handle, directory, name)
+    return new RocksDbEngine(handle, directory, name, cleanStop)
   } catch (error) {
     await handle.close()
     throw translateOpenError(toError(error), directory)
@@ -161,8 +174,13 @@ class RocksDbEngine implements Engine {
   readonly kind = 'rocksdb'
   readonly directory: string
   readonly checkpointStorage: CheckpointStorage
+  readonly lastStop: LastStop
+  /** Undefined for a read-only copy. */
+  readonly #cleanStop: CleanStop | undefined
   readonly #handle: RocksDbHandle
-  readonly #reads: ReadBatcher
+  readonly #reads = new ReadBatcher((keys) => this.#readRound(keys))
+  /** True if the rows of the last round were large. The next round's probably are too. */
+  #readsLargeRows = false
   readonly #sealer = new RowSealer()
   /** The tail of the write queue. Writes are serialized because the thread pool would reorder concurrent ones. */
   #lastWrite: Promise<unknown> = Promise.resolve()
@@ -173,14 +191,15 @@ class RocksDbEngine implements Engine {
   /** The key immediately after the last packed row written. No row ever has this key. */
   #keyAfterLastRow: Buffer | undefined
 
-  constructor(handle: RocksDbHandle, directory: string, name: Buffer) {
+  constructor(handle: RocksDbHandle, directory: string, name: Buffer, cleanStop?: CleanStop) {
     this.#handle = handle
+    this.#cleanStop = cleanStop
+    this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
     this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
     })
-    this.#reads = new ReadBatcher((keys) => handle.getMany(keys))
   }
 
   get failure(): StorageError | undefined {
@@ -226,6 +245,14 @@ class RocksDbEngine implements Engine {
     return this.#reads.read(keys).catch((error: unknown) => {
       throw translateReadError(error, this.directory)
     })
+  }
+
+  async #readRound(keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
+    const rows = await this.#handle.getMany(keys, { fillCache: !this.#readsLargeRows })
+    const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0)
+    this.#readsLargeRows = bytes >= rows.length * largeRowBytes
+    noteBufferGarbage(bytes)
+    return rows
   }
 
   /** Returns the value of a sealed row, or undefined if there is no row. */
@@ -297,6 +324,19 @@ class RocksDbEngine implements Engine {
       (name) => this.#handle.property(name),
       (name) => this.#handle.textProperty(name),
     )
+  }
+
+  async recordStopAndClose(appliedIndex: number): Promise<string | undefined> {
+    this.#mustBeOpen()
+    const cleanStop = defined(this.#cleanStop, 'a member does not run on a read-only copy')
+    await this.#lastWrite
+    // An unfinished flush leaves two live logs, and the loss of the older one would not change the applied index.
+    const isFlushing = (): boolean => this.#handle.property('num-immutable-mem-table') > 0
+    for (let i = 0; i < flushChecksMax && this.failure === undefined && isFlushing(); i++) await pause(flushCheckMs)
+    const obstacle = this.failure?.message ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
+    const reason = obstacle ?? (await cleanStop.record(appliedIndex, () => this.close()))
+    await this.close()
+    return reason
   }
 
   close(): Promise<void> {

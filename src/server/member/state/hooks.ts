@@ -53,6 +53,8 @@ export interface StateMachineHooks {
   onDiskFailure(error: Error): void
   /** Called when an index checkpoint could not be written, which makes the next start slower. */
   onCheckpointFailed(error: Error): void
+  /** The engine could not record a clean stop, so the next start counts the rows. */
+  onStopNotRecorded?(reason: string): void
   onBackendCommit(seconds: number): void
   /** Called after a command is applied or rejected. `span` is set if the command is traced. */
   onApplied(kind: CommandKind, ok: boolean, seconds: number, span: Span | undefined): void

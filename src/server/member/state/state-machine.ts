@@ -38,7 +38,7 @@ import { Store, type StoreOptions } from '../../../state/mvcc/store.ts'
 import { WatchHub } from '../../../state/mvcc/watch-hub.ts'
 import { checkQuota } from '../../../state/quota/quota-check.ts'
 import { Quotas } from '../../../state/quota/quotas.ts'
-import { RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
+import { findReasonToCount, RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
 import type { Engine, EngineWrite } from '../../../storage/engine/engine.ts'
 import { WriteBehind, type WriteBehindOptions } from '../../../storage/engine/write-behind.ts'
 import { decodeCommandBody } from '../loop/command-prefix.ts'
@@ -53,7 +53,7 @@ import { applySourceChanges, applyStateChange, checkReplicaPhase } from './repli
 
 export interface StateMachineOptions {
   readonly engine: Engine
-  readonly store: Omit<StoreOptions, 'engine' | 'leases' | 'counts' | 'flush' | `on${string}`>
+  readonly store: Omit<StoreOptions, 'engine' | 'leases' | 'counts' | 'provenRows' | 'flush' | `on${string}`>
   readonly writeBehindBytes: NonNullable<WriteBehindOptions['maxPendingBytes']>
   /** Watch responses of this size or more are fragmented for watchers that allow it. */
   readonly watchFragmentBytes: number
@@ -101,6 +101,8 @@ export class StateMachine {
   readonly alarms: Alarms
   readonly quotas: Quotas
   readonly appliedProposals: AppliedProposals
+  /** Why startup could not take the number of revision rows from the applied record. Undefined if it did. */
+  readonly reasonToCount: string | undefined
   readonly #counts: RowCounter
   readonly #hooks: StateMachineHooks
   readonly #nowMs: () => number
@@ -139,6 +141,7 @@ export class StateMachine {
       alarms: Alarms
       quotas: Quotas
       counts: RowCounter
+      reasonToCount: string | undefined
       index: number
       term: number
       confState: ConfState
@@ -160,6 +163,7 @@ export class StateMachine {
     this.quotas = parts.quotas
     this.appliedProposals = new AppliedProposals(parts.proposals, (id) => parts.membership.member(id) !== undefined)
     this.#counts = parts.counts
+    this.reasonToCount = parts.reasonToCount
     this.appliedIndex = this.#finishedIndex = parts.index
     this.appliedTerm = parts.term
     this.#confState = parts.confState
@@ -174,6 +178,7 @@ export class StateMachine {
       ...(options.scheduleWrite === undefined ? {} : { scheduleWrite: options.scheduleWrite }),
       onFlushed: (index, flush) => {
         this.store.flushed(index)
+        this.store.checkpointIndexIfDue()
         options.hooks.spans?.onFlushed(index, flush)
       },
       onWrite: (seconds) => options.hooks.onBackendCommit(seconds),
@@ -195,12 +200,14 @@ export class StateMachine {
     await auth.restore(engine)
     await membership.restore(engine)
     await alarms.restore(engine)
+    const reasonToCount = findReasonToCount(engine, applied)
     let machine: StateMachine | undefined
     const store = await Store.open({
       ...options.store,
       engine,
       leases,
       counts,
+      provenRows: reasonToCount === undefined ? new RowCounter(applied.rows).of('revisions') : undefined,
       flush: () => {
         assert(machine !== undefined, 'background work begins after the start')
         return machine.#flush()
@@ -220,6 +227,7 @@ export class StateMachine {
       alarms,
       quotas,
       counts,
+      reasonToCount,
       index: applied.index,
       term: applied.term,
       confState: decodeConfState(applied.confState),
@@ -319,20 +327,25 @@ export class StateMachine {
   }
 
   /** Syncs the engine, and returns the lowest applied index that a restart can find. */
-  async sync(): Promise<number> {
-    const index = await this.#writeBehind.sync()
-    this.store.checkpointIndexIfDue()
-    return index
+  sync(): Promise<number> {
+    return this.#writeBehind.sync()
   }
 
-  /** @param willReopen true if the next start will use this state, in which case an index checkpoint is written */
+  /**
+   * @param willReopen true if the next start will use this state, in which case an index checkpoint is written and the
+   * clean stop is recorded
+   */
   async close({ willReopen = false } = {}): Promise<void> {
     const startMs = this.#nowMs()
     await this.hub.close()
     await this.store.close(() => willReopen && this.#nowMs() - startMs < maxCheckpointMs)
     if (this.#writeBehind.failed === undefined) {
       await this.#writeBehind.drain()
-      if (willReopen) await this.store.writeFinalCheckpoint()
+      if (willReopen) {
+        await this.store.writeFinalCheckpoint()
+        const reason = await this.engine.recordStopAndClose?.(this.flushedIndex)
+        if (reason !== undefined) this.#hooks.onStopNotRecorded?.(reason)
+      }
     }
     await this.engine.close()
   }

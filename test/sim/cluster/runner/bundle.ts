@@ -34,7 +34,7 @@ const smallSizes = {
   'state/mvcc/deferred-values.ts': { batchBytes: 1_000 },
   'state/mvcc/watch-hub.ts': { directWatchersMax: 1 },
   'state/mvcc/compaction.ts': { sliceKeys: 8, sliceRows: 8 },
-  'state/mvcc/index-checkpointer.ts': { rowsMin: 50 },
+  'state/mvcc/index-checkpointer.ts': { rowsMin: 50, retryRows: 10 },
   'state/mvcc/slot-page.ts': { pageBits: 5 },
   'state/mvcc/key-tree.ts': { leafSlots: 8 },
   'state/mvcc/range.ts': { maxSyncSortKeys: 4 },

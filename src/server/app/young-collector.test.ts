@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { GCProfiler } from 'node:v8'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
+import { setYoungCollector } from '../../base/buffer-garbage.ts'
+import { openEngine } from '../../storage/engine/open.ts'
+import { collectYoungGeneration } from './young-collector.ts'
+
+test('reading large rows from RocksDB runs a young collection for every 8 MiB', async (t) => {
+  const collections: boolean[] = []
+  setYoungCollector(() => {
+    const profiler = new GCProfiler()
+    profiler.start()
+    collectYoungGeneration()
+    collections.push(profiler.stop().statistics.some(({ gcType }) => /Scavenge|Minor/.test(gcType)))
+  })
+  await using engine = await openEngine({ kind: 'rocksdb', directory: testDirectory(t) })
+  const key = Buffer.from('key')
+  await engine.write([{ key, value: Buffer.alloc(1 << 20) }])
+  for (let i = 0; i < 25; i++) await engine.get(key)
+  assert.deepEqual(collections, [true, true, true])
+})
