@@ -15,6 +15,12 @@ export function changeBytes({ kv, previous }: Change): number {
   return keyValueBytes(kv) + (previous === undefined ? 0 : keyValueBytes(previous))
 }
 
+export function totalChangeBytes(changes: readonly Change[]): number {
+  let bytes = 0
+  for (const change of changes) bytes += changeBytes(change)
+  return bytes
+}
+
 export class Change {
   readonly deleted: boolean
   /** For a delete, only `key` and `modRevision` are set. */

@@ -51,6 +51,12 @@ interface WatcherRecord {
   canceled: boolean
 }
 
+interface Delivery {
+  readonly rooms: readonly number[]
+  readonly delivery?: 'rounds' | 'roundsWithoutMemory'
+  readonly appliesPerFlush?: number
+}
+
 class Scene {
   readonly model = new Model()
   readonly #test: TestStore
@@ -59,15 +65,15 @@ class Scene {
   readonly #all: WatcherRecord[] = []
   /** Adds enough watchers to each watched range that it is served in rounds. */
   readonly #crowd: WatchStream | undefined
+  readonly #appliesPerFlush: number
+  #applies = 0
   #pauses = 0
 
-  constructor(
-    test: TestStore,
-    { rooms, delivery = 'direct' }: { readonly rooms: readonly number[]; readonly delivery?: string },
-  ) {
+  constructor(test: TestStore, { rooms, delivery, appliesPerFlush = 1 }: Delivery) {
+    this.#appliesPerFlush = appliesPerFlush
     this.#test = test
     this.#hub = hubOf(test, undefined, delivery === 'roundsWithoutMemory' ? 0 : undefined)
-    this.#crowd = delivery === 'direct' ? undefined : this.#hub.open({ send: () => true })
+    this.#crowd = delivery === undefined ? undefined : this.#hub.open({ send: () => true })
     this.#clients = rooms.map((room) => ({ client: new Client(this.#hub, room), heard: new Map() }))
   }
 
@@ -119,6 +125,7 @@ class Scene {
 
   /** Delivers all outstanding events and compares them with the model. */
   async finish(): Promise<void> {
+    this.#hub.flush()
     for (let i = 0; i < 30; i++) {
       for (const { client } of this.#clients) client.drain()
       await settle(8)
@@ -140,7 +147,7 @@ class Scene {
       await settle(3)
       this.#listen()
     })
-    this.#hub.flush()
+    if (++this.#applies % this.#appliesPerFlush === 0) this.#hub.flush()
   }
 
   #of(client: number): { readonly client: Client; readonly heard: Map<number, WatcherRecord> } {
@@ -211,19 +218,21 @@ class Scene {
   }
 }
 
-const scenes: readonly {
+interface SceneOptions extends Delivery {
   readonly name: string
   readonly valueCacheBytes: number
-  readonly rooms: readonly number[]
-  readonly delivery?: 'rounds' | 'roundsWithoutMemory'
   readonly steps?: StepSizes
-}[] = [
+}
+
+const scenes: readonly SceneOptions[] = [
   { name: 'clients that are always ready', valueCacheBytes: 1_000_000, rooms: [1e9, 1e9, 1e9] },
   { name: 'slow clients', valueCacheBytes: 1_000_000, rooms: [1, 2, 5] },
   { name: 'slow clients and values that are only on disk', valueCacheBytes: 0, rooms: [1, 3, 1e9] },
   { name: 'rounds', valueCacheBytes: 1_000_000, rooms: [1e9, 3, 1e9], delivery: 'rounds' },
   { name: 'rounds that run out of memory', valueCacheBytes: 0, rooms: [1e9, 3, 1e9], delivery: 'roundsWithoutMemory' },
   { name: 'applies with minimal steps', valueCacheBytes: 1_000_000, rooms: [1e9, 3, 1e9], steps: tinySteps },
+  { name: 'merged revisions', valueCacheBytes: 1_000_000, rooms: [1e9, 2, 1e9], appliesPerFlush: 12 },
+  { name: 'merged revisions and values on disk', valueCacheBytes: 0, rooms: [1e9, 2, 1e9], appliesPerFlush: 12 },
 ]
 for (const { name, valueCacheBytes, steps: sizes = defaultStepSizes, ...clients } of scenes) {
   test(`each watcher receives each event once, in order: ${name}`, async () => {

@@ -19,7 +19,7 @@
 
 import { assert, defined } from '../../base/assert.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
-import { type Change, changeBytes, changesPerYield } from './change.ts'
+import { type Change, changesPerYield, totalChangeBytes } from './change.ts'
 import type { Store } from './store.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
 import { EventBatch, WatchRounds } from './watch-rounds.ts'
@@ -44,7 +44,7 @@ export interface WatchHubOptions extends Pick<UnsyncedWatchersOptions, 'onFailur
 const directCostMax = workCost.slice
 /** A range with more watchers is always served in rounds, so that it cannot use up the direct messages of other ranges. */
 const directWatchersMax = 8
-/** In a flush with more revisions, those of a range share one message. Otherwise each has its own, as in etcd. */
+/** Up to this many revisions in a flush get one message each, as in etcd. More are merged for each watched range. */
 const separateRevisionsMax = 4
 
 /** Heap usage of a watcher, its group and their map entries. */
@@ -272,7 +272,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
       this.#sendDirectly(group, changes)
       return
     }
-    if (batch === undefined || batch.isFull) {
+    if (batch === undefined || !batch.hasRoomFor(changes)) {
       if (batch !== undefined) this.#queue(group, batch)
       batch = new EventBatch()
       this.#openBatches.set(group, batch)
@@ -283,7 +283,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   #maySendDirectly(group: WatcherGroup, changes: readonly Change[]): boolean {
     if (group.size > directWatchersMax || this.#flushCost >= directCostMax) return false
     if (this.#rounds.bytes > 0 && group.watchers.some(({ queued }) => queued !== undefined)) return false
-    return group.size === 1 || group.size * changes.reduce((sum, each) => sum + changeBytes(each), 0) <= directCostMax
+    return group.size === 1 || group.size * totalChangeBytes(changes) <= directCostMax
   }
 
   #sendDirectly(group: WatcherGroup, changes: readonly Change[]): void {

@@ -73,6 +73,15 @@ test('a flush of many revisions sends a few watchers one message each, from the 
   assert.deepEqual(revisionsOf(calm, 0), [[6]])
 })
 
+test('a large revision is not merged with its neighbors, so its message is no larger than in etcd', async () => {
+  const { hub, store, open, settle } = await scene()
+  const quiet = open('quiet', 1, 'own')
+  for (const kib of [100, 100, 1000, 100, 100, 100]) store.applyPut(putOf('own', 'v'.repeat(kib * 1024)))
+  hub.flush()
+  await settle()
+  assert.deepEqual(revisionsOf(quiet, 0), [[2, 3], [4], [5, 6], [7]])
+})
+
 test('a progress request gets its response after the queued events', async () => {
   const { noisy, open, put, settle } = await scene()
   const quiet = open('quiet', 1)

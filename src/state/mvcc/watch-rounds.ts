@@ -13,7 +13,7 @@
  */
 import { Fifo } from '../../base/fifo.ts'
 import { type WorkScheduler, workCost } from '../../resources/work-scheduler.ts'
-import { type Change, changeBytes, messageBytesMax, messageChangesMax } from './change.ts'
+import { type Change, messageBytesMax, messageChangesMax, totalChangeBytes } from './change.ts'
 import type { HubStream } from './watch-stream.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists } from './watcher-group.ts'
@@ -37,6 +37,12 @@ export class EventBatch {
     return this.bytes >= messageBytesMax || this.changes.length >= messageChangesMax
   }
 
+  /** False if another revision would take the batch past the limits of a message. */
+  hasRoomFor(changes: readonly Change[]): boolean {
+    if (this.changes.length + changes.length > messageChangesMax) return false
+    return this.bytes + totalChangeBytes(changes) <= messageBytesMax
+  }
+
   get firstRevision(): number {
     return (this.changes[0] as Change).kv.modRevision
   }
@@ -46,10 +52,8 @@ export class EventBatch {
   }
 
   add(changes: readonly Change[]): void {
-    for (const change of changes) {
-      this.changes.push(change)
-      this.bytes += changeBytes(change)
-    }
+    for (const change of changes) this.changes.push(change)
+    this.bytes += totalChangeBytes(changes)
   }
 }
 
