@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort } from '../../../test/support/fakes/api.ts'
-import { putOf, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
+import { putOf, TestEngine, TestStore, yieldToLoop } from '../../../test/support/fixtures/store.ts'
 import { defined } from '../../base/assert.ts'
 import {
   DeleteRangeResponse,
@@ -58,9 +58,9 @@ function overwriteAll({ store }: TestStore, text: string): void {
   }
 }
 
-async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB } = {}) {
-  const fixture = await TestStore.open({ valueCacheBytes })
-  overwriteAll(fixture, 'first')
+async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB, engine = new TestEngine() } = {}) {
+  const fixture = await TestStore.open({ engine, valueCacheBytes })
+  if (engine.rows.size === 0) overwriteAll(fixture, 'first')
   await fixture.flush()
   const { store } = fixture
   const backend = fakeMemberPort({
@@ -160,6 +160,19 @@ test('a row with another size than the key index expects fails the list', async 
   fixture.engine.rows.set(key, defined(fixture.engine.rows.get(key), 'the row exists').subarray(1))
   await assert.rejects(receive(RangeResponse, chunks), /a row of revision 100 has \d+ bytes, but the key index expects/)
   chunks.close()
+})
+
+test('a list includes a cached row that another program stored in a longer encoding', async () => {
+  const { engine } = (await scene()).fixture
+  const key = revisionKey(2, 0).toString('latin1')
+  const emptyValueField = Buffer.of(0x2a, 0)
+  engine.rows.set(key, Buffer.concat([defined(engine.rows.get(key), 'the row exists'), emptyValueField]))
+  const { chunks, want } = await (await scene({ engine, valueCacheBytes: 20_000_000 })).list()
+  const kvs = []
+  for (let chunk = await nextChunk(chunks); chunk !== undefined; chunk = await nextChunk(chunks))
+    kvs.push(...(chunk as RangeResponse).kvs)
+  chunks.close()
+  assert.deepEqual(kvs, want.kvs)
 })
 
 test('a get of a large value waits for memory before it reads the value', async () => {

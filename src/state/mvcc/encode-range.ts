@@ -4,7 +4,6 @@
  *
  *   | 0x12 | length varint | row |   for each key
  */
-import { assert } from '../../base/assert.ts'
 import type { FoundKey } from './found-key.ts'
 import { emptyValue } from './key-value.ts'
 import { encodedKeyValueBytes } from './range-size.ts'
@@ -44,7 +43,7 @@ export async function encodeRange(
   }
 }
 
-/** Leaves a gap for each row that is only in the storage engine. */
+/** Leaves a gap for each row that must be read from the storage engine. */
 function writeKeysInMemory(
   state: StoreState,
   keys: readonly FoundKey[],
@@ -58,23 +57,17 @@ function writeKeysInMemory(
     into[end] = tagKvs
     const start = writeVarint(into, end + 1, bytes)
     end = start + bytes
-    if (!keysOnly && key.fill(state, noRows) !== undefined) {
+    const isInMemory = keysOnly || key.fill(state, noRows) === undefined
+    // A row from a restored snapshot may be longer than its shortest encoding, for example with an empty value field.
+    if (!isInMemory || writeKey(into, start, key) !== end)
       missing.push({ main: key.modRevision, sub: key.sub, start, end })
-      continue
-    }
-    const written = writeRow(
-      into,
-      start,
-      key.key,
-      key.createRevision,
-      key.modRevision,
-      key.version,
-      key.value,
-      key.lease,
-    )
-    assert(written === end, 'the key index has the size of each row', key.modRevision, written - start)
     // A cached value would keep its whole segment alive.
     key.value = emptyValue
   }
   return missing
+}
+
+function writeKey(into: Buffer, start: number, found: FoundKey): number {
+  const { key, createRevision, modRevision, version, value, lease } = found
+  return writeRow(into, start, key, createRevision, modRevision, version, value, lease)
 }
