@@ -1,5 +1,5 @@
 /**
- * Collects short-lived Buffers before V8 mistakes them for growth.
+ * Frees short-lived Buffers with young-generation collections, before they trigger a full collection.
  *
  * V8 collects its young generation when that is full of objects, however large the Buffers behind them are. It runs a
  * full collection whenever the memory of Buffers has grown by 64 MiB. Reading large values allocates many bytes and few

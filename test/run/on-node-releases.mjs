@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { fetchNode, supportedReleases } from '../support/node-releases.mjs'
 
-/** What depends most on the runtime: npm, the native module, backpressure, TLS, and the code that checks Node.js's version. */
+/** What depends most on the runtime: npm, the native module, backpressure, TLS, V8's flags, and the code that checks Node.js's version. */
 const defaultPaths = [
   'test/e2e/package-clone.test.ts',
   'test/e2e/package-git-global.test.ts',
@@ -15,6 +15,7 @@ const defaultPaths = [
   'test/e2e/heap-size.test.ts',
   'src/protocols/rpc/dead-connections.test.ts',
   'src/platform/tls/handshake.test.ts',
+  'src/server/app/young-collector.test.ts',
 ]
 
 function releaseOf(major) {

@@ -34,7 +34,7 @@ const blockRevisionsMin = 128
 const blockRevisionsPerRead = 16
 /** Each key is written twice, with its revisions and in its leaf, so this paces a checkpoint to a sixteenth of the rows. */
 const blockRevisionsPerRow = 32
-/** Only writes raise a block above `blockRevisionsMax`, in proportion to the time that they have taken themselves. */
+/** The largest block. Only a burst of writes, which takes longer than the block, raises it above `blockRevisionsMax`. */
 const blockRevisionsLimit = 16 * blockRevisionsMax
 
 /** Encoding one byte of a block takes as long as sending this many. */

@@ -19,7 +19,7 @@ import { okTrailers, responseHeaderFields } from './status.ts'
 
 /** The minimum space reserved for a message. */
 const minReserveBytes = 256
-/** A response that may be larger is measured first, and a stream's message is encoded into its own buffer. */
+/** Above this estimate, a unary response is measured first, and a stream's message is encoded into its own buffer. */
 const maxReserveBytes = 2_048
 
 /** Sends a complete unary response and returns the size of its message. */

@@ -20,7 +20,7 @@ export class RequestHead {
 
   constructor(fields: readonly HeaderField[]) {
     this.fields = fields
-    // Every request with a deadline has a head of its own, so this allocates nothing.
+    // A deadline makes each request's headers unique, so this constructor runs for most requests and must not allocate.
     let method: string | undefined, scheme: string | undefined, path: string | undefined, authority: string | undefined
     let wellFormed = true
     let sawRegularField = false
