@@ -208,13 +208,19 @@ export class StoreState {
     for (let i = 0; i < refs.length; i++) {
       const ref = refs[i] as RowRef
       const row = rows[i]
-      if (row === undefined)
-        throw new Error(`revision ${ref.main}/${ref.sub} is in the key index but missing from the storage engine`)
+      if (row === undefined) throw this.reportLostRow(ref)
       const isAdmitted =
         this.cache.hasRoomFor(row.length) || (!isScan && this.#recentMisses.isRepeated(ref.main, ref.sub, row.length))
       if (isAdmitted) this.#cacheIfNewest(ref, decodeRow(row))
     }
     return rows as Buffer[]
+  }
+
+  /** Makes the next start count the rows, and returns the error for the read that missed one. */
+  reportLostRow({ main, sub }: RowRef): Error {
+    const text = `revision ${main}/${sub} is in the key index but missing from the storage engine`
+    this.engine.requireRowCount?.(text)
+    return new Error(text)
   }
 
   #cacheIfNewest(ref: RowRef, kv: KeyValue): void {

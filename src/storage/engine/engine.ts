@@ -184,11 +184,14 @@ export interface Engine extends AsyncDisposable {
   readonly lastStop?: LastStop
 
   /**
-   * Like `close`, and records the engine's files for `lastStop`. The caller vouches that the rows match the counts in the
-   * applied record with this index.
+   * Like `close`, and records the engine's files for `lastStop`. The rows must match the counts in the applied record
+   * with this index.
    * @returns the reason why nothing was recorded, or undefined
    */
   recordStopAndClose?(appliedIndex: number): Promise<string | undefined>
+
+  /** Reports that rows may be lost, so that `recordStopAndClose` records nothing. A failed read has the same effect. */
+  requireRowCount?(reason: string): void
 
   /** Closes scans and views and waits for calls in flight. Idempotent. Does not imply `sync`. */
   close(): Promise<void>

@@ -9,12 +9,13 @@ import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
 import { findReasonToCount, readApplied } from './applied.ts'
 import type { Engine } from './engine.ts'
+import { revisionKey } from './keyspace.ts'
 import { openRocksDb } from './rocksdb.ts'
 import { CleanStop, cleanStopFileName } from './rocksdb-clean-stop.ts'
 import { RocksDbHandle } from './rocksdb-handle.ts'
 import { loadRocksDb } from './rocksdb-loader.ts'
 import { readLog } from './rocksdb-log.ts'
-import { batchOf } from './rows.fixture.ts'
+import { batchOf, scanChecked } from './rows.fixture.ts'
 
 const batches = 6
 const table = /\.sst$/
@@ -194,6 +195,38 @@ test('no clean stop is recorded if a table of this run is overwritten after the 
   await flipByte(await newest(engine.directory, table), mtimeMs)
   assert.match((await stop(engine)) ?? 'recorded', /sst has changed/)
 })
+
+/** The damage is older than the next run, so the times of the files do not show it. */
+async function directoryWithDamagedRow(t: TestContext): Promise<string> {
+  const directory = testDirectory(t)
+  {
+    await using engine = await openRocksDb(directory, { compression: 'none' })
+    await engine.write(batchOf(1))
+    await engine.compact()
+  }
+  const path = await newest(directory, table)
+  const bytes = await readFile(path)
+  bytes.write('V', bytes.indexOf('value of 1 '))
+  await writeFile(path, bytes)
+  return directory
+}
+
+const reads: Readonly<Record<string, (engine: Engine, key: Buffer) => Promise<unknown>>> = {
+  'a get': (engine, key) => engine.get(key),
+  'a scan': (engine) => scanChecked(engine),
+  'a view': async (engine, key) => {
+    await using view = engine.view()
+    return await view.get(key)
+  },
+}
+
+for (const [name, read] of Object.entries(reads)) {
+  test(`no clean stop is recorded after ${name} has found a damaged row`, async (t) => {
+    await using engine = await openRocksDb(await directoryWithDamagedRow(t))
+    await assert.rejects(read(engine, revisionKey(1, 0)), { failure: 'Damaged' })
+    assert.match((await stop(engine)) ?? 'recorded', /is damaged/)
+  })
+}
 
 test('a record that cannot be written is reported, and the engine is closed', async (t) => {
   const engine = await openFilled(t)

@@ -2,13 +2,13 @@
  * The clean-stop record proves that RocksDB's files have not changed since a member stopped, so that the next start
  * need not count their rows.
  *
- * The proof is an induction. A start verifies the row counts, by counting or by this proof. The member then keeps the
- * counts exact. At a clean stop, it checks that no file was lost or replaced while it ran, closes RocksDB, and records:
+ * Every start verifies the row counts, either by counting or with the previous record, and the member then keeps them
+ * exact. At a clean stop, it closes RocksDB, checks that no file was lost or replaced while it ran, and records:
  *
  * - for every file, its device, inode, size, and times of modification and change. A copy or a restore gets another
  *   inode or change time, and no program can set the change time.
  * - for every file except the tables, also the checksum of its contents. These files are written until the last moment
- *   and RocksDB's log may be unsynced, so their times prove too little.
+ *   and RocksDB's log may be unsynced, so a power failure can change their contents but not their times.
  *
  * The record needs no sync, because a lost or torn record only causes a count. It cannot be used twice either: RocksDB
  * starts a new MANIFEST whenever it is opened, even by a release that ignores the record.
@@ -68,7 +68,8 @@ export class CleanStop {
   }
 
   /**
-   * Closes RocksDB with `close`, unless it fails earlier, and writes the record. No flush may be unfinished.
+   * Closes RocksDB with `close` and writes the record. RocksDB may still be open if no record is written. All flushes
+   * must have finished.
    * @returns the reason why there is no record, or undefined
    */
   async record(appliedIndex: number, close: () => Promise<void>): Promise<string | undefined> {

@@ -17,7 +17,31 @@ export function translateOpenError(error: Error, directory: string): StorageErro
   return new StorageError('ReadFailed', directory, `cannot open the state in ${directory}: ${message}`, error)
 }
 
-export function translateReadError(error: unknown, directory: string): unknown {
+/** Builds the errors of one engine's reads, and reports each failure of the storage to `onFailure`. */
+export class ReadErrors {
+  readonly #directory: string
+  readonly #onFailure: (error: StorageError) => void
+
+  constructor(directory: string, onFailure: (error: StorageError) => void) {
+    this.#directory = directory
+    this.#onFailure = onFailure
+  }
+
+  /** Returns errors that do not come from RocksDB unchanged. */
+  translate(error: unknown): unknown {
+    const translated = translateReadError(error, this.#directory)
+    if (translated !== error && translated instanceof StorageError) this.#onFailure(translated)
+    return translated
+  }
+
+  corruption(what: string): StorageError {
+    const error = corruptionError(this.#directory, what)
+    this.#onFailure(error)
+    return error
+  }
+}
+
+function translateReadError(error: unknown, directory: string): unknown {
   if (!(error instanceof Error) || error.name !== 'Error') return error
   if (corruptionPattern.test(error.message)) return corruptionError(directory, error.message, error)
   return new StorageError('ReadFailed', directory, `cannot read from ${directory}: ${error.message}`, error)

@@ -1,7 +1,7 @@
 /** Turns a RocksDB cursor into ordered chunks of checksum-verified rows. */
 import { assert } from '../../base/assert.ts'
 import type { EngineView, KeyRange, Row, ViewScan } from './engine.ts'
-import { corruptionError, translateReadError } from './rocksdb-errors.ts'
+import type { ReadErrors } from './rocksdb-errors.ts'
 import type { Cursor, CursorStep } from './rocksdb-handle.ts'
 import { getRowNote, unsealRow } from './row-envelope.ts'
 
@@ -19,17 +19,17 @@ const noValue = Buffer.alloc(0)
 export async function* scanAll(
   cursor: Cursor,
   { chunkEntries, keysOnly = false }: { readonly chunkEntries?: number; readonly keysOnly?: boolean },
-  directory: string,
+  errors: ReadErrors,
 ): AsyncGenerator<readonly Row[], void, undefined> {
   try {
-    for await (const rows of steps(cursor, keysOnly, directory)) yield* slices(rows, chunkEntries)
+    for await (const rows of steps(cursor, keysOnly, errors)) yield* slices(rows, chunkEntries)
   } finally {
     await cursor.end()
   }
 }
 
 /** Counts the remaining rows of `cursor`, which need not fetch keys or values, then closes the cursor. */
-export async function countAll(cursor: Cursor, directory: string): Promise<number> {
+export async function countAll(cursor: Cursor, errors: ReadErrors): Promise<number> {
   let count = 0
   try {
     for (let last = false; !last; ) {
@@ -39,7 +39,7 @@ export async function countAll(cursor: Cursor, directory: string): Promise<numbe
     }
     return count
   } catch (error) {
-    throw translateReadError(error, directory)
+    throw errors.translate(error)
   } finally {
     await cursor.end()
   }
@@ -52,22 +52,22 @@ export async function countAll(cursor: Cursor, directory: string): Promise<numbe
 export class RocksDbView implements EngineView {
   readonly #cursor: Cursor
   readonly #range: KeyRange
-  readonly #directory: string
+  readonly #errors: ReadErrors
   /** True while the cursor is before its first row, so the first step needs no seek on this thread. */
   #fresh = true
   #scanning = false
 
-  constructor(cursor: Cursor, range: KeyRange, directory: string) {
+  constructor(cursor: Cursor, range: KeyRange, errors: ReadErrors) {
     this.#cursor = cursor
     this.#range = range
-    this.#directory = directory
+    this.#errors = errors
   }
 
   async *scan({ from, to, chunkEntries }: ViewScan): AsyncGenerator<readonly Row[], void, undefined> {
     this.#begin(from)
     this.#scanning = true
     try {
-      for await (const rows of steps(this.#cursor, false, this.#directory)) {
+      for await (const rows of steps(this.#cursor, false, this.#errors)) {
         const inside = rows.slice(0, rows.findLastIndex(({ key }) => key.compare(to) < 0) + 1)
         yield* slices(inside, chunkEntries)
         if (inside.length < rows.length) return
@@ -92,10 +92,10 @@ export class RocksDbView implements EngineView {
     try {
       // The first step after a seek returns one row.
       const step = await this.#cursor.step().catch((error: unknown) => {
-        throw translateReadError(error, this.#directory)
+        throw this.#errors.translate(error)
       })
       const sealed = step.reversedRows.at(-2)
-      const found = decodeStepRows(step, false, undefined, this.#directory)[0]
+      const found = decodeStepRows(step, false, undefined, this.#errors)[0]
       if (!found?.key.equals(key) || !Buffer.isBuffer(sealed)) return undefined
       return { value: found.value, note: getRowNote(sealed) }
     } finally {
@@ -127,7 +127,7 @@ export class RocksDbView implements EngineView {
 async function* steps(
   cursor: Cursor,
   keysOnly: boolean,
-  directory: string,
+  errors: ReadErrors,
 ): AsyncGenerator<readonly Row[], void, undefined> {
   let next: Promise<CursorStep> | undefined = start(cursor)
   let last: Row | undefined
@@ -135,12 +135,12 @@ async function* steps(
     while (next !== undefined) {
       const step: CursorStep = await next
       next = step.last ? undefined : start(cursor)
-      const rows = decodeStepRows(step, keysOnly, last?.key, directory)
+      const rows = decodeStepRows(step, keysOnly, last?.key, errors)
       last = rows.at(-1) ?? last
       if (rows.length > 0) yield rows
     }
   } catch (error) {
-    throw translateReadError(error, directory)
+    throw errors.translate(error)
   } finally {
     await next?.catch(() => undefined) // already thrown above, or irrelevant if the caller stopped early
   }
@@ -157,23 +157,23 @@ function decodeStepRows(
   { reversedRows }: CursorStep,
   keysOnly: boolean,
   before: Buffer | undefined,
-  directory: string,
+  errors: ReadErrors,
 ): readonly Row[] {
   const rows: Row[] = []
   for (let i = reversedRows.length - 1; i > 0; i -= 2) {
     const column = reversedRows[keysOnly ? i : i - 1]
     assert(Buffer.isBuffer(column), 'the native module returns Buffers')
-    rows.push(keysOnly ? { key: column, value: noValue } : verifyRow(column, rows.at(-1)?.key ?? before, directory))
+    rows.push(keysOnly ? { key: column, value: noValue } : verifyRow(column, rows.at(-1)?.key ?? before, errors))
   }
   return rows
 }
 
-function verifyRow(sealed: Buffer, before: Buffer | undefined, directory: string): Row {
+function verifyRow(sealed: Buffer, before: Buffer | undefined, errors: ReadErrors): Row {
   const row = unsealRow(sealed)
   if (row !== undefined) return row
   // The key was not fetched separately, and the copy inside the corrupt row cannot be trusted.
   const location = before === undefined ? 'the first row of a scan' : `the row after the key ${before.toString('hex')}`
-  throw corruptionError(directory, `${location} (${sealed.length} bytes) fails its checksum`)
+  throw errors.corruption(`${location} (${sealed.length} bytes) fails its checksum`)
 }
 
 function* slices(rows: readonly Row[], chunkEntries = rows.length): Generator<readonly Row[], void, undefined> {

@@ -36,8 +36,8 @@ import { copyDatabase } from './rocksdb-copy.ts'
 import {
   corruptionError,
   notWritableError,
+  ReadErrors,
   translateOpenError,
-  translateReadError,
   translateWriteError,
 } from './rocksdb-errors.ts'
 import { findDatabaseFile } from './rocksdb-files.ts'
@@ -177,6 +177,9 @@ class RocksDbEngine implements Engine {
   readonly lastStop: LastStop
   /** Undefined for a read-only copy. */
   readonly #cleanStop: CleanStop | undefined
+  /** The first sign that rows may be lost. */
+  #reasonToCount: string | undefined
+  readonly #readErrors: ReadErrors
   readonly #handle: RocksDbHandle
   readonly #reads = new ReadBatcher((keys) => this.#readRound(keys))
   /** True if the rows of the last round were large. The next round's probably are too. */
@@ -196,6 +199,7 @@ class RocksDbEngine implements Engine {
     this.#cleanStop = cleanStop
     this.lastStop = cleanStop?.lastStop ?? { unproven: 'the database is a copy' }
     this.directory = directory
+    this.#readErrors = new ReadErrors(directory, ({ message }) => this.requireRowCount(message))
     this.checkpointStorage = new CheckpointFile(realFiles, directory, {
       owner: name,
       onSyncFailed: (error) => this.#fail(writeFailedError(directory, error.message, error)),
@@ -243,7 +247,7 @@ class RocksDbEngine implements Engine {
     this.#mustBeOpen()
     for (const key of keys) assertValidKey(key)
     return this.#reads.read(keys).catch((error: unknown) => {
-      throw translateReadError(error, this.directory)
+      throw this.#readErrors.translate(error)
     })
   }
 
@@ -260,21 +264,21 @@ class RocksDbEngine implements Engine {
     if (sealed === undefined) return undefined
     const value = unsealValue(key, sealed)
     if (value !== undefined) return value
-    throw corruptionError(this.directory, `the row with key ${key.toString('hex')} fails its checksum`)
+    throw this.#readErrors.corruption(`the row with key ${key.toString('hex')} fails its checksum`)
   }
 
   scan(options: ScanOptions): AsyncIterable<readonly Row[]> {
     const columns = options.keysOnly ? 'keys' : 'values'
-    return scanAll(this.#cursor({ ...options, columns }, options.chunkBytes), options, this.directory)
+    return scanAll(this.#cursor({ ...options, columns }, options.chunkBytes), options, this.#readErrors)
   }
 
   /** Fetches neither keys nor values, because each would allocate a Buffer. */
   async count(range: KeyRange): Promise<number> {
-    return countAll(this.#cursor({ ...range, columns: 'none' }), this.directory)
+    return countAll(this.#cursor({ ...range, columns: 'none' }), this.#readErrors)
   }
 
   view(range: KeyRange = allKeys): EngineView {
-    return new RocksDbView(this.#cursor({ ...range, columns: 'values' }, viewChunkBytes), range, this.directory)
+    return new RocksDbView(this.#cursor({ ...range, columns: 'values' }, viewChunkBytes), range, this.#readErrors)
   }
 
   deleteRange({ from, to }: KeyRange): Promise<void> {
@@ -326,6 +330,10 @@ class RocksDbEngine implements Engine {
     )
   }
 
+  requireRowCount(reason: string): void {
+    this.#reasonToCount ??= reason
+  }
+
   async recordStopAndClose(appliedIndex: number): Promise<string | undefined> {
     this.#mustBeOpen()
     const cleanStop = defined(this.#cleanStop, 'a member does not run on a read-only copy')
@@ -333,7 +341,8 @@ class RocksDbEngine implements Engine {
     // An unfinished flush leaves two live logs, and the loss of the older one would not change the applied index.
     const isFlushing = (): boolean => this.#handle.property('num-immutable-mem-table') > 0
     for (let i = 0; i < flushChecksMax && this.failure === undefined && isFlushing(); i++) await pause(flushCheckMs)
-    const obstacle = this.failure?.message ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
+    const obstacle =
+      this.failure?.message ?? this.#reasonToCount ?? (isFlushing() ? 'a flush was not finished in time' : undefined)
     const reason = obstacle ?? (await cleanStop.record(appliedIndex, () => this.close()))
     await this.close()
     return reason

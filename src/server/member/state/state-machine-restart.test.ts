@@ -11,6 +11,7 @@ import {
   newState,
   openStateMachine,
 } from '../../../../test/support/fixtures/state-machine.ts'
+import { rangeOf } from '../../../../test/support/fixtures/store.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
@@ -77,6 +78,19 @@ test('a row that is lost after a clean stop fails every later start', async (t) 
     await engine.write([{ key: revisionKey(5, 5), value: undefined }])
   }
   for (let i = 0; i < 2; i++) await assert.rejects(restart(directory), { failure: 'RowsLost' })
+})
+
+test('a row that a read finds missing makes the next start count, although the stop is clean', async (t) => {
+  const directory = await stoppedDirectory(t)
+  {
+    await using engine = await openRocksDb(directory)
+    const machine = await openStateMachine(engine)
+    // Stands for damage that changes no file's size or times, such as a flipped bit in a key.
+    await engine.write([{ key: revisionKey(5, 5), value: undefined }])
+    await assert.rejects(async () => machine.store.range(rangeOf()), /revision 5\/5 is in the key index but missing/)
+    await machine.close({ willReopen: true })
+  }
+  await assert.rejects(restart(directory), { failure: 'RowsLost' })
 })
 
 test('an index checkpoint starts as soon as it is due, without waiting for a truncation of the log', async (t) => {

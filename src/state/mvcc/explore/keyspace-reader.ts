@@ -163,6 +163,6 @@ export class KeyspaceReader {
     this.throwIfCancelledOrCompacted()
     if (row !== undefined) return decodeRow(row)
     if (at < this.state.compactRevision) throw new RequestError('Compacted')
-    throw new Error(`revision ${main}/${sub} is in the key index but missing from the storage engine`)
+    throw this.state.reportLostRow({ main, sub })
   }
 }
