@@ -17,6 +17,7 @@ import { SimpleTokens } from '../../../src/state/auth/simple-tokens.ts'
 import { type HostInTest, openHost } from '../../support/host.ts'
 import { startSimulatedJob } from './bulk-jobs.ts'
 import { checkWriteBehind } from './checks/queues.ts'
+import { withUnreliableLogReads } from './log-reads.ts'
 import type { Machine } from './machine.ts'
 import { drawSeed } from './plan.ts'
 import { Process } from './platform/scheduler.ts'
@@ -109,7 +110,8 @@ export class MemberProcess extends Process {
     const onFatal = (error: unknown): void => this.#onFatal(error)
     const interruptStreams = (): void => this.#services?.interrupt()
     const openReplica = site?.openReplica
-    const files = this.#machine.mount(this)
+    const isRunning = (): boolean => this.host?.running !== undefined
+    const files = withUnreliableLogReads(this.#machine.mount(this), { owner: this, runLog, isRunning })
     return {
       config: {
         name,

@@ -60,12 +60,19 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'states installed': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'file snapshots verified': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
   'damaged file snapshots rejected': (plan) => plan.profile.config.snapshotCount === 5 && has(plan, 'crash'),
+  'log reads from disk': retainsLog,
+  'log reads failed': retainsLog,
   'proposals doubled': (plan) => has(plan, 'doubleMessages'),
   'restored keys compared': (plan) => has(plan, 'restore'),
 }
 
 function runs(...names: WorkloadName[]): (plan: Plan) => boolean {
   return ({ profile }) => names.every((name) => profile.workloads.includes(name))
+}
+
+function retainsLog(plan: Plan): boolean {
+  const { snapshotCount, retainedLogBytes } = plan.profile.config
+  return snapshotCount === 5 && retainedLogBytes !== 0 && has(plan, 'crash')
 }
 
 function has(plan: Plan, fault: FaultName): boolean {
