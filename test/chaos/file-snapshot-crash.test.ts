@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { hashStoredRows, type KvHash } from '../../src/state/mvcc/hash-kv.ts'
+import { openRocksDb } from '../../src/storage/engine/rocksdb.ts'
 import { methods } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
 import {
@@ -37,6 +39,12 @@ function keepMerging(member: ClusterMember): () => Promise<unknown> {
   }
 }
 
+/** Hashes the state in the data directory of a member that is not running. */
+async function hashState({ dataDir }: ClusterMember): Promise<KvHash> {
+  await using engine = await openRocksDb(join(dataDir, 'member/state'))
+  return await hashStoredRows(engine, 0, async () => undefined)
+}
+
 for (const role of ['sender', 'receiver'] as const) {
   test(`the ${role} of a snapshot of files survives a crash at any point`, async (t) => {
     const end = CrashInjector.prepare()
@@ -48,13 +56,14 @@ for (const role of ['sender', 'receiver'] as const) {
     const receiver = await addLearner(cluster)
     await receiver.start()
     await assertCaughtUp(receiver, sender)
-    const victim = role === 'sender' ? sender : receiver
+    const [victim, survivor] = role === 'sender' ? [sender, receiver] : [receiver, sender]
     const directory = join(victim.dataDir, role === 'sender' ? 'member/state.copy.' : 'member')
 
     /** Returns the number of modifications that were made before the crash, or in the whole transfer. */
     async function transferUntilCrash(change: number): Promise<number> {
       if (typeof end === 'string') assert.fail(end)
       await receiver.stop()
+      const before = await hashState(receiver)
       // A process reads its instructions only once, and a sender that remembers failed transfers would send rows.
       await sender.kill()
       await sender.start()
@@ -77,7 +86,24 @@ for (const role of ['sender', 'receiver'] as const) {
       await stopMerging()
       // The number of modifications varies, so the victim may still be running, and armed.
       await victim.kill()
-      await victim.start()
+      await assertNoLeftovers(survivor)
+      await survivor.kill()
+
+      // The receiver recovers while the sender is down, because another snapshot would hide a loss.
+      await receiver.spawn().waitForLine(({ msg }) => msg === 'now serving peer')
+      await assertNoLeftovers(receiver)
+      await receiver.kill()
+      const { revision, hash } = await hashState(receiver)
+      assert.ok(revision >= before.revision, `revision ${before.revision} fell to ${revision} at change ${change}`)
+      await sender.start()
+      const expected = await sender.client.call(methods.hashKv, { revision })
+      assert.equal(
+        hash,
+        expected.hash,
+        `the receiver has the sender's state of revision ${revision} at change ${change}`,
+      )
+
+      await receiver.start()
       await assertCaughtUp(receiver, sender)
       await assertNoLeftovers(receiver)
       await assertNoLeftovers(sender)
