@@ -128,7 +128,7 @@ test('a follower without space for a snapshot reports it, and catches up or exit
   for (let i = 0; i < 120; i++) await eventually('a put', () => leader.client.put(`k${i}`, randomBytes(500_000)))
   volume.fill(20_000_000)
   const back = follower.spawn()
-  await back.waitForLine((line) => line.level !== 'info' && /cannot write|No space/.test(JSON.stringify(line)))
+  await back.waitForLine((line) => line.level !== 'info' && /cannot write|no space/i.test(JSON.stringify(line)))
   volume.free()
   const outcome = await Promise.race([
     back.exited.then(() => 'exited'),
