@@ -1,6 +1,6 @@
 /**
  * Resumes the connections that have read their share of an event loop iteration, one connection per client and
- * iteration. A client therefore cannot read more, or make the iterations longer, by opening more connections.
+ * iteration. Up to `iterationsWaitedMax` busy connections therefore get their client no more input than one does.
  */
 import type { Client } from './clients.ts'
 
