@@ -33,6 +33,7 @@ export const memberItself: Client = { id: 'member', connection: {} }
 /** Returns the user whom a call authenticates, or undefined if it has no valid credentials. */
 export type FindUser = (call: CallOrigin) => string | undefined
 
+export const clientsTickMs = 100
 /** The member counts as shared for this many ticks after two different clients were active. */
 const sharedTicks = 30
 
@@ -71,7 +72,7 @@ export class Clients {
     this.#lastActiveId = id
   }
 
-  /** Call ten times a second. */
+  /** Call every {@link clientsTickMs}. */
   tick(): void {
     if (this.#sharedTicksLeft > 0) this.#sharedTicksLeft--
   }

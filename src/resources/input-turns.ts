@@ -4,7 +4,7 @@
  */
 import type { Client } from './clients.ts'
 
-/** No connection waits longer, because its lease renewals and pings wait with it. */
+/** The longest wait for one turn. It is bounded because the connection's lease renewals and pings wait too. */
 export const iterationsWaitedMax = 32
 
 interface Waiter {

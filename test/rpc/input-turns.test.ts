@@ -34,6 +34,6 @@ test('a client with ten connections is read no faster than a client with one', a
   for (let i = 0; i < 10; i++) host.accept(backloggedSocket('10.0.0.1', 1000))
   host.accept(backloggedSocket('10.0.0.2', 1000))
   while (read['10.0.0.2:1'] < 1000) await nextIteration()
-  // Each of the ten connections also has a first turn, before its client is known.
+  // Each of the ten connections reads one share before it first waits.
   assert.ok(read['10.0.0.1:1'] < 1500, JSON.stringify(read))
 })

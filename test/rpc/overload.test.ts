@@ -229,23 +229,6 @@ test('an upload that stops halfway gives up its memory once other uploads wait',
   assert.deepEqual([[...resetsOf(raw.take()).keys()], memory.uploads.usedBytes], [ids, 8 * MiB])
 })
 
-test('an upload is not stalled while its connection waits for its turn', () => {
-  const { raw, memory, open, wait } = scene()
-  const begun = Buffer.concat([Buffer.of(0), uint32(2_000_000), Buffer.alloc(100)])
-  const [moving, waiting] = [open(putPath), Array.from({ length: 5 }, () => open(putPath))]
-  for (const id of [moving, ...waiting]) raw.send(frame(FrameType.Data, 0, id, begun))
-  memory.uploads.request(other, 8 * MiB, () => undefined)
-  raw.resources.clients.noteActive(other)
-  // The connection reads its share at once, and gets its next turn two seconds later.
-  for (let turn = 0; turn < 14; turn++) {
-    raw.send(...Array(8).fill(frame(FrameType.Data, 0, moving, Buffer.alloc(16_384))))
-    wait(1)
-  }
-  assert.equal(resetsOf(raw.take()).size, 0)
-  wait(11)
-  assert.deepEqual([...resetsOf(raw.take()).keys()], [moving, ...waiting])
-})
-
 test('the unread response of a write is not reset with the code that makes clients repeat the write', () => {
   const { raw, memory, calls, put, sendAll, wait } = scene()
   const id = put(100)

@@ -7,6 +7,7 @@
 import type { RequestListener } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { formatRemoteAddress, isEncrypted } from '../../platform/io/underlying-connection.ts'
+import { clientsTickMs } from '../../resources/clients.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { Timer } from '../api/service.ts'
 import { getVerifiedCommonName } from './common-name.ts'
@@ -55,6 +56,9 @@ export class NativeHost {
   #nowMs: number | undefined
   #burstEndScheduled = false
   #ticker: Timer | undefined
+  /** True if there is no member to call `Clients.tick`, as in a proxy. */
+  readonly #ownsResources: boolean
+  #clientsTicker: Timer | undefined
   #draining = false
   #onEmpty: (() => void) | undefined
 
@@ -70,6 +74,7 @@ export class NativeHost {
     this.#routes = new Routes(options.services)
     this.#deadlines = new Deadlines(timers)
     this.#onHeaderFields = options.onHeaderFields
+    this.#ownsResources = options.resources === undefined
     this.#ports = {
       timers,
       observer: options.observer,
@@ -126,11 +131,14 @@ export class NativeHost {
     })
     this.#connections.set(connection, { transport, session })
     this.#ticker ??= this.#scheduleTick()
+    if (this.#ownsResources) this.#clientsTicker ??= this.#scheduleClientsTick()
     transport.start(connection, () => {
       this.#connections.delete(connection)
       if (this.#connections.size > 0) return
       this.#ticker?.cancel()
       this.#ticker = undefined
+      this.#clientsTicker?.cancel()
+      this.#clientsTicker = undefined
       this.#onEmpty?.()
     })
   }
@@ -187,6 +195,13 @@ export class NativeHost {
     const dirty = this.#dirty
     this.#dirty = []
     for (const connection of dirty) connection.flush()
+  }
+
+  #scheduleClientsTick(): Timer {
+    return this.#ports.timers.after(clientsTickMs, () => {
+      this.#ports.resources.clients.tick()
+      this.#clientsTicker = this.#scheduleClientsTick()
+    })
   }
 
   #scheduleTick(): Timer {

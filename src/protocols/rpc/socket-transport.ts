@@ -23,6 +23,7 @@ export class SocketTransport implements Transport {
   readonly #timers: Timers
   readonly #log: Log
   readonly #waitForTurn: WaitForTurn
+  #connection: Connection | undefined
   #closeTimer: Timer | undefined
   /** True while reading is paused because too much is unsent. */
   #full = false
@@ -37,6 +38,7 @@ export class SocketTransport implements Transport {
 
   start(connection: Connection, onClose: () => void): void {
     const socket = this.#socket
+    this.#connection = connection
     socket.on('data', (chunk: Buffer) => {
       closeOnError(this.#log, socket, () => {
         const used = connection.receive(chunk)
@@ -83,6 +85,7 @@ export class SocketTransport implements Transport {
     this.#throttleTimer?.cancel()
     const resume = (): void => {
       this.#throttleTimer = undefined
+      if (ms === 0) this.#connection?.onTurn()
       this.#resumeReading()
     }
     this.#throttleTimer = ms > 0 ? this.#timers.after(ms, resume) : this.#waitForTurn(resume)

@@ -100,6 +100,7 @@ export class RawConnection {
           },
           pauseReading: (ms) => {
             this.#pausedUntilMs = this.timers.nowMs() + ms
+            if (ms === 0) this.connection.onTurn()
           },
           end: () => {
             this.ended = true

@@ -41,6 +41,7 @@ const requestInputBytes = 4 * 1024
 const noBytes = Buffer.alloc(0)
 const drainPing = Buffer.from('keeldran', 'latin1')
 const keepalivePing = Buffer.from('keelalve', 'latin1')
+const stallPing = Buffer.from('keelstal', 'latin1')
 
 export class Connection {
   readonly limits: ConnectionLimits
@@ -52,7 +53,7 @@ export class Connection {
   readonly #frames: FrameReader
   readonly #headers: HeaderReader
   readonly #floodLimiter = new FloodLimiter()
-  readonly #stalls = new StallMonitor()
+  readonly #stalls = new StallMonitor(() => this.sender.ping(stallPing, false))
   readonly #pings: PingPolicy
   /** Streams that we reset. Frames that the client had already sent on them are not errors. */
   readonly #recentlyReset = new RecentIds()
@@ -79,8 +80,6 @@ export class Connection {
   #throttleMs = 0
   /** The input since reading last paused for other clients. */
   #inputBytes = 0
-  /** True from a pause for other clients until the next input. */
-  #hasYielded = false
   #keepalivePingSentMs: number | undefined
 
   constructor(limits: ConnectionLimits, ports: ConnectionPorts) {
@@ -142,13 +141,14 @@ export class Connection {
    */
   receive(chunk: Buffer): number {
     if (this.#closed) return chunk.length
-    const nowMs = this.#ports.nowMs()
-    if (this.#hasYielded) this.#stalls.addPause(nowMs - this.#lastReadMs)
-    this.#lastReadMs = nowMs
+    this.#lastReadMs = this.#ports.nowMs()
     this.#keepalivePingSentMs = undefined
     const used = this.#frames.receive(chunk)
-    this.#hasYielded = this.#mustYield
-    if (this.#throttleMs > 0 || this.#hasYielded) this.#ports.transport.pauseReading(this.#throttleMs)
+    if (this.#throttleMs > 0) this.#ports.transport.pauseReading(this.#throttleMs)
+    else if (this.#mustYield) {
+      this.#stalls.onPaused(this.#lastReadMs)
+      this.#ports.transport.pauseReading(0)
+    }
     if (this.#inputBytes >= inputPerIterationBytes) this.#inputBytes = 0
     this.#throttleMs = 0
     return this.#closed ? chunk.length : used
@@ -171,6 +171,12 @@ export class Connection {
   /** Flushes before the end of the burst if a lot of output is buffered. */
   flushIfLarge(): void {
     if (this.sender.output.length >= earlyFlushBytes) this.flush()
+  }
+
+  /** Called when the connection's turn has come. The client was not silent while the server did not read. */
+  onTurn(): void {
+    this.#lastReadMs = this.#ports.nowMs()
+    this.#stalls.onResumed(this.#lastReadMs)
   }
 
   /** Called when the transport can accept data again. */
@@ -225,7 +231,7 @@ export class Connection {
     if (!this.#closed) this.#abortStalledTransfers(nowMs)
     if (this.#closed) return
     const { headersTimeoutMs, keepaliveTimeMs, keepaliveTimeoutMs } = this.limits
-    const silentMs = nowMs - Math.max(this.#lastReadMs, this.#lastDrainedMs)
+    const silentMs = this.#stalls.isPaused ? 0 : nowMs - Math.max(this.#lastReadMs, this.#lastDrainedMs)
     if (!this.#sawSettings && nowMs - this.#frames.sinceMs > headersTimeoutMs) {
       this.fail(ErrorCode.SettingsTimeout, 'no_settings')
     } else if (this.#areHeadersLate(nowMs)) {
@@ -524,6 +530,7 @@ export class Connection {
     const payload = buffer.subarray(from, from + 8)
     if (flags & Flag.Ack) {
       if (this.#goAwayState === 'firstSent' && payload.equals(drainPing)) this.#sendFinalGoAway()
+      else if (payload.equals(stallPing)) this.#stalls.onProbeAcknowledged()
       return
     }
     this.#pings.openCalls = this.#streams.size

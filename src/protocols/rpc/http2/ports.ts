@@ -18,7 +18,7 @@ export interface Transport {
    * Takes ownership of the chunks. Returns false under backpressure, which lasts until `Connection.onTransportDrain`.
    */
   write(chunks: readonly Buffer[]): boolean
-  /** Pauses reading for this long. 0 pauses until this connection's next turn among its client's connections. */
+  /** Pauses reading for this long. 0 pauses until the connection's next turn, and then calls `Connection.onTurn`. */
   pauseReading(ms: number): void
   /** Ends writing. The connection closes once everything is sent. */
   end(): void

@@ -4,6 +4,11 @@
  * A client may leave a response unread for as long as it likes, as in etcd. But the response holds memory from a
  * bounded pool, and perhaps a revision that a compaction wants to delete. Once something is waiting for those, the
  * client gets a limited time to continue.
+ *
+ * Time in which the connection waits for its turn does not count, because the rest of an upload or the window update
+ * for a response may be among the unread input. A busy connection waits nearly all the time, so the server also probes
+ * it with a PING. The acknowledgement follows every window update that the client had sent. The probe proves nothing
+ * about an upload, whose data may still be queued in the client behind other streams.
  */
 import { type Blocked, stallTimeoutsMs } from '../../api/service.ts'
 import type { Stream } from './stream.ts'
@@ -12,18 +17,43 @@ import type { Stream } from './stream.ts'
 interface Progress {
   readonly bytes: number
   readonly sinceMs: number
-  /** The connection's total pause at that time. */
+  /** How long the connection had waited for turns by then. */
   readonly pausedMs: number
 }
 
 export class StallMonitor {
+  readonly #sendProbe: () => void
   #streams = new Map<Stream, Progress>()
   #connection: Progress | undefined
+  /** The total of the completed waits for a turn. */
   #pausedMs = 0
+  #pausedSinceMs: number | undefined
+  #probeSentMs: number | undefined
+  /** The server has read every window update that the client sent before this time. */
+  #readUpToMs = Number.NEGATIVE_INFINITY
 
-  /** Reports time for which the server did not read the connection. Its uploads are not at fault for that time. */
-  addPause(ms: number): void {
-    this.#pausedMs += ms
+  /** @param sendProbe sends a PING, whose acknowledgement must be reported to `onProbeAcknowledged` */
+  constructor(sendProbe: () => void) {
+    this.#sendProbe = sendProbe
+  }
+
+  /** True while the connection waits for its turn. */
+  get isPaused(): boolean {
+    return this.#pausedSinceMs !== undefined
+  }
+
+  onPaused(nowMs: number): void {
+    this.#pausedSinceMs ??= nowMs
+  }
+
+  onResumed(nowMs: number): void {
+    this.#pausedMs = this.#totalPausedMs(nowMs)
+    this.#pausedSinceMs = undefined
+  }
+
+  onProbeAcknowledged(): void {
+    this.#readUpToMs = this.#probeSentMs ?? this.#readUpToMs
+    this.#probeSentMs = undefined
   }
 
   /**
@@ -49,18 +79,34 @@ export class StallMonitor {
       const progress = this.#update(before.get(stream), stream.transferredBytes, nowMs)
       this.#streams.set(stream, progress)
       // A stream with an open window is waiting for other streams, so it is stalled only if they are.
-      const sinceMs =
-        isSending && stream.sendWindow > 0
-          ? Math.max(progress.sinceMs, this.#connection?.sinceMs ?? nowMs)
-          : progress.sinceMs
+      const waitsForOthers = isSending && stream.sendWindow > 0
+      const since = waitsForOthers ? this.#connection && later(progress, this.#connection) : progress
       const blocked = isSending && isMemoryShort ? 'requests' : stream.blocks
-      const stalledMs = nowMs - sinceMs - (isSending ? 0 : this.#pausedMs - progress.pausedMs)
-      if (blocked !== undefined && stalledMs >= stallTimeoutsMs[blocked]) stalled.push([stream, blocked])
+      if (since === undefined || blocked === undefined) continue
+      const dueMs = since.sinceMs + stallTimeoutsMs[blocked]
+      if (nowMs < dueMs) continue
+      const pausedMs = this.#totalPausedMs(nowMs) - since.pausedMs
+      if (nowMs >= dueMs + pausedMs || (isSending && this.#readUpToMs >= dueMs)) stalled.push([stream, blocked])
+      else if (isSending) this.#probe(nowMs)
     }
     return stalled
   }
 
-  #update(before: Progress | undefined, bytes: number, nowMs: number): Progress {
-    return before?.bytes === bytes ? before : { bytes, sinceMs: nowMs, pausedMs: this.#pausedMs }
+  #probe(nowMs: number): void {
+    if (this.#probeSentMs !== undefined) return
+    this.#probeSentMs = nowMs
+    this.#sendProbe()
   }
+
+  #totalPausedMs(nowMs: number): number {
+    return this.#pausedMs + (nowMs - (this.#pausedSinceMs ?? nowMs))
+  }
+
+  #update(before: Progress | undefined, bytes: number, nowMs: number): Progress {
+    return before?.bytes === bytes ? before : { bytes, sinceMs: nowMs, pausedMs: this.#totalPausedMs(nowMs) }
+  }
+}
+
+function later(a: Progress, b: Progress): Progress {
+  return a.sinceMs >= b.sinceMs ? a : b
 }
