@@ -1,9 +1,10 @@
 /** Contract tests for gRPC hosts. Each host's test file runs them against its own class. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { connect as connectHttp2 } from 'node:http2'
+import { connect as connectHttp2, constants } from 'node:http2'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import test, { type TestContext } from 'node:test'
+import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
@@ -51,6 +52,7 @@ interface Parts {
   watch?: Watch
   observer?: Partial<Observer>
   maxRequestBytes?: number
+  keepaliveMinTimeMs?: number
   timers?: FakeTimers
   recorder?: CallRecorder
 }
@@ -76,6 +78,7 @@ async function hostedBy(
     maxConcurrentStreams: 2 ** 32 - 1,
     keepaliveTimeMs: 7_200_000,
     keepaliveTimeoutMs: 20_000,
+    keepaliveMinTimeMs: parts.keepaliveMinTimeMs ?? 5_000,
   })
   const sockets = new Set<Socket>()
   const server: Server = createServer((socket) => {
@@ -502,6 +505,28 @@ export function hostContract(name: string, Host: HostClass): void {
       await once(socket, 'close')
     }
     await unary(client, KvService.methods.put, { key })
+  })
+
+  test(`${name}: a client may ping ahead of calls that it cancels before their response`, async (t) => {
+    let onPut = (): void => {}
+    const { port } = await hosted(t, { keepaliveMinTimeMs: 0, put: () => onPut() })
+    const session = connectHttp2(`http://127.0.0.1:${port}`)
+    t.after(() => session.destroy())
+    session.on('error', () => undefined) // a ping then fails too
+    await once(session, 'remoteSettings')
+    const ping = promisify((done: (error: Error | null) => void) => session.ping(done))
+    for (let i = 0; i < 10; i++) {
+      await ping()
+      const headers = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' }
+      const request = session.request({ ...headers, ':path': KvService.methods.put.path })
+      await new Promise<void>((resolve, reject) => {
+        onPut = resolve
+        request.on('error', reject)
+        request.end(frame(PutRequest.encode({ key })))
+      })
+      request.close(constants.NGHTTP2_CANCEL)
+      await once(request, 'close')
+    }
   })
 
   test(`${name}: a 1.5 MiB value with every byte value is returned unchanged`, async (t) => {

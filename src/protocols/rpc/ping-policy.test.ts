@@ -6,14 +6,15 @@ import test from 'node:test'
 import { enforcePingPolicy, PingPolicy } from './ping-policy.ts'
 
 /**
- * Sends a ping at each `atMs`, with `sent` other bytes written before it. Returns the index of the first ping over the
- * limit, or -1.
+ * Sends a ping at each `atMs`, with `sent` other bytes written before it, and after a canceled call if `call` is set.
+ * Returns the index of the first ping over the limit, or -1.
  */
-function firstTooMany(pings: readonly { atMs: number; sent?: number }[], openCalls: number): number {
+function firstTooMany(pings: readonly { atMs: number; sent?: number; call?: boolean }[], openCalls: number): number {
   const policy = new PingPolicy(5_000, 17)
   policy.openCalls = openCalls
   let sentBytes = 0
-  return pings.findIndex(({ atMs, sent = 0 }) => {
+  return pings.findIndex(({ atMs, sent = 0, call = false }) => {
+    if (call) policy.onCallOpened()
     sentBytes += sent
     const tooMany = policy.onPing(atMs, sentBytes)
     sentBytes += 17
@@ -22,12 +23,16 @@ function firstTooMany(pings: readonly { atMs: number; sent?: number }[], openCal
 }
 
 const every = (ms: number, sent = 0) => Array.from({ length: 20 }, (_, i) => ({ atMs: i * ms, sent }))
+const withCalls = (ms: number, count = 20) => every(ms).map((ping, i) => ({ ...ping, call: i < count }))
 const rows = [
   { name: 'at the allowed interval, with a call open', pings: every(5_000), openCalls: 1, want: -1 },
   { name: 'too often, with a call open', pings: every(4_999), openCalls: 1, want: 3 },
   { name: 'too often, but data is being sent', pings: every(1, 10), openCalls: 1, want: -1 },
   { name: 'no call open', pings: every(10_000), openCalls: 0, want: 3 },
   { name: 'no call open, every two hours', pings: every(7_200_000), openCalls: 0, want: -1 },
+  { name: 'at the allowed interval, between canceled calls', pings: withCalls(5_000), openCalls: 0, want: -1 },
+  { name: 'too often, between canceled calls', pings: withCalls(4_999), openCalls: 0, want: 3 },
+  { name: 'continuing after the last call', pings: withCalls(5_000, 5), openCalls: 0, want: 7 },
   {
     name: 'sending data resets the strikes',
     pings: [{ atMs: 0 }, { atMs: 1 }, { atMs: 2 }, { atMs: 3, sent: 1 }, { atMs: 4 }, { atMs: 5 }, { atMs: 6 }],

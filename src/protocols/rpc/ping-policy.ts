@@ -1,10 +1,14 @@
 /**
  * Limits how often a client may ping. This is gRPC's server-side keepalive enforcement (gRFC A8), which grpc-js lacks.
  *
- * A ping is a strike if it follows the previous one within `minTimeMs`, or within two hours on a connection without
- * open calls. Sending anything other than ping acknowledgements resets the strikes, because grpc-go, grpc-java and
+ * A ping is a strike if it follows the previous one within `minTimeMs`, or within two hours if no call was open in
+ * between. Sending anything other than ping acknowledgements resets the strikes, because grpc-go, grpc-java and
  * gRPC's C core ping after responses to estimate bandwidth, thousands of times per second when busy. The third strike
  * closes the connection with GOAWAY, ENHANCE_YOUR_CALM and `too_many_pings`, which makes the client back off.
+ *
+ * grpc-go considers only the calls that are open when the ping arrives. That would disconnect well-behaved clients of a
+ * slow member: grpc-js sends a ping that is due ahead of its next call, and a call that the client then gives up gets no
+ * response to reset the strikes.
  */
 import type { Http2Server, Http2Session } from 'node:http2'
 import { ErrorCode } from './http2/frames.ts'
@@ -34,6 +38,7 @@ export function enforcePingPolicy(server: Http2Server, minTimeMs: number, nowMs:
   server.on('stream', (stream) => {
     const policy = stream.session === undefined ? undefined : policies.get(stream.session)
     if (policy === undefined) return
+    policy.onCallOpened()
     policy.openCalls++
     stream.once('close', () => {
       policy.openCalls--
@@ -46,6 +51,8 @@ export class PingPolicy {
   readonly #minTimeMs: number
   readonly #ackBytes: number
   openCalls = 0
+  /** True if a call was open at the previous ping, or has been opened since. */
+  #hadCalls = false
   #lastPingMs = Number.NEGATIVE_INFINITY
   #sentBytes = 0
   #strikes = 0
@@ -56,6 +63,10 @@ export class PingPolicy {
     this.#ackBytes = ackBytes
   }
 
+  onCallOpened(): void {
+    this.#hadCalls = true
+  }
+
   /**
    * Records a ping, before it is acknowledged.
    * @param sentBytes total bytes sent on this connection
@@ -64,10 +75,12 @@ export class PingPolicy {
   onPing(nowMs: number, sentBytes: number): boolean {
     const sentMore = sentBytes - this.#sentBytes > this.#ackBytes
     const sinceLastMs = nowMs - this.#lastPingMs
+    const minTimeMs = this.#hadCalls ? this.#minTimeMs : idleMinTimeMs
+    this.#hadCalls = this.openCalls > 0
     this.#sentBytes = sentBytes
     this.#lastPingMs = nowMs
     if (sentMore) this.#strikes = 0
-    else if (sinceLastMs < (this.openCalls > 0 ? this.#minTimeMs : idleMinTimeMs)) this.#strikes++
+    else if (sinceLastMs < minTimeMs) this.#strikes++
     return this.#strikes > strikesMax
   }
 }

@@ -449,6 +449,7 @@ export class Connection {
     }
     const stream = this.#ports.openStream(this, id, head)
     this.#streams.add(stream)
+    this.#pings.onCallOpened()
     if (endStream && head.contentLength > 0) {
       this.failStream(stream, ErrorCode.ProtocolError)
       return
