@@ -4,6 +4,7 @@ import { RequestError } from '../base/errors.ts'
 import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
 import { abortable } from './background.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
+import { DialError } from './errors.ts'
 import type { Link } from './link.ts'
 
 export interface DialOptions {
@@ -21,7 +22,7 @@ const lookupMsMax = 5_000
 /**
  * Returns the first link that is connected already. Otherwise dials all links, and returns the first to connect.
  * @param linkTo returns the link to an endpoint, which may be replaced during the wait
- * @throws RequestError DeadlineExceeded, whose cause names the endpoints, or the reason of either signal
+ * @throws RequestError DeadlineExceeded, whose cause is a DialError, or the reason of either signal
  */
 export async function dial(
   endpoints: readonly string[],
@@ -53,26 +54,36 @@ export async function dial(
     signal?.throwIfAborted()
     closed.throwIfAborted()
     const names = links.map(({ endpoint }) => endpoint).join(', ')
-    const why = await describeFailures(links)
-    const cause = new Error(`cannot connect to ${names} within ${Math.round(waitMs)} ms${why}`, { cause: error })
+    const reasons = await diagnoseFailures(links)
+    const text = `cannot connect to ${names} within ${Math.round(waitMs)} ms${formatReasons(reasons, links.length)}`
+    const cause = new DialError(text, reasons.length < links.length, { cause: error })
     throw new RequestError('DeadlineExceeded', { cause })
   } finally {
     isDone = true
   }
 }
 
-/** Returns the reasons why the endpoints are unreachable, as a suffix for the error message. */
-async function describeFailures(links: readonly Link[]): Promise<string> {
+interface Diagnosis {
+  readonly endpoint: string
+  readonly reason: string
+}
+
+/** Returns the reasons why the endpoints are unreachable, as far as they are known. */
+async function diagnoseFailures(links: readonly Link[]): Promise<Diagnosis[]> {
   const found = await Promise.all(
     links.map(async (link) => {
       const reason = link.isClosed ? undefined : await diagnoseConnection(link.grpc, link.address.secure)
       return reason === undefined ? [] : [{ endpoint: link.endpoint, reason }]
     }),
   )
-  const reasons = found.flat()
+  return found.flat()
+}
+
+/** Returns a suffix for the error message. */
+function formatReasons(reasons: readonly Diagnosis[], linkCount: number): string {
   const [first] = reasons
   if (first === undefined) return ''
-  const allSame = reasons.length === links.length && reasons.every(({ reason }) => reason === first.reason)
+  const allSame = reasons.length === linkCount && reasons.every(({ reason }) => reason === first.reason)
   return `: ${allSame ? first.reason : reasons.map(({ endpoint, reason }) => `${endpoint}: ${reason}`).join('; ')}`
 }
 

@@ -21,6 +21,17 @@ export class RpcError extends Error {
   }
 }
 
+/** No endpoint accepted a connection in time. It is the cause of a call's `DeadlineExceeded`. */
+export class DialError extends Error {
+  /** True if some endpoint failed for no known reason, and so may only be slow. */
+  readonly mayBeSlow: boolean
+
+  constructor(text: string, mayBeSlow: boolean, options: ErrorOptions) {
+    super(text, options)
+    this.mayBeSlow = mayBeSlow
+  }
+}
+
 /** A watch cannot continue, because the server rejected it, or because its history has been compacted or lost. */
 export class WatchCanceled extends Error {
   override readonly name = 'WatchCanceled'

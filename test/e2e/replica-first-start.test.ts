@@ -8,6 +8,7 @@ import { Client } from '../../src/client/index.ts'
 import { startCluster } from '../support/cluster.ts'
 import { freePorts } from '../support/free-port.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { LongLink } from '../support/long-link.ts'
 import { startReplica } from '../support/replica.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
@@ -35,6 +36,21 @@ test('the error for a missing or invalid TLS file names its flag', async (t) => 
   await writeFile(file, 'not PEM')
   const log = await failToFollow(dataDir, [`--follow-cert=${file}`, `--follow-key=${file}`])
   assert.match(log, /cannot load the TLS files.*check --follow-cert=.* --follow-key=/)
+})
+
+test('a first start waits for a source that does not respond, with a growing timeout, and can be stopped', async (t) => {
+  await using source = await startCluster({ members: 1 })
+  await using link = await LongLink.start([source.member(0).clientPort])
+  link.hold()
+  const args = [`--follow=${link.urls}`]
+  await using stopped = KeelsonProcess.spawn({ dataDir: testDirectory(t), args })
+  await using keelson = KeelsonProcess.spawn({ dataDir: testDirectory(t), args })
+  const retrying = 'cannot reach the source; retrying'
+  await stopped.waitForLine(({ msg }) => msg === retrying)
+  assert.equal((await stopped.stop()).code, 0)
+  await keelson.waitForLine(({ msg, error }) => msg === retrying && String(error).includes('within 4000 ms'))
+  link.restore()
+  await keelson.waitForLine(({ msg }) => msg === "bootstrapping a new cluster from its source's snapshot")
 })
 
 test('a joined member logs why it cannot connect to the source', async (t) => {

@@ -14,6 +14,8 @@ import {
   startArchiver,
 } from '../../../test/support/archive.ts'
 import { eventually } from '../../../test/support/eventually.ts'
+import { freePorts } from '../../../test/support/free-port.ts'
+import { LongLink } from '../../../test/support/long-link.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { hexId } from '../../base/bytes.ts'
 import { createLoggerTo, silentLogger } from '../../platform/telemetry/log.ts'
@@ -39,6 +41,25 @@ async function archivePuts(running: ReturnType<typeof startArchiver>): Promise<n
 }
 
 describe('an archiver', () => {
+  test('waits at its start for a cluster that does not respond, and can be stopped meanwhile', async (t) => {
+    await using link = await LongLink.start(server.endpoints.map((endpoint) => Number(endpoint.split(':').at(-1))))
+    link.hold()
+    const archive = await openArchive(testDirectory(t))
+    const connection = { endpoints: link.urls, dialTimeoutMs: 500 }
+    const stopped = startArchiver(archive, [], { connection })
+    await using running = startArchiver(archive, [], { connection })
+    for (const each of [stopped, running]) await each.until('it retries', () => each.archiver.totals.failures > 0)
+    await stopped.stop()
+    link.restore()
+    await running.until('a base is saved', () => running.archiver.totals.baseSnapshots === 1)
+  })
+
+  test('exits at its start if nothing listens at the endpoint', async (t) => {
+    const [port] = await freePorts(1)
+    const { finished } = startArchiver(await openArchive(testDirectory(t)), [`127.0.0.1:${port}`])
+    await assert.rejects(finished, ({ cause }: Error) => /connection refused/.test(String(cause)))
+  })
+
   test("rejects another cluster's archive, unless it is told to take over from that cluster", async (t) => {
     await using other = await TestServer.start()
     const archive = await openArchive(testDirectory(t))

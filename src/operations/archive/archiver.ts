@@ -10,6 +10,7 @@ import { backOffMs } from '../../base/back-off.ts'
 import { AbortScope } from '../../client/background.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { isOutOfSpace } from '../backup/snapshot-store.ts'
+import { retryWhileSlow } from '../follower/first-contact.ts'
 import { baseRequestName } from './archive.ts'
 import { type BaseOptions, saveBase } from './base.ts'
 import { requestPollMsMax } from './base-request.ts'
@@ -128,7 +129,7 @@ export class Archiver {
   /** Opens a generation. Changes nothing in an archive that the archiver may not write to. */
   async #start(): Promise<{ readonly done: Promise<void> }> {
     const { archive, client, recipients = [], takeOver, logger, signal } = this.options
-    const { clusterId } = await readStatus(client, signal)
+    const { clusterId } = await this.#retryWhileSlow(() => readStatus(client, signal))
     await archive.createDirectory()
     const { nextId, owner, newest, damage } = await readArchiveState(archive, recipients)
     this.#owner = owner
@@ -136,7 +137,7 @@ export class Archiver {
     await this.#retryAfterFreeingSpace(() => checkStore(archive, logger))
     this.upkeep.reportDamage(damage)
     if (newest !== undefined && damage.length === 0 && !newest.last.sealed) return this.#resume(newest)
-    const base = await this.#retryAfterFreeingSpace(() => this.#saveBase(nextId, signal))
+    const base = await this.#retryAfterFreeingSpace(() => this.#retryWhileSlow(() => this.#saveBase(nextId, signal)))
     await this.#commit(base, newest?.last)
     return { done: Promise.resolve() }
   }
@@ -286,6 +287,15 @@ export class Archiver {
     })
     checkOwner(archive, this.#owner, base.clusterId, takeOver)
     return base
+  }
+
+  #retryWhileSlow<T>(attempt: () => Promise<T>): Promise<T> {
+    const { logger, signal } = this.options
+    const onRetry = (error: unknown): void => {
+      this.totals.failures++
+      logger.warn('cannot reach the cluster; retrying', { error })
+    }
+    return retryWhileSlow(attempt, { clock: realClock, onRetry, signal })
   }
 
   /** The first writes are not retried without limit, so that a wrong setting makes the archiver exit. */

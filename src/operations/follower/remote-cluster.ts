@@ -172,7 +172,8 @@ export class RemoteCluster implements Disposable {
       )
       return member
     }
-    const error = new NotSent(errors.map(errorMessage).join('; '), { cause: errors[0] })
+    const text = errors.map(errorMessage).join('; ')
+    const error = new NotSent(text, { cause: new AggregateError(errors, text) })
     if (this.#failure === undefined && !this.#closed) this.#options.onOutage?.(error)
     this.#failure = {
       error,

@@ -22,7 +22,7 @@ export function replicaOptions(
   const { follow } = config
   const hasAutoCompaction = config.autoCompaction.mode !== 'off'
   const logger = parentLogger.child('server/replica/replica.ts')
-  const common = { network: lazyNetwork(config), clock: realClock, entropy: realEntropy, logger }
+  const common = { clock: realClock, entropy: realEntropy, logger }
   const loadSourceSnapshot = async (endpoints: readonly string[]) => {
     const { managed, initialCluster, initialClusterToken, discovery } = config
     const problem = managed ? undefined : checkSingleInitialMember(initialCluster, discovery !== undefined)
@@ -30,10 +30,12 @@ export function replicaOptions(
     const ownClusterId = managed ? 0n : bootstrapMembers(initialCluster, initialClusterToken).clusterId
     // Each interrupted first start leaves a downloaded snapshot behind, and these would fill the disk.
     await removeDownloads(realFiles, config)
-    return openSourceSnapshot({ ...common, endpoints, ownClusterId })
+    const createNetwork = (dialTimeoutMs: number): Network => lazyNetwork(config, dialTimeoutMs)
+    return openSourceSnapshot({ ...common, createNetwork, endpoints, ownClusterId })
   }
+  const network = lazyNetwork(config)
   return {
-    openReplica: (member) => new Replica(member, { ...common, ...callbacks, follow, hasAutoCompaction }),
+    openReplica: (member) => new Replica(member, { ...common, ...callbacks, network, follow, hasAutoCompaction }),
     backup: follow && (() => loadSourceSnapshot(follow)),
   }
 }
@@ -72,11 +74,11 @@ function downloadDirectory({ dataDir }: Config): string {
 }
 
 /** Loads the gRPC client on first use, because most clusters never connect to another cluster. */
-function lazyNetwork(config: Config): Network {
+function lazyNetwork(config: Config, dialTimeoutMs?: number): Network {
   const load = async (): Promise<Network> => {
     const { GrpcNetwork } = await import('../../operations/follower/grpc-network.ts')
     const { readClientOptions } = await import('../replica/remote-access.ts')
-    const readOptions = () => readClientOptions(config.remoteAccess)
+    const readOptions = () => ({ ...readClientOptions(config.remoteAccess), dialTimeoutMs })
     return new GrpcNetwork({ readOptions, temporaryDirectory: downloadDirectory(config) })
   }
   return {

@@ -8,7 +8,7 @@ import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { acceptsWrites } from '../../state/cluster/replica-state.ts'
-import { explainRemoteError, ReplicaError } from './errors.ts'
+import { ReplicaError } from './errors.ts'
 
 /** The first release of etcd 3.5 whose watches lose no events around a compaction. */
 const firstReliablePatch = 18
@@ -17,7 +17,7 @@ const firstReliablePatch = 18
  * Checks every endpoint that responds, and returns the errors of those that do not.
  * @throws ReplicaError if the endpoints belong to different clusters, to this cluster, or to an unsupported etcd
  */
-export async function checkEndpoints(remote: RemoteCluster, ownClusterId: bigint, logger: Logger): Promise<string[]> {
+export async function checkEndpoints(remote: RemoteCluster, ownClusterId: bigint, logger: Logger): Promise<unknown[]> {
   const results = await Promise.allSettled(
     remote.endpoints.map(async (endpoint) => {
       using member = await remote.connect(endpoint)
@@ -40,7 +40,7 @@ export async function checkEndpoints(remote: RemoteCluster, ownClusterId: bigint
     }
     checkVersion(endpoint, version, logger)
   }
-  return results.flatMap((result) => (result.status === 'rejected' ? [explainRemoteError(result.reason)] : []))
+  return results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []))
 }
 
 function checkVersion(endpoint: string, version: string, logger: Logger): void {

@@ -72,8 +72,9 @@ export class Sites {
   async startReplica(name: 'replica' | 'rival'): Promise<World> {
     const { outside, machines } = this.source
     const options = { clock: outside, entropy: outside.entropy, logger: silentLogger, ownClusterId: 0n }
-    const network = this.#networkOf(outside, () => undefined)
-    const base = await loadRows(await openSourceSnapshot({ ...options, network, endpoints: machines.map(endpointOf) }))
+    const createNetwork = () => this.#networkOf(outside, () => undefined)
+    const endpoints = machines.map(endpointOf)
+    const base = await loadRows(await openSourceSnapshot({ ...options, createNetwork, endpoints }))
     // The rival has only one member, and would always win if its fence were not delayed.
     const delayFence = (step: Step): CallFault | undefined =>
       step.name === 'Alarm ACTIVATE' ? { name: 'slow-request', forMs: outside.entropy.below(150) } : undefined

@@ -3,13 +3,17 @@
  * the password hashes.
  */
 
+import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaPhase, ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { Network } from '../../../operations/follower/connection.ts'
+import { isAccessDenied } from '../../../operations/follower/errors.ts'
+import { retryWhileSlow } from '../../../operations/follower/first-contact.ts'
 import { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
+import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { messageBytesMax } from '../../../operations/follower/revision-stream.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
@@ -24,13 +28,15 @@ export interface SourceSnapshotOptions {
   readonly endpoints: readonly string[]
   /** The ID that the new cluster will have, or 0n if it is random. */
   readonly ownClusterId: bigint
-  readonly network: Network
+  readonly createNetwork: (dialTimeoutMs: number) => Network
   readonly clock: Clock
   readonly entropy: Entropy
   readonly logger: Logger
 }
 
 const progressIntervalMs = 2_000
+/** The timeout doubles with each attempt. The first is short, because even a refused connection takes that long to fail. */
+const dialTimeoutMs = { first: 2_000, max: 16_000 }
 
 /** @throws Error that names the source, the problem and the remedy */
 export async function openSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
@@ -45,13 +51,28 @@ export async function openSourceSnapshot(options: SourceSnapshotOptions): Promis
   }
 }
 
-async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
-  const { endpoints, ownClusterId, network, clock, entropy, logger } = options
+/** Checks the endpoints, and opens a connection that the caller disposes of. */
+async function connectToSource(options: SourceSnapshotOptions, failures: number): Promise<RemoteMember> {
+  const { endpoints, ownClusterId, createNetwork, clock, logger } = options
+  const network = createNetwork(backOffMs(failures, dialTimeoutMs.first, dialTimeoutMs.max))
   using remote = new RemoteCluster({ endpoints, clusterId: () => 0n, explain: explainRemoteError, network, clock })
   const errors = await checkEndpoints(remote, ownClusterId, logger)
-  if (errors.length === endpoints.length) throw new Error(errors.join('; '))
-  for (const error of errors) logger.warn('an endpoint of the source is unavailable', { error })
-  using source = await remote.openDedicated(messageBytesMax)
+  const texts = errors.map(explainRemoteError)
+  if (errors.length === endpoints.length) {
+    // One member that rejects the user is enough to show that waiting for the others cannot help.
+    const denial = errors.find((error) => error instanceof Error && isAccessDenied(error.cause))
+    throw new AggregateError(denial === undefined ? errors : [denial], texts.join('; '))
+  }
+  for (const error of texts) logger.warn('an endpoint of the source is unavailable', { error })
+  return await remote.openDedicated(messageBytesMax)
+}
+
+async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<BackupState> {
+  const { endpoints, clock, entropy, logger } = options
+  using source = await retryWhileSlow((failures) => connectToSource(options, failures), {
+    clock,
+    onRetry: (error) => logger.warn('cannot reach the source; retrying', { error: explainRemoteError(error) }),
+  })
   logger.info("downloading the source's snapshot", {
     endpoint: source.endpoint,
     'source-cluster-id': hexId(source.clusterId),
