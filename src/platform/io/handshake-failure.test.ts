@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect as connectPlain, type Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
 import { type ConnectionOptions, connect, createServer, type Server, type TLSSocket } from 'node:tls'
 import { TestCa } from '../../../test/support/certificates.ts'
@@ -46,7 +47,18 @@ describe('TLS handshake failure messages', () => {
     assert.equal(error, 'EOF')
   })
 
-  test('a client that disconnects after receiving the certificate probably rejected it', async () => {
+  test('a client that gives up before the server has responded is not reported as a bad certificate', async () => {
+    const { error = '' } = await failureOf(() => {
+      const socket = connectPlain(port(), '127.0.0.1').resume()
+      const helloOnly = new Duplex({ read: () => {}, write: (hello: Buffer) => void socket.end(hello) })
+      const client = connect({ socket: helloOnly })
+      return socket.once('close', () => client.destroy())
+    })
+    assert.match(error, /the client timed out/)
+    assert.doesNotMatch(error, /bad certificate/)
+  })
+
+  test('a client that rejects the certificate without an alert is reported with that possible cause', async () => {
     const checkServerIdentity = (): Error => new Error('no')
     const dial = dialing({
       ca: authority.cert,
@@ -54,7 +66,7 @@ describe('TLS handshake failure messages', () => {
       checkServerIdentity,
     })
     const { error, 'remote-addr': address } = await failureOf(dial)
-    assert.equal(error, 'EOF after our certificate was sent, so most likely remote error: tls: bad certificate')
+    assert.match(error ?? '', /did not accept our certificate/)
     assert.match(address ?? '', /^127\.0\.0\.1:\d+$/)
   })
 

@@ -19,20 +19,18 @@ const alerts: Readonly<Record<string, string>> = {
   'unknown ca': 'unknown certificate authority',
 }
 
-/** Operators search the log for this text when peers reject a member's certificate. */
-const badCertificate = 'remote error: tls: bad certificate'
+/**
+ * Most clients send an alert when they reject a certificate, but Node, and therefore a Keelson member, just disconnects.
+ * A client whose timeout expires during the handshake does the same, so only the client knows the cause.
+ */
+const abandoned =
+  "EOF during the TLS handshake: the client timed out, stopped, or did not accept our certificate; see the client's log"
 
 /** Describes a failed handshake, given the arguments of the `tlsClientError` event. */
 export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket): string {
   if (error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'tls: handshake timed out'
   if (error.code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return "tls: client didn't provide a certificate"
-  if (error.code === 'ECONNRESET') {
-    // Most clients send an alert when they reject a certificate, but Node, and therefore a Keelson member, just
-    // disconnects.
-    return underlyingSocket(socket).bytesWritten > 0
-      ? `EOF after our certificate was sent, so most likely ${badCertificate}`
-      : 'EOF'
-  }
+  if (error.code === 'ECONNRESET') return underlyingSocket(socket).bytesWritten > 0 ? abandoned : 'EOF'
   if (!('reason' in error) || typeof error.reason !== 'string') return error.message
   const alert = /^(?:sslv3|tlsv1|tlsv13|ssl\/tls) alert (.+)$/.exec(error.reason)?.[1]
   if (alert !== undefined) return `remote error: tls: ${alerts[alert] ?? alert}`
