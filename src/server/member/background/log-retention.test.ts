@@ -16,7 +16,7 @@ const cases = [
   { name: 'what the slowest member lacks', replicated: 700, releasable: 700 },
   { name: 'at most a quarter of the store', replicated: 0, releasable: 500 },
   { name: 'more for the receiver of a snapshot', replicated: 0, pinnedMiB: 800, releasable: 200 },
-  { name: 'at most a quarter of the free space', replicated: 0, freeMiB: 200, releasable: 700 },
+  { name: 'at most a quarter of the free space beyond a reserve', replicated: 0, freeMiB: 712, releasable: 700 },
   { name: 'nothing for a small store', replicated: 0, storeMiB: 255, releasable: 990 },
   { name: 'nothing while all members are up to date', replicated: 995, releasable: 990 },
 ]
@@ -32,3 +32,15 @@ for (const { name, replicated, storeMiB = 2000, freeMiB = 1e6, pinnedMiB = 0, re
     assert.equal(retention.releasableIndex(990), releasable)
   })
 }
+
+test('a nearly full disk retains nothing, because even one old entry would keep its whole segment', async () => {
+  // The current segment has 6 MiB. Only deleting the previous one makes room for the writes until the next truncation.
+  const retention = new LogRetention({
+    history: { ...history, bytes: 70 * MiB, firstIndex: 931 },
+    storeBytes: () => 2000 * MiB,
+    freeDiskBytes: async () => 10 * MiB,
+    replicatedIndex: () => 0,
+  })
+  await retention.refresh(0)
+  assert.equal(retention.releasableIndex(995), 995)
+})

@@ -9,7 +9,12 @@ import type { LogHistory } from '../../../storage/wal/history.ts'
 const MiB = 1024 * 1024
 const storeBytesMin = 256 * MiB
 const shareOfStore = 1 / 4
-/** Of the space that would be free without the retained log. The rest is left for the store to grow and merge. */
+/**
+ * Free space that the budget never counts. The log exceeds its budget by up to a segment (64 MiB), and grows by up to
+ * 64 MiB until the budget is recomputed. RocksDB's log and tables take the same writes.
+ */
+const reservedBytes = 512 * MiB
+/** Of the other space that would be free without the retained log. The rest is left for the store to grow and merge. */
 const shareOfFreeSpace = 1 / 4
 
 export interface LogRetentionOptions {
@@ -41,7 +46,8 @@ export class LogRetention {
       return
     }
     const wanted = Math.max(shareOfStore * storeBytes(), pinnedBytes)
-    this.#budgetBytes = Math.min(wanted, shareOfFreeSpace * ((await freeDiskBytes()) + history.bytes))
+    const usableBytes = Math.max(0, (await freeDiskBytes()) + history.bytes - reservedBytes)
+    this.#budgetBytes = Math.min(wanted, shareOfFreeSpace * usableBytes)
   }
 
   /** True if the entries after `index` are on disk, and will be kept until they take `bytes`. */
