@@ -117,7 +117,7 @@ test('a scan runs on the main thread if no thread can be created', async () => {
   await assertReleased()
 })
 
-test('a backup that finds damage names the state, not its temporary copy', async () => {
+test('a backup that finds damage names the state, not its temporary copy, and makes the next start count the rows', async () => {
   await using damaged = await openLargeState()
   const { directory } = damaged.engine
   for (const name of (await readdir(directory)).filter((file) => file.endsWith('.sst'))) {
@@ -130,4 +130,8 @@ test('a backup that finds damage names the state, not its temporary copy', async
   const backup = await new FullScanOperations({ ...base, machine: damaged.machine, bulkJobs }).snapshot('')
   await assert.rejects(download(backup), /the state in \S+\/state is damaged: .* keep \S+\/state, in case/)
   assert.deepEqual([started, await readdir(damaged.directory)], [['backup'], ['state']])
+  assert.match(
+    (await damaged.engine.recordStopAndClose?.(damaged.machine.appliedIndex)) ?? 'a clean stop',
+    /is damaged/,
+  )
 })

@@ -117,7 +117,10 @@ export class BulkJobs {
     } catch (error) {
       if (this.#isClosed) throw new RequestError('Stopped')
       // The copy shares its table files with the state, and is gone by the time that an operator reads the message.
-      throw new Error(errorMessage(error).replaceAll(copy.directory, engine.directory), { cause: error })
+      const text = errorMessage(error).replaceAll(copy.directory, engine.directory)
+      // An error from another thread keeps its name, but not its class.
+      if (error instanceof Error && error.name === 'StorageError') engine.requireRowCount?.(text)
+      throw new Error(text, { cause: error })
     }
   }
 
