@@ -51,9 +51,13 @@ export function startArchiver(archive: Archive, endpoints: readonly string[], op
     logger: silentLogger,
   }
   const archiver = new Archiver({ archive, client, connection, ...defaults, signal: controller.signal, ...options })
-  const finished = archiver.run().finally(() => client.close())
+  let isFinished = false
+  const finished = archiver.run().finally(() => {
+    isFinished = true
+    client.close()
+  })
   const until = (what: string, check: () => boolean) =>
-    Promise.race([finished, eventually(what, () => check() || undefined, 120_000)])
+    Promise.race([finished, eventually(what, () => isFinished || check() || undefined, 120_000)])
   const stop = (): Promise<void> => {
     controller.abort()
     return finished
