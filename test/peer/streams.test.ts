@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MessageCodec } from '../../src/consensus/peer/handlers.ts'
 import { peerLimitsDefault } from '../../src/consensus/peer/peer-limits.ts'
+import { eventually } from '../support/eventually.ts'
 import { TcpProxy } from '../support/peer/proxy.ts'
 import { SimulatedClock } from '../support/simulated/clock.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
@@ -216,6 +217,31 @@ test('messages sent shortly before a peer starts are delivered, but stale ones a
   const two = await TestMember.start({ id: 2n, listen: reserved.url })
   await two.until(() => two.received.length > 0)
   assert.deepEqual(two.texts(), ['new vote'])
+})
+
+test('a member that dials before it listens is reached without a long backoff', { timeout }, async () => {
+  const clock = new SimulatedClock()
+  const one = await TestMember.start({ id: 1n, clock, limits: { backOffMaxMs: 1000 } })
+  const reserved = await TestMember.start({ id: 2n })
+  await reserved.transport.close()
+  one.transport.setPeer(2n, [reserved.url])
+  // Each round dials both streams.
+  const failsRounds = (rounds: number) =>
+    eventually(`${rounds} rounds fail`, () => one.stats(2n).sendFailures >= 2 * rounds || undefined)
+  for (let round = 1; round <= 12; round++) {
+    await failsRounds(round)
+    clock.advance(1000)
+  }
+  await failsRounds(13)
+  const two = await TestMember.start({ id: 2n })
+  two.transport.setPeer(1n, [one.url])
+  await two.connected(one)
+  await failsRounds(14)
+  closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }, reserved.port))
+  await eventually('the second member is reached', () => {
+    if (clock.monotonicMs() < 12_100) clock.advance(10)
+    return one.transport.activeSinceMs(2n)
+  })
 })
 
 for (const direction of ['toTarget', 'toClient'] as const) {

@@ -123,8 +123,12 @@ export class OutgoingStream {
     return true
   }
 
-  /** Skips the backoff, because the peer is known to be up. */
+  /**
+   * Skips the backoff, because the peer is known to be up. The backoff also starts over, because a member that starts
+   * dials its peers shortly before it listens.
+   */
   skipBackoff(): void {
+    this.#options.backOff.reset()
     if (this.#state.at !== 'waiting') return
     this.#state.timer.cancel()
     this.#connect()
