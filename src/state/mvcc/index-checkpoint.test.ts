@@ -364,9 +364,9 @@ test('a checkpoint is written once there are many rows, and again once enough ar
     onCheckpointFailed: (error) => assert.fail(error),
     onFailure: (error) => assert.fail(error),
   })
-  const isMade = async (): Promise<boolean> => {
+  const isMade = async (check = () => checkpointer.checkpointIfDue()): Promise<boolean> => {
     checkpointStorage.blocks = []
-    checkpointer.checkpointIfDue()
+    check()
     await state.pins.waitUntilUnpinned(1)
     return checkpointStorage.blocks.length > 0
   }
@@ -388,6 +388,13 @@ test('a checkpoint is written once there are many rows, and again once enough ar
   assert.equal(await isMade(), false)
   grow(20_000)
   assert.equal(await isMade(), true, 'an eighth of a large store')
+  const checkLoad = () => checkpointer.checkpointIfLoadIsLight(2)
+  grow(256_000)
+  assert.deepEqual([await isMade(checkLoad), await isMade(checkLoad)], [false, false])
+  grow(4001)
+  assert.equal(await isMade(checkLoad), false, 'the load is heavy')
+  grow(4000)
+  assert.equal(await isMade(checkLoad), true, 'a thirty-second under light load')
   for (const value of ['2', '3']) test.store.applyPut(putOf('a', value))
   await test.store.applyCompaction(test.store.revision).ok?.finished
   assert.equal(await isMade(), true)

@@ -4,6 +4,7 @@
  *
  * A checkpoint costs about 0.5 microseconds per key and is written in slices between other work. A new one is written:
  * - when an eighth of the rows are newer than the last checkpoint, or up to a third in a small store
+ * - under a light write load, when a thirty-second of the rows are newer
  * - when a compaction has passed the last checkpoint's revision
  * - at shutdown, if there is time; otherwise the previous one still works, with more rows to replay
  *
@@ -18,6 +19,9 @@ import type { StoreState } from './state.ts'
 const rowsMin = 50_000
 /** Startup reads this many rows in a second or two, so a small store need not be checkpointed as often. */
 const quickRows = 250_000
+/** At this write rate, a checkpoint for every thirty-second of the rows takes about 5% of a core. */
+const lightRowsPerSecond = 2000
+const lightLoadRowsMin = 10_000
 /** A checkpoint that a concurrent transaction has made unusable is repeated after this many rows. */
 const retryRows = 10_000
 /**
@@ -67,6 +71,7 @@ export class IndexCheckpointer {
   /** The store's position when the last checkpoint was written. */
   #last: LastCheckpoint
   #rowsAddedForRetry = 0
+  #rowsAddedAtLoadCheck = 0
   #running: Promise<void> | undefined
   #hasTime: () => boolean = () => true
   #isClosing = false
@@ -97,10 +102,26 @@ export class IndexCheckpointer {
   /** Starts a checkpoint if one is due. Cheap enough to call after every write to the storage engine. */
   checkpointIfDue(): void {
     const rows = this.#options.rows()
-    if (rows < rowsMin || this.#running !== undefined || this.#isClosing) return
-    if (this.#state.log.rowsAdded < this.#rowsAddedForRetry) return
+    if (!this.#mayStart) return
     const passed = this.#state.compactRevision > this.#last.revision
     if (passed || this.#rowsBehind > Math.max(rows / 8, Math.min(rows / 3, quickRows))) this.#write()
+  }
+
+  /**
+   * Starts a checkpoint early if there is time to spare, which shortens the next start.
+   * @param seconds the time since the last call
+   */
+  checkpointIfLoadIsLight(seconds: number): void {
+    const { rowsAdded } = this.#state.log
+    const isLight = rowsAdded - this.#rowsAddedAtLoadCheck <= lightRowsPerSecond * seconds
+    this.#rowsAddedAtLoadCheck = rowsAdded
+    if (!isLight || !this.#mayStart || this.#state.engine.failure !== undefined) return
+    if (this.#rowsBehind > Math.max(this.#options.rows() / 32, lightLoadRowsMin)) this.#write()
+  }
+
+  get #mayStart(): boolean {
+    if (this.#options.rows() < rowsMin || this.#running !== undefined || this.#isClosing) return false
+    return this.#state.log.rowsAdded >= this.#rowsAddedForRetry
   }
 
   /**

@@ -162,6 +162,11 @@ export class Store {
     this.#checkpointer.checkpointIfDue()
   }
 
+  /** Starts an index checkpoint early if few rows were written in the `seconds` since the last call. */
+  checkpointIndexIfLoadIsLight(seconds: number): void {
+    this.#checkpointer.checkpointIfLoadIsLight(seconds)
+  }
+
   /** Writes an index checkpoint for the next startup. The store must be closed and all its rows flushed. */
   async writeFinalCheckpoint(): Promise<void> {
     await this.#checkpointer.finish()

@@ -11,8 +11,9 @@ import { MemoryGuard } from './memory-guard.ts'
 import { SpaceQuota } from './space-quota.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
 
-/** The memory limit is read again after this many ticks, which is two seconds. */
-const memoryLimitTicks = 20
+/** The memory limit and the write load are checked at this interval. */
+const slowCheckSeconds = 2
+const ticksPerSecond = 10
 
 type BackgroundParts = Pick<
   MemberParts,
@@ -93,7 +94,10 @@ export class BackgroundTasks {
     // them.
     if (machine.engine.failure !== undefined) consensus.onDiskFailure(machine.engine.failure)
     this.refreshSizes()
-    if (this.#ticks++ % memoryLimitTicks === 0) this.#followMemoryLimit()
+    if (this.#ticks++ % (slowCheckSeconds * ticksPerSecond) === 0) {
+      this.#followMemoryLimit()
+      machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
+    }
     this.memory.resizeLargeReads(this.#parts.resources.memory)
     this.space.tick()
     // The truncator checks after each apply call, but misses entries that are applied asynchronously or during a
