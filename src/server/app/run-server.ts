@@ -4,6 +4,7 @@ import { SlotPhase } from '../../generated/keelson/lifecycle.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
+import { collectYoungGeneration } from '../../platform/process/young-collector.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
@@ -16,7 +17,6 @@ import { type ShutdownReason, ShutdownSignals } from './shutdown-signals.ts'
 import { stopOrKill } from './slow-stop.ts'
 import { clientListeners, start } from './start.ts'
 import { logFailedStart, logStart } from './startup-log.ts'
-import { collectYoungGeneration } from './young-collector.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
 export async function runServer(config: Config, logger: Logger): Promise<number> {

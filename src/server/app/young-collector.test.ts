@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import { GCProfiler } from 'node:v8'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { setYoungCollector } from '../../base/buffer-garbage.ts'
+import { collectYoungGeneration } from '../../platform/process/young-collector.ts'
 import { openEngine } from '../../storage/engine/open.ts'
-import { collectYoungGeneration } from './young-collector.ts'
 
-test('reading large rows from RocksDB runs a young collection for every 8 MiB', async (t) => {
+test('reading or scanning large rows from RocksDB runs a young collection for every 8 MiB', async (t) => {
   const collections: string[] = []
   setYoungCollector(() => {
     const profiler = new GCProfiler()
@@ -22,4 +22,8 @@ test('reading large rows from RocksDB runs a young collection for every 8 MiB', 
   assert.equal(collections.length, 3)
   // V8 may replace one of them with a full collection that is due.
   assert.match(collections.join(), /Scavenge|Minor/)
+
+  for (let i = 0; i < 16; i++) await engine.write([{ key: Buffer.from(`row ${i}`), value: Buffer.alloc(1 << 20) }])
+  for await (const rows of engine.scan({ from: Buffer.from('row'), to: Buffer.from('s') })) assert.ok(rows.length > 0)
+  assert.equal(collections.length, 5)
 })

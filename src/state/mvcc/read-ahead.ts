@@ -46,7 +46,7 @@ export async function countRevisionRows(engine: Engine): Promise<number> {
 }
 
 /** Splits `whole` into ranges with equal numbers of revisions. */
-async function splitRange(engine: Engine, whole: KeyRange, count: number): Promise<readonly KeyRange[]> {
+export async function splitRange(engine: Engine, whole: KeyRange, count: number): Promise<readonly KeyRange[]> {
   if (count < 2) return [whole]
   const [first, last] = [
     await findBoundaryRevision(engine, whole, false),

@@ -1,5 +1,7 @@
 /** Turns a RocksDB cursor into ordered chunks of checksum-verified rows. */
+
 import { assert } from '../../base/assert.ts'
+import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import type { EngineView, KeyRange, Row, ViewScan } from './engine.ts'
 import type { ReadErrors } from './rocksdb-errors.ts'
 import type { Cursor, CursorStep } from './rocksdb-handle.ts'
@@ -160,11 +162,14 @@ function decodeStepRows(
   errors: ReadErrors,
 ): readonly Row[] {
   const rows: Row[] = []
+  let bytes = 0
   for (let i = reversedRows.length - 1; i > 0; i -= 2) {
     const column = reversedRows[keysOnly ? i : i - 1]
     assert(Buffer.isBuffer(column), 'the native module returns Buffers')
     rows.push(keysOnly ? { key: column, value: noValue } : verifyRow(column, rows.at(-1)?.key ?? before, errors))
+    bytes += column.length
   }
+  noteBufferGarbage(bytes)
   return rows
 }
 

@@ -2,11 +2,13 @@
  * The jobs that read a whole copy of the state. Each is a function of files that no longer change, so it can run in
  * another thread (`start-thread.ts`), or inline in the simulator.
  */
+
 import { crc32c } from '../../../base/crc32c.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import { type HashPlan, hashPlannedRows } from '../../../state/mvcc/hash-kv.ts'
+import { splitRange } from '../../../state/mvcc/read-ahead.ts'
 import { encodeApplied, RowCounter, readApplied, verifyRowCounts } from '../../../storage/engine/applied.ts'
-import type { Engine } from '../../../storage/engine/engine.ts'
+import type { Engine, KeyRange } from '../../../storage/engine/engine.ts'
 import { allKeys, replicatedSpaces, spaceOf, spaceRange } from '../../../storage/engine/keyspace.ts'
 
 export type BulkTask =
@@ -64,18 +66,30 @@ function encodeHash(hash: number): Buffer {
   return bytes
 }
 
-/** Reads and counts all rows. The scan verifies the checksum of each. */
+/**
+ * Reads and counts all rows. The scan verifies the checksum of each. It reads two halves at once, because a single scan
+ * leaves this thread waiting for RocksDB half of the time.
+ */
 async function verifyRows(engine: Engine): Promise<RowCounter> {
   const counts = new RowCounter()
-  await using view = engine.view()
-  for await (const rows of view.scan(allKeys)) {
+  const [, secondHalf] = await splitRange(engine, spaceRange('revisions'), 2)
+  const middle = secondHalf?.from ?? spaceRange('revisions').from
+  await Promise.all([
+    countRows(engine, { ...allKeys, to: middle }, counts),
+    countRows(engine, { ...allKeys, from: middle }, counts),
+  ])
+  return counts
+}
+
+async function countRows(engine: Engine, range: KeyRange, counts: RowCounter): Promise<void> {
+  await using view = engine.view(range)
+  for await (const rows of view.scan(range)) {
     for (const { key } of rows) {
       const space = spaceOf(key)
       if (space === undefined) throw new Error(`the row with key ${key.toString('hex')} is in no known key space`)
       if (replicatedSpaces.includes(space)) counts.add(space, 1)
     }
   }
-  return counts
 }
 
 /** A CRC of all replicated rows. */

@@ -3,8 +3,10 @@
  *
  * The thread is asked to stop and is never terminated, so it closes its database and its files itself.
  */
+
 import { on } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
 import type { BulkJob, RunningJob } from './jobs.ts'
 
 /** `more` acknowledges a chunk of output. */
@@ -32,6 +34,7 @@ export function startThread(job: BulkJob): RunningJob {
     for await (const [message] of messages) {
       if (message === 'done') return
       send('more')
+      noteBufferGarbage(message.length)
       yield Buffer.from(message.buffer, message.byteOffset, message.length)
     }
     throw new Error('the thread was stopped before it finished')

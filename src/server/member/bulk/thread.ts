@@ -1,7 +1,10 @@
 /** The script of the worker thread that `start-thread.ts` starts. It runs one job, then exits. */
+
 import { parentPort, workerData } from 'node:worker_threads'
 import { defined } from '../../../base/assert.ts'
+import { setYoungCollector } from '../../../base/buffer-garbage.ts'
 import { enableHardwareCrc } from '../../../platform/io/hardware-crc.ts'
+import { collectYoungGeneration } from '../../../platform/process/young-collector.ts'
 import { openRocksDbCopy } from '../../../storage/engine/rocksdb.ts'
 import { type BulkJob, runJob } from './jobs.ts'
 import type { FromThread, ToThread } from './start-thread.ts'
@@ -51,6 +54,7 @@ async function run(job: BulkJob): Promise<void> {
   const { signal } = stopped
   // The main thread has already logged it if there are no hardware checksums.
   enableHardwareCrc({ info: () => undefined })
+  setYoungCollector(collectYoungGeneration)
   await using engine = await openRocksDbCopy(job.directory, { verifyTables: job.task.kind === 'verify', signal })
   signal.throwIfAborted()
   // Closing interrupts a scan that has no output. `await using` waits for the same promise.

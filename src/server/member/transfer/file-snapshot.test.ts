@@ -12,7 +12,7 @@ import { realClock } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { WorkScheduler } from '../../../resources/work-scheduler.ts'
-import { decodeApplied, readApplied } from '../../../storage/engine/applied.ts'
+import { decodeApplied, findReasonToCount, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { idKey, spaceKey } from '../../../storage/engine/keyspace.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
@@ -155,6 +155,16 @@ test("the receiver gets the sender's rows and index checkpoint, and nothing that
   const blocks: string[] = []
   assert.equal(await received.checkpointStorage?.read((block) => void blocks.push(block.toString())), 'whole')
   assert.deepEqual(blocks, ['the index'])
+})
+
+test('the install counts rows again only if they arrived as rows, which are not verified before', async (t) => {
+  const reasons = []
+  for (const link of [connect(t), connect(t, { isOlderRelease: true })]) {
+    await link.transfer()
+    await using received = await link.openReceived()
+    reasons.push(findReasonToCount(received, (await readApplied(received)) ?? assert.fail()))
+  }
+  assert.deepEqual(reasons, [undefined, 'no clean stop was recorded'])
 })
 
 test('a damaged index checkpoint is dropped, and the rows are kept', async (t) => {

@@ -7,8 +7,10 @@
  * The first byte of the row stream (`state-stream.ts`) is the version of the applied record, so a receiver can tell the
  * formats apart, and an older release rejects this one.
  */
+
 import { join } from 'node:path'
-import type { Files } from '../../../platform/io/files.ts'
+import { noteBufferGarbage } from '../../../base/buffer-garbage.ts'
+import type { Files, OpenFile } from '../../../platform/io/files.ts'
 import { type Applied, decodeApplied, encodeApplied } from '../../../storage/engine/applied.ts'
 import { fileFormat, isCopiedFileName } from '../../../storage/engine/rocksdb-files.ts'
 import type { StateCopy } from '../bulk/state-copies.ts'
@@ -43,6 +45,7 @@ export async function* encodeFileStream(files: Files, { directory, applied }: St
         const chunk = Buffer.allocUnsafe(Math.min(chunkBytes, bytes - at))
         if ((await file.read(chunk, at)) < chunk.length) throw new Error(`${name} was truncated while it was sent`)
         yield chunk
+        noteBufferGarbage(chunk.length)
       }
     } finally {
       await file.close()
@@ -96,24 +99,44 @@ export async function writeStreamedFiles(
   { listed, chunks }: { readonly listed: readonly ListedFile[]; readonly chunks: AsyncIterator<Buffer> },
 ): Promise<void> {
   await files.makeDirectory(directory)
-  for (const { name, bytes } of listed) {
-    const file = await files.open(join(directory, name), { mode: 'create' })
+  for (const entry of listed) {
+    const file = await files.open(join(directory, entry.name), { mode: 'create' })
     try {
-      for (let at = 0, synced = 0; at < bytes; ) {
-        const chunk = await chunks.next()
-        if (chunk.done === true || chunk.value.length > bytes - at)
-          throw new SnapshotStreamError(`the snapshot's file ${name} does not have its listed size of ${bytes} bytes`)
-        await file.write([chunk.value], at)
-        at += chunk.value.length
-        if (at - synced < bytesPerSync || at === bytes) continue
-        await file.sync()
-        synced = at
-      }
-      await file.sync()
+      await writeStreamedFile(file, entry, chunks)
     } finally {
       await file.close()
     }
   }
   if ((await chunks.next()).done !== true) throw new SnapshotStreamError('the snapshot has data after its last file')
   await files.syncDirectory(directory)
+}
+
+/** Receives each chunk while the previous one is written. No write is in flight when this returns or throws. */
+async function writeStreamedFile(
+  file: OpenFile,
+  { name, bytes }: ListedFile,
+  chunks: AsyncIterator<Buffer>,
+): Promise<void> {
+  let synced = 0
+  const write = async (chunk: Buffer, at: number): Promise<void> => {
+    await file.write([chunk], at)
+    noteBufferGarbage(chunk.length)
+    const end = at + chunk.length
+    if (end - synced < bytesPerSync || end === bytes) return
+    await file.sync()
+    synced = end
+  }
+  let writing = Promise.resolve()
+  for (let at = 0; at < bytes; ) {
+    const receiving = chunks.next()
+    await Promise.allSettled([writing, receiving])
+    await writing
+    const chunk = await receiving
+    if (chunk.done === true || chunk.value.length > bytes - at)
+      throw new SnapshotStreamError(`the snapshot's file ${name} does not have its listed size of ${bytes} bytes`)
+    writing = write(chunk.value, at)
+    at += chunk.value.length
+  }
+  await writing
+  await file.sync()
 }

@@ -50,8 +50,10 @@ export async function buildNextState<T>(options: {
   /** Puts files into the engine's directory before it is opened. Otherwise the engine is empty. */
   readonly prepare?: (path: string) => Promise<void>
   readonly fill: (engine: Engine) => Promise<T>
+  /** May close the engine after `fill` has succeeded. It is closed afterwards in any case. */
+  readonly close?: (engine: Engine) => Promise<unknown>
 }): Promise<T> {
-  const { files, directory, open, prepare, fill } = options
+  const { files, directory, open, prepare, fill, close } = options
   const { incoming } = stateDirectories(directory)
   await files.remove(incoming)
   try {
@@ -61,6 +63,7 @@ export async function buildNextState<T>(options: {
     try {
       await engine.write([{ key: hasWalMarkerKey, value: Buffer.alloc(0) }])
       filled = await fill(engine)
+      await close?.(engine)
     } finally {
       await engine.close()
     }

@@ -96,6 +96,7 @@ export interface ReceiveOptions {
 interface StateBuilder {
   readonly prepare?: (path: string) => Promise<void>
   readonly fill: (engine: Engine) => Promise<void>
+  readonly close?: (engine: Engine) => Promise<unknown>
 }
 
 /**
@@ -161,6 +162,8 @@ async function fromFiles(options: ReceiveOptions, first: Buffer, chunks: AsyncIt
       const checkpoint = await engine.checkpointStorage?.adopt()
       if (typeof checkpoint === 'object') onCheckpointUnusable?.(checkpoint.unusable)
     },
+    // `verify` has counted the rows, so the install need not. If nothing can be recorded, it counts them again.
+    close: async (engine) => engine.recordStopAndClose?.(applied.index),
   }
 }
 
