@@ -225,18 +225,18 @@ test('a member that dials before it listens is reached without a long backoff', 
   const reserved = await TestMember.start({ id: 2n })
   await reserved.transport.close()
   one.transport.setPeer(2n, [reserved.url])
+  const failures = (count: number) =>
+    eventually(`${count} dials fail`, () => one.stats(2n).sendFailures >= count || undefined)
   // Each round dials both streams.
-  const failsRounds = (rounds: number) =>
-    eventually(`${rounds} rounds fail`, () => one.stats(2n).sendFailures >= 2 * rounds || undefined)
   for (let round = 1; round <= 12; round++) {
-    await failsRounds(round)
+    await failures(2 * round)
     clock.advance(1000)
   }
-  await failsRounds(13)
+  await failures(26)
   const two = await TestMember.start({ id: 2n })
   two.transport.setPeer(1n, [one.url])
   await two.connected(one)
-  await failsRounds(14)
+  await failures(28)
   closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }, reserved.port))
   await eventually('the second member is reached', () => {
     if (clock.monotonicMs() < 12_100) clock.advance(10)
