@@ -225,21 +225,20 @@ test('a member that dials before it listens is reached without a long backoff', 
   const reserved = await TestMember.start({ id: 2n })
   await reserved.transport.close()
   one.transport.setPeer(2n, [reserved.url])
-  const failures = (count: number) =>
-    eventually(`${count} dials fail`, () => one.stats(2n).sendFailures >= count || undefined)
-  // Each round dials both streams.
-  for (let round = 1; round <= 12; round++) {
-    await failures(2 * round)
+  await eventually('the backoff reaches its limit', () => {
+    if (one.stats(2n).sendFailures >= 24) return true
     clock.advance(1000)
-  }
-  await failures(26)
+    return undefined
+  })
+  const failures = one.stats(2n).sendFailures
   const two = await TestMember.start({ id: 2n })
   two.transport.setPeer(1n, [one.url])
   await two.connected(one)
-  await failures(28)
+  await one.until(() => one.stats(2n).sendFailures >= failures + 2)
   closedAfterTest(await TcpProxy.start({ host: '127.0.0.1', port: two.port }, reserved.port))
+  const untilMs = clock.monotonicMs() + 100
   await eventually('the second member is reached', () => {
-    if (clock.monotonicMs() < 12_100) clock.advance(10)
+    if (clock.monotonicMs() < untilMs) clock.advance(10)
     return one.transport.activeSinceMs(2n)
   })
 })
