@@ -13,8 +13,8 @@ import { objectBytes } from './workloads.ts'
 
 const GB = 1e9
 const quotaFlag = `--quota-backend-bytes=${64 * GB}`
-/** Disk space per byte of values, with room for the log, for RocksDB's compactions and for a snapshot. */
-const diskPerValueByte = 1.5
+/** Disk space per byte of values. They compress to 0.6, and a snapshot or a replaced member adds one copy to three. */
+const diskPerValueByte = 0.9
 const stoppedMs = 5 * 60_000
 /** The share of the objects that is overwritten before the compaction. */
 const overwrittenShare = 0.25

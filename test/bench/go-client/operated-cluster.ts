@@ -1,5 +1,4 @@
 /** Three Keelson members that a benchmark stops, restarts and replaces while they are under load. */
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
@@ -108,7 +107,6 @@ export class OperatedCluster {
     })
     // A removed member that has not heard of its removal would keep running.
     await this.#running.get(follower)?.kill()
-    await rm(join(this.#run.directory, follower.name), { recursive: true })
     const name = 'replacement'
     const flags = await addMember(client, name, { isLearner: false })
     const [port = 0] = await freePorts(1)
