@@ -5,7 +5,6 @@ import { realClock } from '../../platform/io/clock.ts'
 import { enableHardwareCrc } from '../../platform/io/hardware-crc.ts'
 import { collectYoungGeneration } from '../../platform/io/young-collector.ts'
 import { extendStartTimeout, reportToSystemd } from '../../platform/process/systemd-status.ts'
-import { lowerThreadPriority } from '../../platform/process/thread-priority.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod, Quarantine } from '../managed/managed-pod.ts'
@@ -55,7 +54,6 @@ async function runOnce(
     const serving = start({ config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted }).then(() => {
       served = true
       tuneCompiler()
-      deferMerges(logger)
     })
     await extendStartTimeout(Promise.race([serving, shutdownSignals.pending]), logger)
     if (served) await Promise.race([reportToSystemd('READY=1', logger), shutdownSignals.pending])
@@ -104,13 +102,6 @@ async function runOnce(
   // A removal counts as a failure only if it interrupted startup. It never does for a managed member, because the
   // controller may remove that member while its pod shuts down.
   return { code: reason.kind === 'removed' && !served && !config.managed ? startupExitCodes.removed : 0 }
-}
-
-/** RocksDB merges files for minutes after a large compaction. If the cores are busy, requests should go first. */
-function deferMerges(logger: Logger): void {
-  lowerThreadPriority('rocksdb:low').catch((error: unknown) =>
-    logger.info("cannot lower the priority of RocksDB's background merges", { error }),
-  )
 }
 
 function isWrongClusterError(error: unknown): boolean {
