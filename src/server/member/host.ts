@@ -106,8 +106,8 @@ export class Host implements MemberPort {
   private constructor(options: HostOptions, directory: DataDirectory) {
     this.#options = options
     this.#directory = directory
-    const { files, logger, startBulkJob: start = startThread } = options
-    this.#copies = new StateCopies({ files, directory: directory.member, logger })
+    const { files, clock, logger, startBulkJob: start = startThread } = options
+    this.#copies = new StateCopies({ files, directory: directory.member, clock, logger })
     this.#bulkJobs = new BulkJobs({ copies: this.#copies, start, memory: this.resources.memory.largeReads, logger })
     this.resources.clients.findUser = (call) => this.#member?.auth.findUser(call)
   }

@@ -2,10 +2,12 @@
  * Makes hard-linked copies of the state in `state.copy.N`, next to `state`. A copy takes almost no space at first, but it
  * keeps the files that RocksDB deletes meanwhile.
  */
+
 import { join } from 'node:path'
 import { defined } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
+import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { type Applied, readApplied } from '../../../storage/engine/applied.ts'
@@ -17,6 +19,10 @@ const MiB = 1024 * 1024
 const stateBytesMin = 8 * MiB
 /** Copies and received files leave this much space free: enough for a new WAL segment and a flush. */
 export const spareDiskBytes = 128 * MiB
+
+/** A file system blocks other syncs while it frees space, for about 25 ms per step. */
+const freeStepBytes = 64 * MiB
+const freePauseMs = 50
 
 const namePrefix = 'state.copy.'
 /** The errors of `link` on a file system without hard links. */
@@ -33,6 +39,7 @@ export interface StateCopiesOptions {
   readonly files: Files
   /** The directory that contains `state`. */
   readonly directory: string
+  readonly clock: Pick<Clock, 'setTimer'>
   readonly logger: Logger
 }
 
@@ -68,13 +75,13 @@ export class StateCopies {
   async copy(engine: Engine): Promise<StateCopy | undefined> {
     if (this.#isClosed) throw new RequestError('Stopped')
     if (!this.#hasHardLinks) return undefined
-    const { files, logger } = this.#options
+    const { logger } = this.#options
     const directory = join(this.#options.directory, `${namePrefix}${++this.#count}`)
     const filling = this.#fill(engine, directory)
     let removal: Promise<void> | undefined
     const remove = (): Promise<void> => {
       removal ??= Promise.allSettled([filling])
-        .then(() => files.remove(directory))
+        .then(() => this.#removeInSteps(engine, directory))
         .catch((error: unknown) => logger.warn('cannot remove a copy of the state until the next start', { error }))
         .finally(() => this.#removals.delete(remove))
       return removal
@@ -97,6 +104,23 @@ export class StateCopies {
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all([...this.#removals].map((remove) => remove()))
+  }
+
+  /** After a compaction, a copy may hold the last links to gigabytes of files. */
+  async #removeInSteps(engine: Engine, copy: string): Promise<void> {
+    const { files, clock } = this.#options
+    let freedBytes = 0
+    for (const name of (await files.stat(copy)) === undefined ? [] : await files.list(copy)) {
+      if (this.#isClosed) break
+      if ((await files.stat(join(engine.directory, name))) !== undefined) continue
+      freedBytes += (await files.stat(join(copy, name)))?.bytes ?? 0
+      await files.remove(join(copy, name))
+      if (freedBytes < freeStepBytes) continue
+      freedBytes = 0
+      await files.syncDirectory(copy)
+      await sleep(clock, freePauseMs)
+    }
+    await files.remove(copy)
   }
 
   async #fill(engine: Engine, copy: string): Promise<Applied> {
