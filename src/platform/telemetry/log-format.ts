@@ -116,7 +116,10 @@ function jsonReplacer(this: unknown, key: string, value: unknown): unknown {
 
 /** Joins an error's message with those of its causes: `open segment 7: ENOSPC: no space left on device`. */
 export function errorText(error: Error): string {
-  const own = error.message === '' ? error.name : error.message
-  const cause = error.cause instanceof Error ? errorText(error.cause) : ''
-  return own.endsWith(cause) ? own : `${own}: ${cause}`
+  let text = ''
+  for (let next: unknown = error; next instanceof Error; next = next.cause) {
+    const message = next.message === '' ? next.name : next.message
+    if (!text.includes(message)) text += text === '' ? message : `: ${message}`
+  }
+  return text
 }

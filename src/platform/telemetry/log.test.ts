@@ -48,6 +48,15 @@ const fieldRows: { name: string; fields: LogLineFields; want: string }[] = [
     fields: { error: new Error('m2: no answer', { cause: new Error('no answer') }) },
     want: '"error":"m2: no answer"',
   },
+  {
+    name: 'causes that the message quotes are not repeated',
+    fields: {
+      error: new Error('receive: write: no space. Restart.', {
+        cause: new Error('write: no space. Restart.', { cause: new Error('no space') }),
+      }),
+    },
+    want: '"error":"receive: write: no space. Restart."',
+  },
   { name: 'NaN becomes a string', fields: { took: Number.NaN }, want: '"took":"NaN"' },
   { name: 'quotes and newlines are escaped', fields: { why: 'a "b"\n' }, want: String.raw`"why":"a \"b\"\n"` },
 ]
