@@ -124,7 +124,7 @@ test('a connection that breaks mid-transfer fails on both sides', { timeout }, a
     /ECONNRESET|EPIPE|broke|hang up/,
   )
   await two.until(() => two.stats(1n).snapshotReceiveFailures === 1)
-  assert.ok(failure instanceof Error)
+  assert.match(String(failure), /the connection to the sender broke/)
   assert.ok(ended, 'the source of the pieces was ended')
   assert.equal(one.stats(2n).snapshotSendFailures, 1)
 })

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { toError } from '../../base/error-message.ts'
 import type { Clock } from '../../platform/io/clock.ts'
+import { errorCode } from '../../platform/io/files.ts'
 import { discardBody } from './http-body.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { rejectRequest } from './peer-server.ts'
@@ -81,6 +82,9 @@ async function* readParts(
       onBytes(value.length)
       yield* reader.feed(value)
     }
+  } catch (cause) {
+    // Node.js reports this only as `aborted`.
+    throw errorCode(cause) === 'ECONNRESET' ? new Error('the connection to the sender broke', { cause }) : cause
   } finally {
     await body.return?.()
   }
