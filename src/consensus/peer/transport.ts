@@ -279,6 +279,11 @@ export class PeerTransport<M> {
     return this.#statsTable.unidentified
   }
 
+  /** Counts a snapshot that failed before it could be passed to `sendSnapshot`. */
+  countUnsentSnapshot(to: bigint): void {
+    this.#statsTable.of(to).snapshotSendFailures++
+  }
+
   /** Closes all connections and aborts snapshot transfers. Resolves once no snapshot handler is running. */
   async close(): Promise<void> {
     this.#closed = true

@@ -224,8 +224,10 @@ export class Peers implements PeerLink {
     }
     const logFields = { 'to-peer': hexId(message.to), 'raft-index': message.snapshot?.index }
     this.#options.logger.info('sending database snapshot', logFields)
+    let hasStarted = false
     member
       .sendState(traced, (snapshot, chunks) => {
+        hasStarted = true
         span?.set('keelson.raft.snapshot.index', snapshot.snapshot?.index ?? 0)
         return this.transport.sendSnapshot(snapshot.to, {
           meta: peerCodec.encode(snapshot),
@@ -238,6 +240,7 @@ export class Peers implements PeerLink {
           report(true)
         },
         (error: unknown) => {
+          if (!hasStarted) this.transport.countUnsentSnapshot(message.to)
           this.#options.logger.warn('failed to send database snapshot', { ...logFields, error })
           report(false, toError(error))
         },

@@ -2,13 +2,13 @@
  * Negotiates the format of a large snapshot. The sender offers its files in the peer call `snapshotOffer`, and the
  * receiver chooses files or rows. A release that does not know the call gets rows.
  */
-import { formatBinarySize } from '../../../base/format-size.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { fileFormat } from '../../../storage/engine/rocksdb-files.ts'
 import { spareDiskBytes } from '../bulk/state-copies.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
+import { noSpaceError } from './receiver-space.ts'
 
 export type SnapshotFormat = 'files' | 'rows'
 
@@ -54,8 +54,5 @@ export async function chooseFormat(
   if (engineKind === 'rocksdb' && format === fileFormat && fileBytes + spareDiskBytes <= free) return 'files'
   // The transport rejects a second snapshot, and that rejection makes it abort the first one sooner if it has stalled.
   if (rowBytes <= free || isReceiving) return 'rows'
-  throw new Error(
-    `no space for a snapshot of ${formatBinarySize(rowBytes)}: the disk of ${directory} has ${formatBinarySize(free)} free. ` +
-      'Enlarge the disk, or replace this member with one that has an empty data directory',
-  )
+  throw noSpaceError(directory, free, rowBytes)
 }

@@ -15,6 +15,7 @@ import type { StateCopies } from '../bulk/state-copies.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { offerFiles, type SnapshotSizes } from './file-offer.ts'
 import { encodeFileStream } from './file-stream.ts'
+import { estimateSpaceForRows } from './receiver-space.ts'
 import type { StateStream } from './state-stream.ts'
 
 const fileFailuresMax = 2
@@ -83,9 +84,10 @@ export class FileSender {
   async #estimateSizes(): Promise<SnapshotSizes> {
     const { engine, logicalBytes, files } = this.#options
     const checkpointBytes = (await files.stat(join(engine.directory, checkpointFileName)))?.bytes ?? 0
-    const { totalBytes, liveBytes } = engine.sizes()
+    // RocksDB's estimate of the live data is often too low, because it skips files whose key ranges overlap.
+    const { totalBytes } = engine.sizes()
     // The receiver has two copies of the index checkpoint while it rewrites it.
-    return { fileBytes: totalBytes + 2 * checkpointBytes, rowBytes: Math.min(liveBytes, logicalBytes()) }
+    return { fileBytes: totalBytes + 2 * checkpointBytes, rowBytes: estimateSpaceForRows(totalBytes, logicalBytes()) }
   }
 }
 

@@ -264,13 +264,24 @@ test('a sender with a full disk sends rows', async (t) => {
 
 test('a receiver without space rejects the offer, and one whose disk fills up removes the files', async (t) => {
   const small = connect(t, { receiverFiles: withFreeBytes(1 << 20) })
-  await assert.rejects(small.transfer(), /no space for a snapshot of 8\.\d+ MiB: the disk of .* has 1 MiB free/)
+  await assert.rejects(small.transfer(), /no space for a snapshot, which needs 2\d(\.\d+)? MiB: .* has 1 MiB free/)
   await small.assertNothingLeft()
   const open: Files['open'] = (path, how) =>
     path.endsWith('CURRENT') ? Promise.reject(failure('ENOSPC')) : realFiles.open(path, how)
   const filling = connect(t, { receiverFiles: { ...realFiles, open } })
   await assert.rejects(filling.transfer(), /failed to receive the snapshot at index \d+: the disk of .* is full/)
   await filling.assertNothingLeft()
+})
+
+test('a receiver rejects rows that would only just fit, because they also pass through the log', async (t) => {
+  const link = connect(t, { receiverFiles: withFreeBytes(engine.sizes().totalBytes + (1 << 20)) })
+  await assert.rejects(link.transfer(), /no space for a snapshot, which needs/)
+})
+
+test('a receiver that got no offer abandons the rows before its disk is full', async (t) => {
+  const link = connect(t, { isOlderRelease: true, receiverFiles: withFreeBytes(4 << 20) })
+  await assert.rejects(link.transfer(), /no space for a snapshot: the disk of .* has 4 MiB free\. Enlarge the disk/)
+  await link.assertNothingLeft()
 })
 
 test('a receiver with space for the tables but not for the index checkpoint gets rows', async (t) => {

@@ -21,6 +21,7 @@ import type { SnapshotFormat } from './file-offer.ts'
 import type { FileSender } from './file-sender.ts'
 import { decodeFileStreamHeader, isFileStream, writeStreamedFiles } from './file-stream.ts'
 import { buildNextState, hasWalMarkerKey } from './incoming-state.ts'
+import { stopBeforeDiskIsFull } from './receiver-space.ts'
 import { openStateStream, readStateStream, SnapshotStreamError, type StateStream } from './state-stream.ts'
 
 export interface SnapshotSource {
@@ -127,7 +128,7 @@ export async function receiveStateSnapshot(options: ReceiveOptions): Promise<Sna
 }
 
 async function fromRows(
-  { message }: ReceiveOptions,
+  { files, directory, message }: ReceiveOptions,
   first: Buffer,
   rest: AsyncIterator<Buffer>,
 ): Promise<StateBuilder> {
@@ -135,7 +136,7 @@ async function fromRows(
     yield first
     yield* { [Symbol.asyncIterator]: () => rest }
   }
-  const { applied, rows } = await readStateStream(chunks())
+  const { applied, rows } = await readStateStream(stopBeforeDiskIsFull(files, directory, chunks()))
   checkPosition(applied, message)
   return {
     fill: async (engine) => {
