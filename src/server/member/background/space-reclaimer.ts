@@ -4,11 +4,10 @@
  * The engine writes tombstones and merges them with the deleted rows on its own schedule, which can take very long
  * under a light write load. The bytes dropped by compactions are therefore summed, and once they are a significant
  * fraction of the remaining data, an engine compaction is triggered. It covers only the compacted revisions and runs in
- * chunks with pauses, so that requests and the engine's own compactions can run in between. The bytes rewritten are at
- * most a few times the bytes reclaimed.
+ * chunks, so each call is short and the engine's own compactions can run in between. The bytes rewritten are at most a
+ * few times the bytes reclaimed.
  */
 
-import { sleep } from '../../../platform/io/clock.ts'
 import { revisionRange } from '../../../storage/engine/keyspace.ts'
 import type { MemberParts } from '../member-parts.ts'
 
@@ -19,17 +18,14 @@ const droppedBytesMin = 16 * MiB
 const droppedShareMin = 0.2
 /** The approximate size of one engine compaction call. */
 const chunkBytes = 64 * MiB
-/** The pause after a chunk, as a multiple of the chunk's duration. */
-const pauseFactor = 3
-const pauseMsMax = 10_000
 
-type ReclaimerParts = Pick<MemberParts, 'clock' | 'engine' | 'logger' | 'machine' | 'consensus'>
+type ReclaimerParts = Pick<MemberParts, 'engine' | 'logger' | 'machine' | 'consensus'>
 
 export class SpaceReclaimer {
   readonly #parts: ReclaimerParts
   #reclaimedBytes = 0
   #running: Promise<void> | undefined
-  readonly #stopped = new AbortController()
+  #stopped = false
 
   constructor(parts: ReclaimerParts) {
     this.#parts = parts
@@ -48,31 +44,26 @@ export class SpaceReclaimer {
       },
       (error: Error) => {
         this.#running = undefined
-        if (!this.#stopped.signal.aborted) consensus.onDiskFailure(error)
+        if (!this.#stopped) consensus.onDiskFailure(error)
       },
     )
   }
 
   /** Starts no further engine compactions, and resolves once the current one has finished. */
   async stop(): Promise<void> {
-    this.#stopped.abort()
+    this.#stopped = true
     await this.#running
   }
 
   async #run(): Promise<void> {
-    const { clock, engine, logger, machine } = this.#parts
-    const { signal } = this.#stopped
+    const { engine, logger, machine } = this.#parts
     const before = engine.sizes().totalBytes
     const end = machine.store.compactRevision + 1
     const chunks = Math.max(1, Math.ceil(before / chunkBytes))
-    for (let chunk = 0; chunk < chunks && !signal.aborted; chunk++) {
+    for (let chunk = 0; chunk < chunks && !this.#stopped; chunk++) {
       const from = Math.floor((end * chunk) / chunks)
       const to = Math.floor((end * (chunk + 1)) / chunks)
-      if (from === to) continue
-      const startMs = clock.monotonicMs()
-      await engine.compact(revisionRange(from, to))
-      const pauseMs = Math.min(pauseFactor * (clock.monotonicMs() - startMs), pauseMsMax)
-      if (to < end) await sleep(clock, pauseMs, signal)
+      if (from < to) await engine.compact(revisionRange(from, to))
     }
     logger.info('reclaimed the disk space of compacted revisions', {
       'db-size-bytes-before': before,
