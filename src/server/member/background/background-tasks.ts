@@ -96,7 +96,7 @@ export class BackgroundTasks {
     this.refreshSizes()
     if (this.#ticks++ % (slowCheckSeconds * ticksPerSecond) === 0) {
       this.#followMemoryLimit()
-      machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
+      if (this.#ticks > 1) machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
     }
     this.memory.resizeLargeReads(this.#parts.resources.memory)
     this.space.tick()

@@ -19,6 +19,8 @@ type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'obser
 
 /** As in etcd. */
 const backupWarningMs = 30_000
+/** The size of a SHA-256. */
+const digestBytes = 32
 
 export class FullScanOperations {
   readonly #options: FullScanOptions
@@ -176,6 +178,8 @@ function readBackup({ first, rest }: ScanOutput): Omit<Backup, 'version'> {
       if (left > 0) yield chunk.subarray(0, left)
       left = Math.max(0, left - chunk.length)
     }
+    const extraBytes = Buffer.concat(digestParts).length
+    if (extraBytes !== digestBytes) throw new Error(`the backup ends with ${extraBytes} bytes instead of its digest`)
   }
   return { bytes, chunks: chunks(), digest: () => Buffer.concat(digestParts) }
 }

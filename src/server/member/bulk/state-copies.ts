@@ -75,13 +75,14 @@ export class StateCopies {
   async copy(engine: Engine): Promise<StateCopy | undefined> {
     if (this.#isClosed) throw new RequestError('Stopped')
     if (!this.#hasHardLinks) return undefined
-    const { logger } = this.#options
+    const { files, logger } = this.#options
     const directory = join(this.#options.directory, `${namePrefix}${++this.#count}`)
     const filling = this.#fill(engine, directory)
     let removal: Promise<void> | undefined
     const remove = (): Promise<void> => {
       removal ??= Promise.allSettled([filling])
-        .then(() => this.#removeInSteps(engine, directory))
+        .then(() => this.#freeInSteps(engine, directory))
+        .finally(() => files.remove(directory))
         .catch((error: unknown) => logger.warn('cannot remove a copy of the state until the next start', { error }))
         .finally(() => this.#removals.delete(remove))
       return removal
@@ -107,7 +108,7 @@ export class StateCopies {
   }
 
   /** After a compaction, a copy may hold the last links to gigabytes of files. */
-  async #removeInSteps(engine: Engine, copy: string): Promise<void> {
+  async #freeInSteps(engine: Engine, copy: string): Promise<void> {
     const { files, clock } = this.#options
     let freedBytes = 0
     for (const name of (await files.stat(copy)) === undefined ? [] : await files.list(copy)) {
@@ -120,7 +121,6 @@ export class StateCopies {
       await files.syncDirectory(copy)
       await sleep(clock, freePauseMs)
     }
-    await files.remove(copy)
   }
 
   async #fill(engine: Engine, copy: string): Promise<Applied> {
