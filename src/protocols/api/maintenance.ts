@@ -9,9 +9,10 @@ import type {
   StatusResponseInit,
 } from '../../generated/etcdserverpb/maintenance.ts'
 import { AlarmAction, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
+import type { Resources } from '../../resources/resources.ts'
 import { workCost } from '../../resources/work-scheduler.ts'
 import { header } from './header.ts'
-import { type Alarm, AlarmType, type Backup, type Call, type MemberPort } from './member-port.ts'
+import { type Alarm, AlarmType, type Call, type MemberPort } from './member-port.ts'
 import { sendAll } from './send-all.ts'
 import { type Handlers, replyWhenResolved, runOrFail } from './service.ts'
 
@@ -59,7 +60,7 @@ export function maintenanceHandlers(backend: MemberPort): Handlers<typeof Mainte
     },
 
     snapshot(_request, stream) {
-      sendAll(stream, snapshotInTurns(backend, stream))
+      sendAll(stream, inTurns(snapshotMessages(backend), backend.resources, stream))
     },
 
     moveLeader({ targetId }, call) {
@@ -103,34 +104,32 @@ export function statusResponse(backend: MemberPort): StatusResponseInit {
  * Yields the snapshot in blobs of {@link snapshotBlobBytes}, followed by a 32-byte SHA-256 of the data with which the
  * client verifies it. `remaining_bytes` counts the bytes after each blob, excluding the digest.
  */
-export async function* snapshotMessages({
-  bytes,
-  version,
-  chunks,
-  digest,
-}: Backup): AsyncGenerator<SnapshotResponseInit> {
-  const hash = createHash('sha256')
+export async function* snapshotMessages(backend: MemberPort): AsyncGenerator<SnapshotResponseInit> {
+  const { bytes, version, chunks } = await backend.maintenance.snapshot()
+  const digest = createHash('sha256')
   let remainingBytes = bytes
   for await (const blob of rechunk(chunks, snapshotBlobBytes)) {
-    if (digest === undefined) hash.update(blob)
+    digest.update(blob)
     remainingBytes -= blob.length
     yield { remainingBytes, blob, version }
   }
   if (remainingBytes !== 0) throw new Error(`the snapshot is ${remainingBytes} bytes shorter than announced`)
-  yield { remainingBytes: 0, blob: digest?.() ?? hash.digest(), version }
+  yield { remainingBytes: 0, blob: digest.digest(), version }
 }
 
-/** The cost of a byte if this thread builds and hashes the backup, and if it only sends it. */
-const costPerByte = { built: 4, sent: 0.5 }
+/** Building a backup takes about four times as long as sending it. */
+const snapshotCostPerByte = 4
 
-async function* snapshotInTurns(backend: MemberPort, call: Call): AsyncGenerator<SnapshotResponseInit> {
-  const { scheduler, clients } = backend.resources
+async function* inTurns(
+  messages: AsyncIterable<SnapshotResponseInit>,
+  { scheduler, clients }: Resources,
+  call: Call,
+): AsyncGenerator<SnapshotResponseInit> {
   const client = clients.identify(call)
-  const backup = await backend.maintenance.snapshot()
   let cost = 0
-  for await (const message of snapshotMessages(backup)) {
+  for await (const message of messages) {
     yield message
-    cost += costPerByte[backup.digest === undefined ? 'built' : 'sent'] * (message.blob?.length ?? 0)
+    cost += snapshotCostPerByte * (message.blob?.length ?? 0)
     if (cost < workCost.slice) continue
     await scheduler.turn(client, cost)
     cost = 0

@@ -214,16 +214,6 @@ export interface ClusterPort {
   promoteMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]>
 }
 
-/** The state at one applied index, in etcd's snapshot format. */
-export interface Backup {
-  /** The total size of the chunks, a multiple of 512. */
-  readonly bytes: number
-  readonly version: string
-  readonly chunks: AsyncIterable<Buffer>
-  /** Present if another thread builds the backup. Returns the SHA-256 of the chunks, once all have been read. */
-  readonly digest?: (() => Buffer) | undefined
-}
-
 export interface MaintenancePort {
   alarms(): readonly Alarm[]
   status(): StatusInfo
@@ -231,7 +221,8 @@ export interface MaintenancePort {
   hash(): Promise<number>
   hashKv(revision: number): Promise<HashKv>
   defragment(): Promise<void>
-  snapshot(): Promise<Backup>
+  /** Streams the state at one applied index in chunks. `bytes` is their total size, a multiple of 512. */
+  snapshot(): Promise<{ readonly bytes: number; readonly version: string; readonly chunks: AsyncIterable<Buffer> }>
   moveLeader(target: bigint, call: Call): Promise<void>
   /** Validates the request by etcd's rules, and resolves with the current cluster version as `X.Y`. */
   downgrade(action: 'validate' | 'enable' | 'cancel', version: string): Promise<string>

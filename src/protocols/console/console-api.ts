@@ -220,7 +220,7 @@ export class ConsoleApi {
     response.setHeader('content-type', 'application/octet-stream')
     response.setHeader('content-disposition', `attachment; filename="keelson-${time}.db"`)
     await pipeline(async function* () {
-      for await (const { blob } of snapshotMessages(await host.maintenance.snapshot())) yield blob
+      for await (const { blob } of snapshotMessages(host)) yield blob
     }, response)
   }
 

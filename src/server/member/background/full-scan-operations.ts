@@ -4,10 +4,10 @@
  */
 import { RequestError } from '../../../base/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
-import type { Backup, HashKv } from '../../../protocols/api/member-port.ts'
+import type { HashKv, MaintenancePort } from '../../../protocols/api/member-port.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import type { HashOffload } from '../../../state/mvcc/hash-kv.ts'
-import type { BulkJobs, ScanOutput } from '../bulk/bulk-jobs.ts'
+import type { BulkJobs } from '../bulk/bulk-jobs.ts'
 import { type BulkTask, hashEngine } from '../bulk/jobs.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { TimedWork } from '../observer.ts'
@@ -19,8 +19,6 @@ type FullScanOptions = Pick<MemberParts, 'machine' | 'clock' | 'logger' | 'obser
 
 /** As in etcd. */
 const backupWarningMs = 30_000
-/** The size of a SHA-256. */
-const digestBytes = 32
 
 export class FullScanOperations {
   readonly #options: FullScanOptions
@@ -100,7 +98,7 @@ export class FullScanOperations {
   }
 
   /** @param version the storage version, or '' until the members have agreed on one */
-  async snapshot(version: string): Promise<Backup> {
+  async snapshot(version: string): ReturnType<MaintenancePort['snapshot']> {
     const { machine, bulkJobs } = this.#options
     const { store } = machine
     const compacted = store.finishedCompactRevision
@@ -113,9 +111,11 @@ export class FullScanOperations {
       storageVersion: version,
       knownBytes: knownBytes(),
     }))
-    const { bytes, chunks, digest }: Omit<Backup, 'version'> =
-      output === undefined ? await openEtcdSnapshot(machine.engine, version, knownBytes) : readBackup(output)
-    return { bytes, version, chunks: this.#timedChunks(chunks, bytes), digest }
+    const { bytes, chunks } =
+      output === undefined
+        ? await openEtcdSnapshot(machine.engine, version, knownBytes)
+        : { bytes: output.first.readDoubleLE(), chunks: output.rest }
+    return { bytes, version, chunks: this.#timedChunks(chunks, bytes) }
   }
 
   /** Waits until the engine holds everything applied. That fails only after a failed write. */
@@ -165,21 +165,4 @@ export class FullScanOperations {
     observe?.onWork(work, (clock.monotonicMs() - startMs) / 1000)
     return result
   }
-}
-
-/** Splits the output of a `backup` job into its parts. */
-function readBackup({ first, rest }: ScanOutput): Omit<Backup, 'version'> {
-  const bytes = first.readDoubleLE()
-  const digestParts: Buffer[] = []
-  async function* chunks(): AsyncGenerator<Buffer> {
-    let left = bytes
-    for await (const chunk of rest) {
-      if (chunk.length > left) digestParts.push(chunk.subarray(left))
-      if (left > 0) yield chunk.subarray(0, left)
-      left = Math.max(0, left - chunk.length)
-    }
-    const extraBytes = Buffer.concat(digestParts).length
-    if (extraBytes !== digestBytes) throw new Error(`the backup ends with ${extraBytes} bytes instead of its digest`)
-  }
-  return { bytes, chunks: chunks(), digest: () => Buffer.concat(digestParts) }
 }

@@ -1,7 +1,5 @@
 /** Backups and hashes from the worker thread, compared with those from the main thread. */
-
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -39,7 +37,6 @@ test('a backup from the thread has the same bytes, whatever is written while it 
   await source.apply([{ case: 'put', value: { key: 'later', value: Buffer.from('v') } }])
   await source.engine.compact()
   assert.ok((await download(backup)).equals(expected))
-  assert.deepEqual(backup.digest?.(), createHash('sha256').update(expected).digest())
   assert.deepEqual([started, lines], [['backup'], []])
   await assertReleased()
 })

@@ -3,7 +3,6 @@
  * another thread (`start-thread.ts`), or inline in the simulator.
  */
 
-import { createHash } from 'node:crypto'
 import { crc32c } from '../../../base/crc32c.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import { type HashPlan, hashPlannedRows } from '../../../state/mvcc/hash-kv.ts'
@@ -19,7 +18,7 @@ export type BulkTask =
   | { readonly kind: 'hash' }
   /** Outputs the result of `hashPlannedRows` as a u32le. */
   | { readonly kind: 'hashKv'; readonly plan: HashPlan }
-  /** Outputs the size of an etcd snapshot as a doublele, the snapshot, and its SHA-256. See `openEtcdSnapshot`. */
+  /** Outputs the size of an etcd snapshot as a doublele, then the snapshot. See `openEtcdSnapshot`. */
   | { readonly kind: 'backup'; readonly storageVersion: string; readonly knownBytes: number | undefined }
 
 /** Plain data, because it is cloned into another thread. */
@@ -56,12 +55,7 @@ export async function* runJob({ task, applied: expected }: BulkJob, engine: Engi
       const size = Buffer.alloc(8)
       size.writeDoubleLE(bytes)
       yield size
-      const digest = createHash('sha256')
-      for await (const chunk of chunks) {
-        digest.update(chunk)
-        yield chunk
-      }
-      yield digest.digest()
+      yield* chunks
     }
   }
 }
