@@ -17,7 +17,8 @@ import type { StateCopy } from '../bulk/state-copies.ts'
 import { SnapshotStreamError } from './state-stream.ts'
 
 const marker = Buffer.from('F')
-const chunkBytes = 256 << 10
+/** Each chunk costs a turn of the event loop on both sides, which takes milliseconds on a busy member. */
+const chunkBytes = 1 << 20
 /** Received files are synced in steps, because one long sync would delay the syncs of the WAL. */
 const bytesPerSync = 16 << 20
 
@@ -111,32 +112,44 @@ export async function writeStreamedFiles(
   await files.syncDirectory(directory)
 }
 
-/** Receives each chunk while the previous one is written. No write is in flight when this returns or throws. */
+/**
+ * Receives each chunk while the previous one is written and earlier ones are synced. No write or sync is in flight when
+ * this returns or throws.
+ */
 async function writeStreamedFile(
   file: OpenFile,
   { name, bytes }: ListedFile,
   chunks: AsyncIterator<Buffer>,
 ): Promise<void> {
   let synced = 0
+  let syncing = Promise.resolve()
   const write = async (chunk: Buffer, at: number): Promise<void> => {
     await file.write([chunk], at)
     noteBufferGarbage(chunk.length)
     const end = at + chunk.length
     if (end - synced < bytesPerSync || end === bytes) return
-    await file.sync()
+    await syncing
     synced = end
+    syncing = file.sync()
+    // The next step, or the end of the file, reports a failure.
+    syncing.catch(() => undefined)
   }
   let writing = Promise.resolve()
-  for (let at = 0; at < bytes; ) {
-    const receiving = chunks.next()
-    await Promise.allSettled([writing, receiving])
+  try {
+    for (let at = 0; at < bytes; ) {
+      const receiving = chunks.next()
+      await Promise.allSettled([writing, receiving])
+      await writing
+      const chunk = await receiving
+      if (chunk.done === true || chunk.value.length > bytes - at)
+        throw new SnapshotStreamError(`the snapshot's file ${name} does not have its listed size of ${bytes} bytes`)
+      writing = write(chunk.value, at)
+      at += chunk.value.length
+    }
     await writing
-    const chunk = await receiving
-    if (chunk.done === true || chunk.value.length > bytes - at)
-      throw new SnapshotStreamError(`the snapshot's file ${name} does not have its listed size of ${bytes} bytes`)
-    writing = write(chunk.value, at)
-    at += chunk.value.length
+  } finally {
+    await Promise.allSettled([syncing])
   }
-  await writing
+  await syncing
   await file.sync()
 }
