@@ -21,6 +21,10 @@ export class StorageWork {
   readonly #toApply: Message[] = []
   #applying = false
   #appendsInFlight = 0
+  /** The term and vote in the latest write. */
+  #written: { readonly term: number; readonly vote: bigint }
+  /** The latest write that is synced. */
+  #lastSync: Promise<void> = Promise.resolve()
   #failed = false
   /** Wakes `settled` when some work completes. */
   #onWorkDone: () => void = () => undefined
@@ -28,6 +32,7 @@ export class StorageWork {
   constructor(options: ConsensusOptions, loop: StorageLoop) {
     this.#options = options
     this.#loop = loop
+    this.#written = options.storage.initialState().hardState
   }
 
   get #spans(): EntrySpans | undefined {
@@ -52,18 +57,28 @@ export class StorageWork {
     }
   }
 
+  /**
+   * A write that only advances the commit index is not synced, because a member learns that index again after a crash.
+   * Its responses still wait for the earlier writes, which they may acknowledge.
+   */
   append(message: Message): void {
     const { log, storage, observe, nowMs } = this.#options
     const { entries, slots, term, vote, commit } = message
     if (this.#failed) return
     const changed = term !== 0 || vote !== 0n || commit !== 0
     const hardState = changed ? { term, vote, commit } : undefined
-    const mustSync = message.responses.length > 0 || slots.length > 0
+    const changesVote = changed && (term !== this.#written.term || vote !== this.#written.vote)
+    const mustSync = entries.length > 0 || slots.length > 0 || changesVote
+    if (hardState !== undefined) this.#written = hardState
     this.#appendsInFlight++
     if (mustSync) this.#loop.disk.began('log')
     const startMs = nowMs()
     const appends = this.#spans?.onAppend(entries)
-    log.append({ entries, slots, hardState, mustSync }).then(
+    const written = log.append({ entries, slots, hardState, mustSync })
+    if (mustSync) this.#lastSync = written
+    else written.catch(this.#loop.onDiskFailure)
+    // A derived promise would settle later, and could fall behind the next write.
+    this.#lastSync.then(
       () => {
         this.#appendsInFlight--
         if (mustSync) this.#onDiskCompletion('log')
