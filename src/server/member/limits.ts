@@ -65,7 +65,7 @@ export const limits = {
     bound: 16 * MiB,
     unit: 'bytes',
     whenFull: 'drop',
-    why: 'forwarded proposals that the leader cannot accept yet, during a leadership transfer or above its uncommitted limit',
+    why: 'forwarded proposals that the leader cannot accept yet: until the next group commit, during a leadership transfer or above its uncommitted limit',
   },
   inflightMessages: {
     bound: 512,

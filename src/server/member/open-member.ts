@@ -436,6 +436,7 @@ function createLoop(
     electionTimeoutMs: config.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatIntervalMs,
     maxRequestBytes: config.maxRequestBytes,
+    groupsCommits: config.fastPath === undefined && regions === undefined,
     nowMs: () => clock.monotonicMs(),
     observe: options.observe,
     spans,

@@ -66,6 +66,7 @@ export class SimMember {
       proposals,
       reads: new LinearizableReads({ timeoutMs: requestTimeoutMs, contextPrefix: `${id}`, soon }),
       maxRequestBytes: 2 ** 21,
+      groupsCommits: true,
       nowMs: () => clock.monotonicMs(),
       soon,
       setTimer: (ms, run) => clock.setTimer(ms, run),

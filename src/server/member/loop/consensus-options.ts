@@ -23,6 +23,8 @@ export interface ConsensusOptions {
   /** The tick interval. */
   readonly heartbeatIntervalMs: number
   readonly maxRequestBytes: number
+  /** False with the fast path and in regions, whose purpose is a lower latency. See `GroupCommit`. */
+  readonly groupsCommits: boolean
   readonly nowMs: () => number
   readonly observe?: MemberObserver | undefined
   /** Set only if tracing is enabled. */

@@ -7,6 +7,7 @@ import { limits } from '../limits.ts'
 import { hasProposalId, readCommandTerm, readEpoch, readLowWatermark, readSequence } from './command-prefix.ts'
 import { Consensus } from './consensus.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
+import { groupCommitBytes } from './group-commit.ts'
 import { commitNoticeStreakMin } from './outbox.ts'
 import { Proposals } from './proposals.ts'
 import { LinearizableReads } from './reads.ts'
@@ -14,7 +15,7 @@ import { LinearizableReads } from './reads.ts'
 const electionTicks = 10
 
 /** Creates member 1 of three and records the messages that it sends. */
-function member(apply: ConsensusOptions['apply'] = () => undefined) {
+function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsCommits = false } = {}) {
   const storage = new MemoryStorage()
   const confState = { voters: [1n, 2n, 3n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
   storage.applySnapshot({ index: 1, term: 1, confState, data: Buffer.alloc(0) })
@@ -33,8 +34,8 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
   })
   const sent: Message[] = []
   const written: number[] = []
-  const clock = { nowMs: 0 }
-  const disk = { synced: Promise.resolve() }
+  const clock = { nowMs: 0, timers: new Set<() => void>() }
+  const disk = { synced: Promise.resolve(), syncs: 0 }
   const proposals = new Proposals({ memberId: 1n, wallMs: 0 })
   const consensus = new Consensus({
     memberId: 1n,
@@ -43,7 +44,9 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
     log: {
       append: async ({ entries, mustSync }) => {
         written.push(entries.length)
-        if (mustSync) await disk.synced
+        if (!mustSync) return
+        disk.syncs++
+        await disk.synced
       },
       markSnapshot: async () => undefined,
       release: async () => undefined,
@@ -55,9 +58,13 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
     heartbeatIntervalMs: 100,
     electionTimeoutMs: 1_000,
     maxRequestBytes: 2 ** 21,
+    groupsCommits,
     nowMs: () => clock.nowMs,
     soon: setImmediate,
-    setTimer: () => ({ cancel: () => undefined }),
+    setTimer: (_, run) => {
+      clock.timers.add(run)
+      return { cancel: () => clock.timers.delete(run) }
+    },
     apply,
     applyProgress: () => 0,
     send: (messages) => sent.push(...messages),
@@ -73,8 +80,8 @@ function member(apply: ConsensusOptions['apply'] = () => undefined) {
 }
 
 /** Like `member`, but as the leader in term 2. */
-async function leader() {
-  const { consensus, sent, settled, clock } = member()
+async function leader(options = {}) {
+  const { consensus, sent, settled, clock, disk } = member(undefined, options)
   consensus.campaign()
   await settled()
   consensus.step(newMessage({ type: 'MsgVoteResp', from: 2n, to: 1n, term: 2 }))
@@ -96,7 +103,7 @@ async function leader() {
   }
   acknowledge()
   await settled()
-  return { consensus, sent, settled, clock, forward, appended, acknowledge }
+  return { consensus, sent, settled, clock, disk, forward, appended, acknowledge }
 }
 
 test('a proposal forwarded during a leadership transfer is accepted if the transfer fails, even a large one', async () => {
@@ -364,3 +371,81 @@ test('a follower that is catching up accepts committed entries no faster than it
   assert.equal(consensus.status().applied, 60)
   assert.ok(!sent.some(({ reject }) => reject))
 })
+
+/** A leader whose first append has not been acknowledged. */
+async function leaderWithAppendInFlight() {
+  const parts = await leader({ groupsCommits: true })
+  parts.forward('first')
+  await parts.settled()
+  assert.equal(parts.appended('first'), 1, 'an idle leader appends at once')
+  return parts
+}
+
+test('proposals that arrive while an append is uncommitted share the next append and its sync', async () => {
+  const { consensus, settled, disk, forward, appended, acknowledge } = await leaderWithAppendInFlight()
+  const [{ lastIndex }, { syncs }] = [consensus.status(), disk]
+  forward('second')
+  await settled()
+  consensus.propose({ case: 'leaseRevoke', value: { id: 1n } }, () => undefined)
+  await settled()
+  assert.equal(consensus.status().lastIndex, lastIndex)
+  acknowledge()
+  await settled()
+  assert.deepEqual([consensus.status().lastIndex, disk.syncs, appended('second')], [lastIndex + 2, syncs + 1, 1])
+})
+
+test('proposals stop waiting for an uncommitted append after the group commit delay', async () => {
+  const { settled, clock, forward, appended } = await leaderWithAppendInFlight()
+  forward('second')
+  await settled()
+  assert.equal(appended('second'), 0)
+  for (const run of clock.timers) run()
+  await settled()
+  assert.equal(appended('second'), 1)
+})
+
+test('a large proposal does not wait for a group commit, and does not overtake those that wait', async () => {
+  const { consensus, settled, forward } = await leaderWithAppendInFlight()
+  const { lastIndex } = consensus.status()
+  forward('second')
+  forward('x'.repeat(groupCommitBytes))
+  await settled()
+  const sizes = [1, 2].map((offset) => consensus.entry(lastIndex + offset)?.data.length)
+  assert.deepEqual(sizes, ['second'.length, groupCommitBytes])
+})
+
+test('a follower does not sync a new commit index, but acknowledges it only after the entries are durable', async () => {
+  const { consensus, sent, settled, disk } = member()
+  const { promise, resolve } = deferredSync()
+  disk.synced = promise
+  const fromLeader = { type: 'MsgApp', from: 2n, to: 1n, term: 1, logTerm: 1 } as const
+  const entries = [{ term: 1, index: 2, type: 'normal' as const, data: Buffer.alloc(0) }]
+  consensus.step(newMessage({ ...fromLeader, index: 1, entries, commit: 1 }))
+  await settled()
+  consensus.step(newMessage({ ...fromLeader, index: 2, commit: 2 }))
+  await settled()
+  assert.equal(sent.length, 0)
+  resolve()
+  await settled()
+  assert.deepEqual([sent[0]?.type, sent[0]?.index, disk.syncs], ['MsgAppResp', 2, 1])
+})
+
+test('a vote in the current term is synced before it is sent', async () => {
+  const { consensus, sent, settled, disk } = member()
+  const { promise, resolve } = deferredSync()
+  disk.synced = promise
+  consensus.step(newMessage({ type: 'MsgVote', from: 2n, to: 1n, term: 1, index: 1, logTerm: 1 }))
+  await settled()
+  assert.equal(sent.length, 0)
+  resolve()
+  await settled()
+  assert.deepEqual([sent[0]?.type, sent[0]?.reject], ['MsgVoteResp', false])
+})
+
+function deferredSync() {
+  let resolve = (): void => {}
+  const promise = new Promise<void>((onSynced) => {
+    resolve = onSynced
+  })
+  return { promise, resolve }
+}

@@ -8,8 +8,8 @@
  *   MsgStorageApply  -> apply      in order, synchronous while everything is in memory
  *   everything else  -> peers      immediately, in parallel with the leader's disk write (Raft thesis 10.2.1)
  *
- * `StorageWork` handles the first two. This member's writes reach the core through `Proposer`, and messages leave
- * through `Outbox`.
+ * `StorageWork` handles the first two. This member's writes reach the core through `Proposer`, `GroupCommit`
+ * decides when the leader appends them, and messages leave through `Outbox`.
  *
  * A disk failure stops the WAL permanently. Writes fail with `DiskFailed` and are not retried, because the state after
  * a failed fsync is unknown. Reads continue. Any other error in the loop is a bug and is fatal.
@@ -17,7 +17,7 @@
 
 import { RequestError } from '../../../base/errors.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
-import { appendThread, applyThread } from '../../../consensus/raft/entry.ts'
+import { appendThread, applyThread, totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { ProposeResult, Role } from '../../../consensus/raft/ready.ts'
@@ -31,6 +31,7 @@ import { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import { DeferredProposals } from './deferred-proposals.ts'
 import { DiskStallDetector, stallThresholdTicks } from './disk-stall-detector.ts'
+import { GroupCommit } from './group-commit.ts'
 import { Outbox } from './outbox.ts'
 import type { Finish } from './proposals.ts'
 import { Proposer } from './proposer.ts'
@@ -53,6 +54,7 @@ export class Consensus {
   readonly #commitTimes: CommitTimes
   readonly #work: StorageWork
   readonly #outbox: Outbox
+  readonly #groupCommit: GroupCommit
   #lastTickMs: number
   #scheduled = false
   /** Messages received before `start`. */
@@ -89,6 +91,7 @@ export class Consensus {
       schedule: () => this.#schedule(),
     })
     this.#outbox = new Outbox(options)
+    this.#groupCommit = new GroupCommit(options, () => this.#schedule())
     this.#work = new StorageWork(options, {
       outbox: this.#outbox,
       disk: this.disk,
@@ -223,8 +226,23 @@ export class Consensus {
       return
     }
     if (message.type === 'MsgApp' && this.catchUp.hold(message)) return
-    this.#stepMessage(message)
+    if (message.type === 'MsgProp' && this.role === 'leader') this.#onForwarded(message)
+    else this.#stepMessage(message)
     this.#schedule()
+  }
+
+  /** Forwarded proposals join the next group commit. Large ones are stepped at once, after those that came earlier. */
+  #onForwarded(message: TracedMessage): void {
+    if (this.#groupCommit.shouldHold(this.#pendingBytes + totalDataBytes(message.entries))) {
+      this.deferred.defer(message, this.term)
+      return
+    }
+    if (!this.deferred.isEmpty) this.#stepDeferred()
+    this.#stepMessage(message)
+  }
+
+  get #pendingBytes(): number {
+    return this.#options.proposals.bytes + this.deferred.bytes
   }
 
   /**
@@ -335,6 +353,7 @@ export class Consensus {
     this.#options.reads.failAll('Stopped')
     this.#spans?.onStop()
     this.#outbox.reset()
+    this.#groupCommit.cancel()
     await this.#work.settled()
   }
 
@@ -365,12 +384,19 @@ export class Consensus {
     if (this.#stopped) return
     this.#runOrFail(() => {
       if (this.isBlockedByDisk) this.#failPendingRequests()
-      if (!this.deferred.isEmpty) this.#stepDeferred()
       for (let held = this.catchUp.take(); held !== undefined; held = this.catchUp.take()) this.#stepMessage(held)
-      this.proposer.submitToCore()
+      this.#submitProposals()
       this.#requestReadIndex()
       this.#drain()
     })
+  }
+
+  #submitProposals(): void {
+    const hasProposals = this.proposer.hasUnsubmitted || !this.deferred.isEmpty
+    if (hasProposals && this.#groupCommit.shouldHold(this.#pendingBytes)) return
+    if (!this.deferred.isEmpty) this.#stepDeferred()
+    this.proposer.submitToCore()
+    this.#groupCommit.onSubmitted()
   }
 
   #runOrFail(step: () => void): void {
@@ -404,6 +430,7 @@ export class Consensus {
     }
     const { commit, applied } = this.#node.basicStatus()
     this.applyBacklog = commit - applied
+    this.#groupCommit.onCommitted(commit)
     this.catchUp.onApplied(applied)
     if (this.catchUp.canTake) this.#schedule()
     this.#options.reads.release(applied)

@@ -1,7 +1,7 @@
 /**
- * Holds forwarded proposals that this leader cannot accept yet, because it is transferring leadership or has too many
- * uncommitted bytes. The proposals are kept only while this member leads in the same term. After that, their senders
- * resend them to the next leader.
+ * Holds forwarded proposals that this leader cannot accept yet, because they wait for the next group commit, or
+ * because it is transferring leadership or has too many uncommitted bytes. The proposals are kept only while this
+ * member leads in the same term. After that, their senders resend them to the next leader.
  */
 import { totalDataBytes } from '../../../consensus/raft/entry.ts'
 import { limits } from '../limits.ts'

@@ -110,6 +110,10 @@ export class Proposer {
     this.#loop.schedule()
   }
 
+  get hasUnsubmitted(): boolean {
+    return this.#proposed.length > 0
+  }
+
   /** Without a leader, proposals wait until their timeout. */
   submitToCore(): void {
     if (this.#loop.state.leader === 0n) return

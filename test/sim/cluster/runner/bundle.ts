@@ -44,6 +44,7 @@ const smallSizes = {
   'server/member/transfer/file-stream.ts': { chunkBytes: 4_096, bytesPerSync: 10_000 },
   'server/member/disk-recovery.ts': { chunkBytes: 64 },
   'server/member/leases/lessor.ts': { inheritBatchSize: 3, checkpointMs: 1_500 },
+  'server/member/loop/group-commit.ts': { groupCommitBytes: 2_000 },
   'server/member/loop/write-admission.ts': { KiB: 8 },
   'server/member/loop/write-window.ts': { KiB: 8 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
