@@ -16,6 +16,7 @@ const groups = [
     flags: ['--only=leases-1,objects,keys,1gb,20gb,6gb,20gb-3', '--object-bytes=7000', '--scale=0.0005'],
     rows: [
       'fill, objects/s',
+      'leader: fsyncs per 100',
       'second list, objects/s',
       'V8 heap in use after the fill, MiB',
       'restart after kill -9, s',

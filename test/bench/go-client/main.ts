@@ -7,6 +7,7 @@ import { defined } from '../../../src/base/assert.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
+import { apiServerWrites } from './api-server.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { requestCost } from './request-cost.ts'
@@ -18,8 +19,11 @@ const help = `npm run bench -- go-client [flags]
 
 Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
-  leases-3   three members: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and after 12 s
+  leases-3   three members with mutual TLS: a fill with 50,000 objects of 1 KiB, then node lease renewals, cold and
+             after 12 s, with the members' CPU time, fsyncs, system calls and wake-ups
   leases-1   the same on one member
+  api-server the same members under a real kube-apiserver (npm run tools -- kubernetes), whose 32 clients update
+             Leases and 5 KB ConfigMaps
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
              each next to the other server's default
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory
@@ -78,6 +82,7 @@ interface Workload {
 const workloads: Readonly<Record<string, Workload>> = {
   'leases-3': { run: (name, plan) => compare(name, plan, (run) => leases(run, 3)) },
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1)) },
+  'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
   cost: { run: compareRequestCost },
   objects: { run: compareObjectSizes },
   keys: { run: compareKeyCounts },

@@ -5,8 +5,7 @@ import { hasGo } from '../../support/install.ts'
 import { buildGenerators } from '../../support/load-generators.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
 import { memoryOverloads, overloadInCgroup } from './overload.ts'
-import { runIsolated } from './run.ts'
-import { MiB } from './workloads.ts'
+import { MiB, runIsolated } from './run.ts'
 
 test('a member in a cgroup of 512 MiB survives all overloads together, and frees their memory', async (t) => {
   if (!hasGo()) return t.skip('the load generators need Go')

@@ -1,20 +1,11 @@
 /** One client overloads a cluster with mutual TLS, while a well-behaved client is measured. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import type { ChildProcess } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
-import { TestCa } from '../../support/certificates.ts'
-import { etcdProgram } from '../../support/etcd-programs.ts'
-import { freePorts } from '../../support/free-port.ts'
 import { type Flags, neighbor, type Overload } from '../../support/load-generators.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
-import { anonymousBytes, serverEnvironment } from '../subjects.ts'
-import { type Figures, type Run, scaled } from './run.ts'
-import { MiB } from './workloads.ts'
-
-const ownProgram = fileURLToPath(new URL('../../../dist/cli/keelson.js', import.meta.url))
+import { anonymousBytes } from '../subjects.ts'
+import { type Figures, MiB, type Run, scaled } from './run.ts'
+import { startTlsCluster, writeCertificates } from './tls-cluster.ts'
 
 export const neighborOverloads = ['lists', 'replay', 'fanout', 'flood'] as const
 export const memoryOverloads = [...neighborOverloads, 'stalled'] as const
@@ -24,65 +15,6 @@ const mixedSizes = '100,1000,5000,100,50000,1000,300000,100,5000,1572000'
 /** The sizing guide's figure for a store with few keys: the reserve and the value cache. */
 const guideMiB = 320 + 64
 const settleMs = 20_000
-
-interface TlsCluster extends AsyncDisposable {
-  readonly endpoints: readonly string[]
-  readonly members: readonly ChildProcess[]
-}
-
-async function writeCertificates(directory: string): Promise<void> {
-  const ca = new TestCa('ca')
-  await writeFile(join(directory, 'ca.crt'), ca.cert)
-  for (const cn of ['member', 'quiet', 'noisy']) {
-    const { cert, key } = ca.issue({ cn, hosts: ['127.0.0.1'] })
-    await writeFile(join(directory, `${cn}.crt`), cert)
-    await writeFile(join(directory, `${cn}.key`), key)
-  }
-}
-
-/** Starts the members without waiting for them. `fill` waits. */
-async function startTlsCluster(
-  run: Run,
-  name: string,
-  count: number,
-  wrapper: readonly string[] = [],
-): Promise<TlsCluster> {
-  const { directory, server } = run
-  const urls = (await freePorts(2 * count)).map((port) => `https://127.0.0.1:${port}`)
-  const [endpoints, peers] = [urls.slice(0, count), urls.slice(count)]
-  const tls = ['', 'peer-'].flatMap((side) => [
-    `--${side}cert-file=${directory}/member.crt`,
-    `--${side}key-file=${directory}/member.key`,
-    `--${side}trusted-ca-file=${directory}/ca.crt`,
-    `--${side}client-cert-auth`,
-  ])
-  const program = server.build === undefined ? [etcdProgram()] : [process.execPath, server.build.program ?? ownProgram]
-  const members = endpoints.map((endpoint, i) => {
-    const [command = '', ...args] = [
-      ...[...wrapper, ...program, ...tls, `--name=m${i}`, `--data-dir=${directory}/${name}-${i}`, '--log-level=error'],
-      ...[
-        `--listen-client-urls=${endpoint}`,
-        `--advertise-client-urls=${endpoint}`,
-        '--quota-backend-bytes=32000000000',
-      ],
-      ...[`--listen-peer-urls=${peers[i]}`, `--initial-advertise-peer-urls=${peers[i]}`],
-      `--initial-cluster=${peers.map((url, n) => `m${n}=${url}`).join(',')}`,
-    ]
-    return spawn(command, args, {
-      env: { ...process.env, ...serverEnvironment },
-      stdio: ['ignore', 'ignore', 'inherit'],
-    })
-  })
-  const exits = members.map((member) => once(member, 'exit'))
-  return {
-    endpoints,
-    members,
-    [Symbol.asyncDispose]: async () => {
-      for (const member of members) member.kill('SIGKILL')
-      await Promise.all(exits)
-    },
-  }
-}
 
 /** What the two clients share. Sharing only the machine shows the latency that no scheduling in a member can beat. */
 type Sharing = 'members' | 'cluster' | 'machine'

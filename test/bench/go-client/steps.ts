@@ -4,9 +4,9 @@ import { methods } from '../../support/client.ts'
 import { type Flags, large, type SteadyLoad, startSteadyLoad } from '../../support/load-generators.ts'
 import { residentBytes } from '../subjects.ts'
 import { endpointOf, type OperatedCluster, type OperatedMember } from './operated-cluster.ts'
-import { type Figures, type Run, scaled } from './run.ts'
+import { type Figures, MiB, type Run, scaled } from './run.ts'
 import { secondsOf } from './whole-store.ts'
-import { MiB, objectBytes } from './workloads.ts'
+import { objectBytes } from './workloads.ts'
 
 const sampleIntervalMs = 50
 const updatesPerSecond = 500

@@ -1,15 +1,20 @@
 /** Times the operations that read or delete all of a store of 1 GB, on one idle member of Keelson or etcd. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
-import { EtcdProcess } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
+import { freePorts } from '../../support/free-port.ts'
 import { large } from '../../support/load-generators.ts'
-import { keelsonStarter, quotaFlag, type Start } from '../subjects.ts'
+import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
+import { quotaFlag, serverEnvironment } from '../subjects.ts'
 import { addMember, stepTimeoutMs } from './operated-cluster.ts'
-import { type Figures, type Run, scaled, startCluster } from './run.ts'
+import { type Figures, type Run, scaled, serverCommand, startCluster } from './run.ts'
 
 const patient = { deadlineMs: stepTimeoutMs }
+const scrapeIntervalMs = 120
 
 export async function wholeStore(run: Run): Promise<Figures> {
   const { endpoint } = await startCluster(run, 1)
@@ -33,14 +38,33 @@ async function revisionOf(client: TestClient): Promise<number> {
   return defined(header, 'a response has a header').revision
 }
 
-/** Returns once a new learner has reached the current revision, and kills it so that it does not disturb later steps. */
+/**
+ * Returns once a new learner has reached the current revision, and kills it so that it does not disturb later steps. The
+ * revision comes from the metrics, because etcd's learner may not serve clients until the cluster has another write.
+ */
 async function addLearner({ server: { build }, directory }: Run, client: TestClient): Promise<void> {
-  const start: Start = build === undefined ? EtcdProcess.start : keelsonStarter(build)
   const revision = await revisionOf(client)
-  const flags = await addMember(client, 'learner', { isLearner: true })
-  await using learner = await start(join(directory, 'learner'), [...flags, quotaFlag])
-  using reader = new TestClient(learner.endpoint)
-  await eventually('the learner catches up', async () => (await revisionOf(reader)) === revision || undefined)
+  const [metrics, clients] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string]
+  const [command, ...args] = [
+    ...serverCommand(build),
+    ...(await addMember(client, 'learner', { isLearner: true })),
+    ...[quotaFlag, `--data-dir=${join(directory, 'learner')}`, `--listen-metrics-urls=http://${metrics}`],
+    ...[`--listen-client-urls=http://${clients}`, `--advertise-client-urls=http://${clients}`],
+  ]
+  const learner = spawn(command, args, { env: { ...process.env, ...serverEnvironment }, stdio: 'ignore' })
+  const exited = once(learner, 'exit')
+  try {
+    await eventually('the learner catches up', async () => {
+      // A scrape takes CPU time from the learner.
+      await pause(scrapeIntervalMs)
+      return (
+        parseMetricSamples(await scrape(metrics)).get('etcd_debugging_mvcc_current_revision') === revision || undefined
+      )
+    })
+  } finally {
+    learner.kill('SIGKILL')
+    await exited
+  }
 }
 
 export async function secondsOf(work: () => Promise<unknown>): Promise<number> {

@@ -4,9 +4,10 @@ import { defined } from '../../../src/base/assert.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load-generators.ts'
 import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
-import { type Figures, prepareCluster, type Run, scaled, startCluster } from './run.ts'
+import { startCounting } from './member-cost.ts'
+import { type Figures, MiB, prepareCluster, type Run, scaled, startCluster } from './run.ts'
+import { startTlsCluster, waitUntilHealthy, writeCertificates } from './tls-cluster.ts'
 
-export const MiB = 1024 * 1024
 export const objectBytes = 5000
 
 /** A range of a few long keys. A range of all keys would take long, because the response includes their count. */
@@ -18,14 +19,17 @@ const firstWorkload = {
 /** The rows of `keys` that are compared between key counts. */
 export const growthRows = { fill: 'time to fill, s', restart: 'restart until a read is served, s' } as const
 
-/** Renews node leases for 10 s on fresh members, and for 10 s more after 12 s of load. */
+/** Renews node leases for 10 s on fresh members with mutual TLS, and for 10 s more after 12 s of load. */
 export async function leases(run: Run, members: number): Promise<Figures> {
-  const { endpoints } = await startCluster(run, members)
-  const flags = { endpoints: endpoints.join(','), nodes: scaled(run, 5000) }
+  await writeCertificates(run.directory)
+  await using cluster = await startTlsCluster(run, 'leases', members)
+  await waitUntilHealthy(cluster)
+  const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, nodes: scaled(run, 5000) }
   const renew = (seconds: number, objects = 0) =>
     kubeload({ ...flags, objects, seconds: seconds * run.scale }, run.signal)
   const cold = await renew(10, scaled(run, 50_000))
   const warmUp = await renew(2)
+  const endCounting = await startCounting(cluster)
   const warm = await renew(10)
   const fill = defined(cold.fill, 'fresh members have no objects')
   return {
@@ -34,6 +38,7 @@ export async function leases(run: Run, members: number): Promise<Figures> {
     'cold p99, ms': cold.renewals.p99Ms,
     'warm renewals/s': warm.renewals.perSecond,
     'warm p99, ms': warm.renewals.p99Ms,
+    ...(await endCounting(warm.renewals.count)),
     'failed requests': fill.failed + cold.renewals.failed + warmUp.renewals.failed + warm.renewals.failed,
   }
 }

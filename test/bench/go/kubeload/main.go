@@ -9,6 +9,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 
 	"keelson.invalid/bench/internal/bulk"
 	"keelson.invalid/bench/internal/report"
+	"keelson.invalid/bench/internal/secure"
 )
 
 const (
@@ -40,6 +42,7 @@ const (
 
 var (
 	endpoints   = flag.String("endpoints", "127.0.0.1:2379", "comma-separated members")
+	certs       = flag.String("certs", "", "for mutual TLS: a directory with ca.crt, quiet.crt and quiet.key")
 	objects     = flag.Int("objects", 0, "objects of 1 KiB to create first")
 	nodes       = flag.Int("nodes", 10000, "node leases")
 	rate        = flag.Int("rate", 0, "renewals per second; 0 is unlimited")
@@ -117,10 +120,18 @@ func run() error {
 }
 
 func connect() ([]*clientv3.Client, error) {
+	var config *tls.Config
+	if *certs != "" {
+		var err error
+		if config, err = secure.Config(*certs, "quiet"); err != nil {
+			return nil, err
+		}
+	}
 	var clients []*clientv3.Client
 	for range *clientCount {
 		client, err := clientv3.New(clientv3.Config{
 			Endpoints:          strings.Split(*endpoints, ","),
+			TLS:                config,
 			DialTimeout:        5 * time.Second,
 			MaxCallSendMsgSize: 8 << 20,
 			// The default logger prints a line for each failed request.
