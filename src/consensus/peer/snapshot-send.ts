@@ -11,7 +11,7 @@ import { SnapshotWriter } from './snapshot-format.ts'
 export interface OutgoingSnapshot {
   /** Metadata that the receiver uses to accept or reject the snapshot. It is sent before the first chunk. */
   readonly meta: Buffer
-  /** Read one at a time. Chunks of a few hundred KiB avoid blocking other work. The iterator is always closed. */
+  /** Read one at a time. Chunks of up to 1 MiB avoid blocking other work. The iterator is always closed. */
   readonly chunks: AsyncIterable<Buffer>
   readonly signal?: AbortSignal | undefined
 }

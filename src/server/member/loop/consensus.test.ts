@@ -14,10 +14,11 @@ import { LinearizableReads } from './reads.ts'
 
 const electionTicks = 10
 
-/** Creates member 1 of three and records the messages that it sends. */
-function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsCommits = false } = {}) {
+/** Creates member 1 of three, or of five with the fast path, and records the messages that it sends. */
+function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsCommits = false, fast = false } = {}) {
   const storage = new MemoryStorage()
-  const confState = { voters: [1n, 2n, 3n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+  const voters = fast ? [1n, 2n, 3n, 4n, 5n] : [1n, 2n, 3n]
+  const confState = { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
   storage.applySnapshot({ index: 1, term: 1, confState, data: Buffer.alloc(0) })
   storage.setHardState({ term: 1, vote: 0n, commit: 1 })
   const node = new RawNode({
@@ -31,6 +32,7 @@ function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsComm
     checkQuorum: false,
     maxUncommittedEntriesSize: 2 ** 20,
     random: () => 0,
+    ...(fast && { fastPath: { window: 64, maxEntryBytes: 1000, maxInflight: 16, maxPending: 8, idOf: String } }),
   })
   const sent: Message[] = []
   const written: number[] = []
@@ -76,12 +78,12 @@ function member(apply: ConsensusOptions['apply'] = () => undefined, { groupsComm
   const settled = async () => {
     for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve))
   }
-  return { consensus, proposals, sent, written, settled, clock, disk }
+  return { consensus, node, proposals, sent, written, settled, clock, disk }
 }
 
 /** Like `member`, but as the leader in term 2. */
 async function leader(options = {}) {
-  const { consensus, sent, settled, clock, disk } = member(undefined, options)
+  const { consensus, node, sent, settled, clock, disk } = member(undefined, options)
   consensus.campaign()
   await settled()
   consensus.step(newMessage({ type: 'MsgVoteResp', from: 2n, to: 1n, term: 2 }))
@@ -103,7 +105,7 @@ async function leader(options = {}) {
   }
   acknowledge()
   await settled()
-  return { consensus, sent, settled, clock, disk, forward, appended, acknowledge }
+  return { consensus, node, sent, settled, clock, disk, forward, appended, acknowledge }
 }
 
 test('a proposal forwarded during a leadership transfer is accepted if the transfer fails, even a large one', async () => {
@@ -414,6 +416,14 @@ test('a large proposal does not wait for a group commit, and does not overtake t
   assert.deepEqual(sizes, ['second'.length, groupCommitBytes])
 })
 
+test('during a leadership transfer, a forwarded proposal does not retry all the earlier ones', async (t) => {
+  const { consensus, node, forward } = await leader({ groupsCommits: true })
+  consensus.transferLeader(3n)
+  const step = t.mock.method(node, 'step')
+  for (let i = 0; i < 100; i++) forward(`proposal ${i}`)
+  assert.equal(step.mock.callCount(), 100)
+})
+
 test('a follower does not sync a new commit index, but acknowledges it only after the entries are durable', async () => {
   const { consensus, sent, settled, disk } = member()
   const { promise, resolve } = deferredSync()
@@ -440,6 +450,26 @@ test('a vote in the current term is synced before it is sent', async () => {
   resolve()
   await settled()
   assert.deepEqual([sent[0]?.type, sent[0]?.reject], ['MsgVoteResp', false])
+})
+
+test('a repeated fast vote is sent only once the commit index that it reports is durable', async () => {
+  const { consensus, sent, settled, disk } = member(undefined, { fast: true })
+  const entry = { term: 1, index: 2, type: 'normal' as const, data: Buffer.from('v') }
+  const fromLeader = { type: 'MsgApp', from: 2n, to: 1n, term: 1, logTerm: 1 } as const
+  const proposal = newMessage({ type: 'MsgFastProp', from: 3n, to: 1n, term: 1, index: 3, entries: [entry] })
+  const reported = () => sent.filter(({ type }) => type === 'MsgFastVote').map(({ commit }) => commit)
+  consensus.step(newMessage({ ...fromLeader, index: 1, commit: 1, entries: [{ ...entry, data: Buffer.from('u') }] }))
+  consensus.step(proposal)
+  await settled()
+  const { promise, resolve } = deferredSync()
+  disk.synced = promise
+  consensus.step(newMessage({ ...fromLeader, index: 2, commit: 2 }))
+  consensus.step(proposal)
+  await settled()
+  assert.deepEqual(reported(), [1])
+  resolve()
+  await settled()
+  assert.deepEqual(reported(), [1, 2])
 })
 
 function deferredSync() {

@@ -57,6 +57,8 @@ export class Consensus {
   readonly #groupCommit: GroupCommit
   #lastTickMs: number
   #scheduled = false
+  /** True if `deferred` has proposals that wait for a group commit. Those that the core refused wait for an iteration. */
+  #holdsForwarded = false
   /** Messages received before `start`. */
   #early: TracedMessage[] | undefined = []
   #stopped = false
@@ -235,9 +237,10 @@ export class Consensus {
   #onForwarded(message: TracedMessage): void {
     if (this.#groupCommit.shouldHold(this.#pendingBytes + totalDataBytes(message.entries))) {
       this.deferred.defer(message, this.term)
+      this.#holdsForwarded = true
       return
     }
-    if (!this.deferred.isEmpty) this.#stepDeferred()
+    if (this.#holdsForwarded) this.#stepDeferred()
     this.#stepMessage(message)
   }
 
@@ -410,6 +413,7 @@ export class Consensus {
   #stepDeferred(): void {
     const { role, term } = this.#node.basicStatus()
     const deferred = this.deferred.take(term)
+    this.#holdsForwarded = false
     if (role === 'leader') for (const message of deferred) this.#stepMessage(message)
   }
 

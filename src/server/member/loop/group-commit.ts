@@ -13,7 +13,7 @@ import type { Timer } from '../../../platform/io/clock.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 
 export const groupCommitDelayMs = 5
-/** With this much data pending, the cost of an append is negligible, and pipelining matters more. */
+/** With this much data held or in flight, the cost of an append is negligible, and pipelining matters more. */
 export const groupCommitBytes = 256 * 1024
 
 type GroupCommitOptions = Pick<ConsensusOptions, 'node' | 'nowMs' | 'setTimer' | 'groupsCommits'>
@@ -21,7 +21,7 @@ type GroupCommitOptions = Pick<ConsensusOptions, 'node' | 'nowMs' | 'setTimer' |
 export class GroupCommit {
   readonly #options: GroupCommitOptions
   readonly #release: () => void
-  /** The end of the previous append. */
+  /** The last index of the previous append. */
   #lastIndex = 0
   #deadlineMs = Number.NEGATIVE_INFINITY
   /** Set while proposals wait. */
@@ -46,7 +46,7 @@ export class GroupCommit {
   /**
    * Returns true if the caller should hold its proposals until `release` is called. Otherwise, it must submit all that
    * it holds.
-   * @param pendingBytes the size of the unfinished proposals
+   * @param pendingBytes the size of the held proposals, and of this member's own that are not applied yet
    */
   shouldHold(pendingBytes: number): boolean {
     const { node, nowMs, setTimer } = this.#options

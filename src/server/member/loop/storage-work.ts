@@ -13,6 +13,10 @@ export interface StorageLoop {
   readonly onDiskFailure: (error: unknown) => void
 }
 
+function isFastVote({ type }: Message): boolean {
+  return type === 'MsgFastVote'
+}
+
 /** Runs the Raft core's append and apply messages, and delivers their responses once the work is done. */
 export class StorageWork {
   readonly #options: ConsensusOptions
@@ -23,7 +27,7 @@ export class StorageWork {
   #appendsInFlight = 0
   /** The term and vote in the latest write. */
   #written: { readonly term: number; readonly vote: bigint }
-  /** The latest write that is synced. */
+  /** Resolves when the latest write that needs a sync is durable. */
   #lastSync: Promise<void> = Promise.resolve()
   #failed = false
   /** Wakes `settled` when some work completes. */
@@ -59,7 +63,8 @@ export class StorageWork {
 
   /**
    * A write that only advances the commit index is not synced, because a member learns that index again after a crash.
-   * Its responses still wait for the earlier writes, which they may acknowledge.
+   * Its responses still wait for the earlier writes, which they may acknowledge. A fast vote is the exception: the
+   * leader relies on the commit index that it reports.
    */
   append(message: Message): void {
     const { log, storage, observe, nowMs } = this.#options
@@ -67,8 +72,8 @@ export class StorageWork {
     if (this.#failed) return
     const changed = term !== 0 || vote !== 0n || commit !== 0
     const hardState = changed ? { term, vote, commit } : undefined
-    const changesVote = changed && (term !== this.#written.term || vote !== this.#written.vote)
-    const mustSync = entries.length > 0 || slots.length > 0 || changesVote
+    const changesTermOrVote = changed && (term !== this.#written.term || vote !== this.#written.vote)
+    const mustSync = entries.length > 0 || slots.length > 0 || changesTermOrVote || message.responses.some(isFastVote)
     if (hardState !== undefined) this.#written = hardState
     this.#appendsInFlight++
     if (mustSync) this.#loop.disk.began('log')
@@ -77,7 +82,7 @@ export class StorageWork {
     const written = log.append({ entries, slots, hardState, mustSync })
     if (mustSync) this.#lastSync = written
     else written.catch(this.#loop.onDiskFailure)
-    // A derived promise would settle later, and could fall behind the next write.
+    // Wait on the log's own promise, so that completions run in the order of the writes.
     this.#lastSync.then(
       () => {
         this.#appendsInFlight--

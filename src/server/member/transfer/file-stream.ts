@@ -131,7 +131,7 @@ async function writeStreamedFile(
     await syncing
     synced = end
     syncing = file.sync()
-    // The next step, or the end of the file, reports a failure.
+    // The next sync, or the end of the file, reports a failure.
     syncing.catch(() => undefined)
   }
   let writing = Promise.resolve()
