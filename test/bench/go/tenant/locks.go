@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -10,43 +9,55 @@ import (
 )
 
 const (
-	// ttlSeconds covers a third of itself between renewals, and the time that pings need to detect a frozen member.
-	ttlSeconds  = 30
 	callTimeout = 5 * time.Second
 	holdTime    = 50 * time.Millisecond
-	lockPause   = 200 * time.Millisecond
+	lockPause   = 500 * time.Millisecond
 )
 
-// startLocking keeps one lease alive, and takes the lock with it again and again.
+// startLocking keeps one lease alive, and takes the lock with it again and again. It replaces a lost lease.
 func startLocking() error {
 	client, err := connect()
 	if err != nil {
 		return err
 	}
-	session, err := concurrency.NewSession(client, concurrency.WithTTL(ttlSeconds))
-	if err != nil {
-		return fmt.Errorf("cannot create a session: %w", err)
-	}
-	go func() {
-		<-session.Done()
-		violate("lease %x of %d seconds was lost", session.Lease(), ttlSeconds)
-	}()
 	go func() {
 		for ; ; time.Sleep(lockPause) {
-			lock := concurrency.NewMutex(session, *lockName)
-			// A failed attempt may have left its key in the queue. The next attempt continues with that key.
-			if withTimeout(lock.Lock) != nil {
+			session, err := concurrency.NewSession(client, concurrency.WithTTL(*ttlSeconds))
+			if err != nil {
 				continue
 			}
-			// A failed call is no violation. The rehearsal checks that the count of successful writes keeps rising.
-			_ = withTimeout(func(ctx context.Context) error { return writeUnderLock(ctx, client, lock) })
-			// Keeping the key would let a delayed write of this turn take effect in the next one.
-			for withTimeout(lock.Unlock) != nil {
-				time.Sleep(lockPause)
-			}
+			go func() {
+				<-session.Done()
+				mutex.Lock()
+				defer mutex.Unlock()
+				current.LostLeases++
+			}()
+			contend(client, session)
 		}
 	}()
 	return nil
+}
+
+// contend returns when the session's lease is lost.
+func contend(client *clientv3.Client, session *concurrency.Session) {
+	for {
+		select {
+		case <-session.Done():
+			return
+		case <-time.After(lockPause):
+		}
+		lock := concurrency.NewMutex(session, *lockName)
+		// A failed attempt may have left its key in the queue. The next attempt continues with that key.
+		if withTimeout(lock.Lock) != nil {
+			continue
+		}
+		// A failed call is no violation. The rehearsal checks that the count of successful writes keeps rising.
+		_ = withTimeout(func(ctx context.Context) error { return writeUnderLock(ctx, client, lock) })
+		// Keeping the key would let a delayed write of this turn take effect in the next one.
+		for withTimeout(lock.Unlock) != nil {
+			time.Sleep(lockPause)
+		}
+	}
 }
 
 // writeUnderLock reads the guarded key and then writes it. No other client may have written the key in between.

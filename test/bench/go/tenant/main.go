@@ -29,6 +29,7 @@ var (
 	prefix       = flag.String("prefix", "c/", "the keys to watch")
 	revision     = flag.Int64("revision", 1, "the watchers start after this revision")
 	watcherCount = flag.Int("watchers", 50, "watchers of the prefix")
+	ttlSeconds   = flag.Int("ttl", 45, "the TTL of the lease, in seconds")
 	lockName     = flag.String("lock", "c/lock", "the lock to contend for")
 	guardedKey   = flag.String("guarded", "c/guarded", "a key that only the lock's holder may write")
 )
@@ -37,6 +38,8 @@ type status struct {
 	// Locks counts the writes under the lock.
 	Locks    int        `json:"locks"`
 	Watchers []position `json:"watchers"`
+	// LostLeases counts the sessions that ended. The rehearsal decides whether an outage explains them.
+	LostLeases int `json:"lostLeases"`
 	// Violation describes the first broken guarantee.
 	Violation string `json:"violation,omitempty"`
 }

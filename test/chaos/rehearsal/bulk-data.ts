@@ -1,0 +1,62 @@
+/** The data that gives the store its size. */
+import assert from 'node:assert/strict'
+import { randomFillSync } from 'node:crypto'
+import type { Site } from './site.ts'
+
+const prefix = 'data/'
+const writers = 16
+/** The value sizes of every hundred keys. */
+const sizes = (
+  [
+    [50, 200],
+    [30, 2_000],
+    [15, 10_000],
+    [4, 100_000],
+    [1, 1_000_000],
+  ] as const
+).flatMap(([count, bytes]) => Array<number>(count).fill(bytes))
+
+const keyOf = (id: number): string => prefix + String(id).padStart(8, '0')
+// The stride spreads the large values between the small ones.
+const sizeOf = (id: number): number => sizes[(id * 37) % sizes.length] ?? 0
+
+export class BulkData {
+  readonly #site: Site
+  /** The revision of each key's last acknowledged write. */
+  readonly #revisions: number[] = []
+
+  constructor(site: Site, megabytes: number) {
+    this.#site = site
+    for (let bytes = 0; bytes < megabytes * 1e6; this.#revisions.push(0)) bytes += sizeOf(this.#revisions.length)
+  }
+
+  get keys(): number {
+    return this.#revisions.length
+  }
+
+  /** Writes `count` consecutive keys with values that are half compressible. */
+  async write(first = 0, count = this.keys): Promise<void> {
+    const { scope, admin } = this.#site
+    let next = first
+    const writer = async (): Promise<void> => {
+      while (next < first + count) {
+        const id = next++ % this.keys
+        const value = randomFillSync(Buffer.alloc(sizeOf(id)), 0, sizeOf(id) / 2)
+        const { header } = await scope.until(`${keyOf(id)} is written`, () => admin.kv.put(keyOf(id), value))
+        this.#revisions[id] = header.revision
+      }
+    }
+    await Promise.all(Array.from({ length: writers }, writer))
+  }
+
+  async assertNoneLost(): Promise<void> {
+    const { scope, admin } = this.#site
+    const list = () => admin.kv.get(prefix, { prefix: true, keysOnly: true, timeoutMs: 0 })
+    const { kvs } = await scope.until('the keys are listed', list)
+    const stored = new Map(kvs.map(({ key, modRevision }) => [key.toString(), modRevision]))
+    for (const [id, revision] of this.#revisions.entries()) {
+      // An attempt that timed out may have been applied after the acknowledged one.
+      assert.ok((stored.get(keyOf(id)) ?? 0) >= revision, `an acknowledged write is lost: ${revision} put ${keyOf(id)}`)
+    }
+  }
+}

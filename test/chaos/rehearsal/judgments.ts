@@ -1,0 +1,44 @@
+/** The rules that tell a violation from an expected effect of a fault. They perform no I/O. */
+
+const periods = 4
+
+/**
+ * Returns the lowest sample of each quarter of the series, if each exceeds the one before by more than `step`. Peaks
+ * and a single rise to a plateau, such as that of a cache, are not growth.
+ */
+export function findGrowth(samples: readonly number[], step: number): number[] | undefined {
+  if (samples.length < 2 * periods) return undefined
+  const start = (period: number): number => Math.floor((period * samples.length) / periods)
+  const floors = Array.from({ length: periods }, (_, i) => Math.min(...samples.slice(start(i), start(i + 1))))
+  return floors.every((floor, i) => i === 0 || floor - (floors[i - 1] ?? 0) > step) ? floors : undefined
+}
+
+/**
+ * True if the cluster acknowledged no write for half of the TTL before a lease was lost. Clients renew after a third of
+ * the TTL, so a shorter outage leaves them time to reach the quorum.
+ * @param acknowledgedMs the times of acknowledged writes, ascending
+ */
+export function isLeaseLossExcused(lostMs: number, ttlMs: number, acknowledgedMs: readonly number[]): boolean {
+  const fromMs = lostMs - ttlMs
+  const times = [fromMs, ...acknowledgedMs.filter((ms) => ms > fromMs && ms < lostMs), lostMs]
+  return times.some((ms, i) => ms - (times[i - 1] ?? ms) >= ttlMs / 2)
+}
+
+/** The state of the API server's watch cache for one resource. */
+export interface WatchCache {
+  readonly lists: number
+  readonly revision: number
+}
+
+/** Returns the resources that were listed again, although their watch could have resumed after the compaction. */
+export function findUnexplainedRelists(
+  before: ReadonlyMap<string, WatchCache>,
+  after: ReadonlyMap<string, WatchCache>,
+  compactRevision: number,
+): string[] {
+  return [...before]
+    .filter(
+      ([resource, { lists, revision }]) => (after.get(resource)?.lists ?? 0) > lists && revision >= compactRevision,
+    )
+    .map(([resource]) => resource)
+}

@@ -1,0 +1,54 @@
+/** `npm run chaos -- rehearsal`: see "The production rehearsal" in docs/internals/testing.md. */
+import { inspect } from 'node:util'
+import { operationNames } from './operations.ts'
+import { Rehearsal } from './rehearsal.ts'
+import { parseSettings, type Settings, usage } from './settings.ts'
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`)
+
+function log(line: string): void {
+  const seconds = Math.floor(performance.now() / 1000)
+  say(`${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')} ${line}`)
+}
+
+function reproduction({ seed, minutes, dataMb, load, only, isShort, previous }: Settings): string {
+  return [
+    ...(previous === undefined ? [] : [`KEELSON_PREVIOUS=${previous}`]),
+    `npm run chaos -- rehearsal --seed ${seed} --minutes ${minutes} --data-mb ${dataMb} --load ${load}`,
+    ...(only.length === 0 ? [] : [`--only ${only.join()}`]),
+    ...(isShort ? ['--short'] : []),
+  ].join(' ')
+}
+
+/** Returns the exit code. */
+async function main(): Promise<number> {
+  let settings: Settings | undefined
+  try {
+    settings = parseSettings(process.argv.slice(2), operationNames)
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n\n${usage(operationNames)}\n`)
+    return 2
+  }
+  if (settings === undefined) {
+    say(usage(operationNames))
+    return 0
+  }
+  await using rehearsal = new Rehearsal(settings, log)
+  // Even an interrupted run must stop its processes and remove its cgroups.
+  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => rehearsal.scope.fail(new Error(`received ${name}`)))
+  process.on('uncaughtException', (error) => rehearsal.scope.fail(error))
+  try {
+    await rehearsal.run()
+    log(`PASSED\n\n${rehearsal.table}`)
+    return 0
+  } catch (error) {
+    say(rehearsal.processes.describeLogs())
+    log(`FAILED: ${inspect(error).slice(0, 10_000)}`)
+    say(`To repeat the operations, but not their timing: ${reproduction(settings)}\n\n${rehearsal.table}`)
+    return 1
+  }
+}
+
+const code = await main()
+// An operation that a violation interrupted may still be polling.
+process.stdout.write('', () => process.exit(code))

@@ -1,0 +1,214 @@
+/** The table of what operators do and suffer. Every operation leaves a quorum that all clients can reach. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join as joinPath } from 'node:path'
+import { connect } from 'node:tls'
+import { methods } from '../../support/client.ts'
+import type { ClusterMember } from '../../support/cluster.ts'
+import { neighbor } from '../../support/load-generators.ts'
+import type { SeededEntropy } from '../../support/simulated/entropy.ts'
+import { transferLeadershipTo } from '../../support/workloads/membership.ts'
+import type { Deployment, Parts } from './deployment.ts'
+import { assertEqualHashes, hashSnapshot } from './hashes.ts'
+import { join, remove, rollOut, waitUntilCaughtUp } from './membership.ts'
+import { isolate } from './partition.ts'
+import type { Settings } from './settings.ts'
+import { currentRevision, delayDisk, type Site } from './site.ts'
+
+export interface OperationContext extends Parts {
+  readonly deployment: Deployment
+  readonly settings: Settings
+  /** Belongs to this operation, so that its choices do not depend on the timing of earlier ones. */
+  readonly entropy: SeededEntropy
+}
+
+const slowDiskMs = 300
+const overloads = ['lists', 'replay', 'fanout', 'flood', 'stalled'] as const
+/** From 100 bytes to the largest value that fits into a request. */
+const neighborSizes = '100,1000,5000,100,50000,1000,300000,100,5000,1572000'
+/** Twice the time within which the archiver promises to record a compaction. */
+const compactionArchivedMs = 10_000
+
+export const operations = {
+  /** Rolls back to the previous release first, so that the upgrade can happen at any point of a run. */
+  async upgrade({ site, settings, applications }) {
+    await rollOut(site, settings.previous)
+    await applications.waitForWrites()
+    await rollOut(site, undefined)
+  },
+
+  /** A member loses its disk, and an empty one joins at the same address. */
+  async replace(context) {
+    const member = await chooseVictim(context)
+    await member.kill()
+    await rm(member.dataDir, { recursive: true })
+    await remove(context.site, member)
+    await join(context.site, member)
+  },
+
+  /** Grows to five members and back. The first member to leave is the leader. */
+  async scale({ site, deployment, applications }) {
+    const { cluster } = site
+    const added: ClusterMember[] = []
+    while (cluster.members.length < 5) {
+      const member = await cluster.newMember()
+      await join(site, member)
+      added.push(member)
+    }
+    await deployment.assertEqualMembers([cluster.member(0), ...added])
+    await transferLeadershipTo(cluster, cluster.member(3))
+    await applications.waitForWrites()
+    for (const member of added) {
+      await remove(site, member)
+      await cluster.forget(member)
+      await rm(member.dataDir, { recursive: true })
+    }
+  },
+
+  /** The backup must have the hash of another member. */
+  async backup(context) {
+    const { site, deployment } = context
+    const source = await chooseVictim(context)
+    const other = site.cluster.member(source === site.cluster.member(0) ? 1 : 0)
+    const path = joinPath(site.directory, 'backup.snap')
+    await waitUntilCaughtUp(site, source)
+    await site.processes.keelsonctl(
+      ...['snapshot', 'save', path, `--endpoints=${source.clientUrl}`, '--dial-timeout=60s'],
+      ...site.credentials.flags('root'),
+    )
+    const backup = await hashSnapshot(site, path)
+    assertEqualHashes({ backup, [other.name]: await deployment.hash(other, backup.hashRevision) })
+  },
+
+  /** Restores a recent revision from the archive, which must have the cluster's hash. */
+  async restore({ site, deployment, archiver }) {
+    await site.scope.pause(Math.max(0, deployment.compactedMs + compactionArchivedMs - performance.now()))
+    const revision = await currentRevision(site)
+    await archiver.waitFor(revision + 1)
+    const path = joinPath(site.directory, 'restored.snap')
+    await archiver.restore(revision, path)
+    const restored = await hashSnapshot(site, path)
+    assertEqualHashes({ restored, cluster: await deployment.hash(site.cluster.member(0), revision) })
+  },
+
+  /** Overwrites a tenth of the data, compacts, and defragments each member. */
+  async compact({ site, deployment, data, entropy }) {
+    await data.write(entropy.below(data.keys), Math.ceil(data.keys / 10))
+    await deployment.compact()
+    for (const member of site.cluster.members) {
+      const defragment = () => member.client.call(methods.defragment, {}, { deadlineMs: 600_000 })
+      await site.scope.until(`${member.name} is defragmented`, defragment)
+    }
+  },
+
+  /** Replaces the members' certificate with one from another CA, and makes the peers and the standby reconnect. */
+  async 'rotate-certificates'({ site }) {
+    const serial = await site.credentials.rotateMemberCertificate()
+    for (const { name, clientUrl, listenPeerUrl } of site.cluster.members) {
+      for (const url of [clientUrl, listenPeerUrl]) {
+        const isRotated = async () => (await readSerial(site, url)) === serial
+        await site.scope.until(`${name} presents the new certificate at ${url}`, isRotated)
+      }
+    }
+    for (const proxy of [...site.cluster.members.map(({ proxy }) => proxy), ...site.link.proxies]) proxy?.breakAll()
+    for (const member of site.cluster.members) await waitUntilCaughtUp(site, member)
+  },
+
+  async kill(context) {
+    const member = await chooseVictim(context)
+    await member.kill()
+    await endure(context)
+    await member.start()
+    await waitUntilCaughtUp(context.site, member)
+  },
+
+  async freeze(context) {
+    const member = await chooseVictim(context)
+    member.pause()
+    await endure(context)
+    member.resume()
+    await waitUntilCaughtUp(context.site, member)
+  },
+
+  async 'slow-disk'(context) {
+    const member = await chooseVictim(context)
+    await delayDisk(context.site, member, slowDiskMs)
+    await endure(context)
+    await delayDisk(context.site, member, 0)
+    await waitUntilCaughtUp(context.site, member)
+  },
+
+  async partition(context) {
+    const { site } = context
+    const member = await chooseVictim(context)
+    isolate(site.cluster, member)
+    await endure(context)
+    await site.scope.until(`${member.name} has no leader`, async () => (await member.status()).leader === 0n)
+    site.cluster.heal()
+    await waitUntilCaughtUp(site, member)
+  },
+
+  /** The link either resets its connections or drops every packet. */
+  async 'cut-standby'(context) {
+    const { site, standby, entropy } = context
+    if (entropy.chance(0.5)) site.link.cut()
+    else site.link.hold()
+    await endure(context)
+    const revision = await currentRevision(site)
+    await context.applications.waitForWrites()
+    assert.ok((await standby.waitFor(0)) <= revision, 'the standby has a route that bypasses the link')
+    site.link.restore()
+    await standby.waitFor(revision)
+  },
+
+  /** All watchers stop, fall behind, and resume at the same moment. */
+  async 'restart-watchers'(context) {
+    const { applications } = context
+    await Promise.all(applications.tenants.map((tenant) => tenant.stopWatchers()))
+    await endure(context)
+    await Promise.all(applications.tenants.map((tenant) => tenant.startWatchers()))
+    await applications.checkWatchers()
+  },
+
+  /** A neighbor runs all its overloads at once. Its data is then deleted and compacted, so the store does not grow. */
+  async overload({ site, deployment, settings }) {
+    const { scope, admin, urls, credentials } = site
+    const objects = settings.isShort ? 50 : 300
+    const flags = { endpoints: urls.join(), certs: credentials.directory, objects, sizes: neighborSizes }
+    await scope.until("the neighbor's objects are written", () => neighbor('fill', flags, scope.signal))
+    const seconds = settings.overloadMs / 1000
+    await Promise.all(overloads.map((overload) => neighbor(overload, { ...flags, seconds }, scope.signal)))
+    await scope.until("the neighbor's data is deleted", () => admin.kv.delete('/noisy/', { prefix: true }))
+    await deployment.compact()
+  },
+} as const satisfies Record<string, (context: OperationContext) => Promise<void>>
+
+export type OperationName = keyof typeof operations
+export const operationNames = Object.keys(operations) as readonly OperationName[]
+
+/** Returns the leader two times out of three, because its faults affect every client. */
+async function chooseVictim({ site, entropy }: OperationContext): Promise<ClusterMember> {
+  const leader = await site.cluster.leader()
+  const followers = site.cluster.members.filter((member) => member !== leader)
+  return entropy.chance(2 / 3) ? leader : (followers[entropy.below(followers.length)] ?? leader)
+}
+
+/** Lets a fault last. The rest of the cluster must still acknowledge writes at its end. */
+async function endure({ site, settings, applications }: OperationContext): Promise<void> {
+  await site.scope.pause(settings.faultMs)
+  await applications.waitForWrites()
+}
+
+async function readSerial({ credentials }: Site, url: string): Promise<string> {
+  const { cert, key } = credentials.files('member')
+  const pems = { ca: readFileSync(credentials.ca), cert: readFileSync(cert), key: readFileSync(key) }
+  const socket = connect({ host: '127.0.0.1', port: Number(new URL(url).port), ...pems })
+  try {
+    await once(socket, 'secureConnect')
+    return socket.getPeerCertificate().serialNumber.toLowerCase()
+  } finally {
+    socket.destroy()
+  }
+}

@@ -1,0 +1,138 @@
+/** One rehearsal: the start, the operations with the checks between them, a steady period, and the final checks. */
+import { availableParallelism } from 'node:os'
+import { hasGo } from '../../support/install.ts'
+import { buildGenerators } from '../../support/load-generators.ts'
+import { SeededEntropy } from '../../support/simulated/entropy.ts'
+import { apiServerMissing } from './api-server.ts'
+import { registerCallsPerSecond } from './applications.ts'
+import { Deployment } from './deployment.ts'
+import { goWatchers } from './go-tenant.ts'
+import { kubernetesWritesPerSecond } from './kubernetes.ts'
+import { type OperationName, operationNames, operations } from './operations.ts'
+import { Probe, probeCallsPerSecond } from './probe.ts'
+import { Processes } from './processes.ts'
+import { formatTable, type Measurement } from './report.ts'
+import { ResourceLog } from './resources.ts'
+import { schedule } from './schedule.ts'
+import { Scope } from './scope.ts'
+import type { Settings } from './settings.ts'
+import { roundTripMs, startSite } from './site.ts'
+import { watchersPerTenant } from './tenant.ts'
+
+const steadySamples = 24
+
+export class Rehearsal implements AsyncDisposable {
+  readonly scope: Scope
+  readonly processes: Processes
+  readonly #settings: Settings
+  readonly #log: (line: string) => void
+  readonly #measurements: Measurement[] = []
+  readonly #skipped: OperationName[] = []
+
+  constructor(settings: Settings, log: (line: string) => void) {
+    this.#settings = settings
+    this.#log = log
+    this.scope = new Scope(settings.deadlineMs)
+    this.processes = new Processes(this.scope)
+  }
+
+  get table(): string {
+    return formatTable(this.#measurements, this.#skipped)
+  }
+
+  /** @throws the first violation */
+  async run(): Promise<void> {
+    const { scope } = this
+    const settings = this.#settings
+    const withGo = hasGo()
+    const names = this.#selectOperations(withGo)
+    const deployment = await this.#deploy(withGo)
+    const probe = new Probe(deployment.parts.site, settings.load)
+    await scope.step('the first check', () => deployment.settle())
+
+    // Restarts, moving connections and the neighbor's writes change all three figures, so these steps are large.
+    const betweenOperations = new ResourceLog({ memoryMiB: 96, descriptors: 64, diskMiB: 256 + settings.dataMb / 4 })
+    const entropy = new SeededEntropy(settings.seed)
+    const untilMs = performance.now() + settings.minutes * 60_000
+    for (const name of schedule(names, entropy, () => performance.now() >= untilMs)) {
+      const context = { ...deployment.parts, deployment, settings, entropy: new SeededEntropy(entropy.below(2 ** 31)) }
+      await this.#measure(name, probe, () => operations[name](context))
+      await scope.step(`the recovery from ${name}`, () => deployment.settle())
+      betweenOperations.sample(deployment.subjects)
+    }
+    betweenOperations.assertNoGrowth('from operation to operation')
+
+    const steady = new ResourceLog({ memoryMiB: 24, descriptors: 16, diskMiB: 32 })
+    await this.#measure('steady load', probe, async () => {
+      for (let i = 0; i < steadySamples; i++) {
+        await scope.pause(settings.steadyMs / steadySamples)
+        steady.sample(deployment.subjects)
+      }
+    })
+    for (const line of steady.describe()) this.#log(line)
+    steady.assertNoGrowth('under a steady load')
+
+    this.#log('the final checks')
+    await scope.step('the final checks', () => deployment.finish())
+    const { applications, kubernetes } = deployment.parts
+    this.#log(`checked ${applications.registerCalls} register calls and ${kubernetes?.writes ?? 0} API server writes`)
+    this.#log(`leases lost without a quorum: ${applications.excusedLeases}`)
+    this.#log(`relists after a compaction: ${kubernetes?.explainedRelists ?? 0}`)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.scope[Symbol.asyncDispose]()
+  }
+
+  #selectOperations(withGo: boolean): OperationName[] {
+    const { only, previous } = this.#settings
+    const obstacles: Partial<Record<OperationName, string | false>> = {
+      upgrade: previous === undefined && "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js",
+      overload: !withGo && 'the neighbor needs Go',
+    }
+    const wanted = operationNames.filter((name) => only.length === 0 || only.includes(name))
+    for (const name of wanted.filter((each) => obstacles[each])) {
+      if (only.length > 0) throw new Error(`cannot run ${name}: ${obstacles[name]}`)
+      this.#skipped.push(name)
+      this.#log(`SKIPPED ${name}: ${obstacles[name]}`)
+    }
+    return wanted.filter((name) => !obstacles[name])
+  }
+
+  async #deploy(withGo: boolean): Promise<Deployment> {
+    const { scope, processes } = this
+    const log = this.#log
+    for (const line of describeScale(this.#settings)) log(line)
+    if (withGo) buildGenerators()
+    else log('SKIPPED the Go tenant: it needs Go')
+    const noApiServer = apiServerMissing()
+    if (noApiServer !== undefined) log(`SKIPPED Kubernetes: ${noApiServer}`)
+    const site = await scope.step('the start of the cluster', () => startSite(scope, processes))
+    if (processes.noCgroups !== undefined) log(`SKIPPED the memory limits: ${processes.noCgroups}`)
+    return Deployment.start(site, this.#settings, { withGo, withKubernetes: noApiServer === undefined, log })
+  }
+
+  async #measure(name: string, probe: Probe, work: () => Promise<void>): Promise<void> {
+    this.#log(name)
+    const startMs = performance.now()
+    let durationMs = 0
+    const timed = async (): Promise<void> => {
+      await work()
+      durationMs = performance.now() - startMs
+    }
+    const result = await this.scope.step(name, () => probe.measure(timed))
+    this.#measurements.push({ name, durationMs, ...result })
+  }
+}
+
+function describeScale({ seed, minutes, dataMb, load, faultMs, overloadMs }: Settings): string[] {
+  const rate = (perSecond: number): number => Math.round(10 * perSecond * load) / 10
+  return [
+    `seed ${seed}, ${minutes} minutes, ${dataMb} MB of values, ${availableParallelism()} processors for everything`,
+    `scaled: each second ${rate(registerCallsPerSecond)} register calls, ${rate(probeCallsPerSecond)} calls of the ` +
+      `well-behaved client and ${rate(kubernetesWritesPerSecond)} API server writes`,
+    `scaled: 4 contenders for one lock, ${goWatchers} Go watchers and ${3 * watchersPerTenant} TypeScript watchers`,
+    `scaled: a standby of one member ${roundTripMs} ms away, and kube-apiserver without controllers or nodes`,
+    `scaled: faults last ${faultMs / 1000} s, and the neighbor overloads for ${overloadMs / 1000} s at a low CPU priority`,
+  ]
+}

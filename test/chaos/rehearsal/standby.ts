@@ -1,0 +1,39 @@
+/** A standby of one member, which follows the cluster over the long link. */
+import type { Client } from '../../../src/client/index.ts'
+import { ReplicaPhase, ReplicaService } from '../../../src/generated/keelson/replica.ts'
+import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
+import { linkUrls, memberOptions, type Site } from './site.ts'
+
+export class Standby {
+  readonly member: ClusterMember
+  readonly #site: Site
+  readonly #client: Client
+
+  private constructor(site: Site, member: ClusterMember) {
+    this.#site = site
+    this.member = member
+    this.#client = site.scope.use(site.credentials.connect('root', { endpoints: member.clientUrl }))
+  }
+
+  static async start(site: Site): Promise<Standby> {
+    const { scope, processes, credentials, link } = site
+    const { tls, args } = memberOptions(credentials)
+    const follow = [`--follow=${linkUrls(link).join()}`, ...credentials.flags('standby', 'follow-')]
+    const options = { members: 1, tls, args: [...args, ...follow], supervisor: processes.supervisor('standby ') }
+    const member = scope.use(await TestCluster.create(options)).member(0)
+    // `start` would time out during the download of a large snapshot.
+    const { lines } = member.spawn()
+    await scope.until('the standby serves', () => lines.some(({ msg }) => msg === 'ready to serve client requests'))
+    return new Standby(site, member)
+  }
+
+  /** Returns the last copied revision, once it is at least `revision`. */
+  waitFor(revision: number): Promise<number> {
+    const { scope } = this.#site
+    return scope.until(`the standby reaches revision ${revision}`, async () => {
+      const status = await this.#client.call(ReplicaService.methods.status, {})
+      if (status.phase !== ReplicaPhase.FOLLOWING) scope.fail(new Error(`the standby stopped: ${status.stopReason}`))
+      return status.revision >= revision && status.revision
+    })
+  }
+}
