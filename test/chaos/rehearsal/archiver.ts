@@ -1,6 +1,6 @@
 /** `keelsonctl archive run` with an encrypted archive in a directory. */
 import assert from 'node:assert/strict'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import type { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -45,8 +45,26 @@ export class Archiver {
 
   /** Writes the state at `revision` to a snapshot file. */
   async restore(revision: number, path: string): Promise<void> {
+    await this.#restore(path, `--to-revision=${revision}`)
+  }
+
+  /** Returns the revision that a restore chooses for the time, or undefined if the archive reports an outage then. */
+  async restoreTime(time: Date): Promise<number | undefined> {
+    const path = join(this.#site.directory, 'by-time.snap')
+    try {
+      return await this.#restore(path, `--to-time=${time.toISOString()}`)
+    } catch (error) {
+      if (String(error).includes('the archiver was disconnected or behind')) return undefined
+      throw error
+    } finally {
+      await rm(path, { force: true })
+    }
+  }
+
+  async #restore(path: string, point: string): Promise<number> {
     const site = this.#site
-    const flags = [`--to-revision=${revision}`, `--identity=${identityOf(site)}`]
-    await site.processes.keelsonctl('archive', 'restore', `file:${archiveOf(site)}`, path, ...flags)
+    const flags = [point, `--identity=${identityOf(site)}`, '--write-out=json']
+    const output = await site.processes.keelsonctl('archive', 'restore', `file:${archiveOf(site)}`, path, ...flags)
+    return JSON.parse(output).revision
   }
 }

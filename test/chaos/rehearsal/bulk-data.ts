@@ -1,6 +1,8 @@
 /** The data that gives the store its size. */
 import assert from 'node:assert/strict'
 import { randomFillSync } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { connectWithTls, methods } from '../../support/client.ts'
 import type { Site } from './site.ts'
 
 const prefix = 'data/'
@@ -47,6 +49,18 @@ export class BulkData {
       }
     }
     await Promise.all(Array.from({ length: writers }, writer))
+  }
+
+  /** Lists `count` keys over the standby's link. This client's small window makes that take seconds. */
+  async listSlowly(first: number, count: number): Promise<void> {
+    const { credentials, link } = this.#site
+    using client = connectWithTls(credentials.ca, credentials.files('root'))(`127.0.0.1:${link.proxies[0]?.port}`)
+    // A serializable list cannot fail because of an election.
+    const request = { key: keyOf(first), rangeEnd: keyOf(first + count), serializable: true }
+    const { kvs } = await client.call(methods.range, request, { deadlineMs: 600_000 })
+    const expected = Array.from({ length: Math.min(count, this.keys - first) }, (_, i) => sizeOf(first + i))
+    const received = kvs.map(({ value }) => value.length)
+    assert.ok(isDeepStrictEqual(received, expected), `a list from ${keyOf(first)} has the wrong keys or values`)
   }
 
   async assertNoneLost(): Promise<void> {

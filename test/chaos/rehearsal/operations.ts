@@ -25,6 +25,9 @@ export interface OperationContext extends Parts {
 }
 
 const slowDiskMs = 300
+/** About 8 MB. */
+const listedKeys = 500
+const listHeadStartMs = 1_000
 const overloads = ['lists', 'replay', 'fanout', 'flood', 'stalled'] as const
 /** From 100 bytes to the largest value that fits into a request. */
 const neighborSizes = '100,1000,5000,100,50000,1000,300000,100,5000,1572000'
@@ -93,10 +96,31 @@ export const operations = {
     assertEqualHashes({ restored, cluster: await deployment.hash(site.cluster.member(0), revision) })
   },
 
-  /** Overwrites a tenth of the data, compacts, and defragments each member. */
+  /** A restore to a time at which the archiver was frozen must have the earlier writes, or be rejected. */
+  async 'freeze-archiver'(context) {
+    const { site, archiver, applications } = context
+    archiver.process.signal('SIGSTOP')
+    await applications.waitForWrites()
+    const revision = await currentRevision(site)
+    await site.scope.pause(context.settings.faultMs)
+    const time = new Date()
+    await applications.waitForWrites()
+    archiver.process.signal('SIGCONT')
+    await archiver.waitFor(await currentRevision(site))
+    const restored = (await archiver.restoreTime(time)) ?? revision
+    assert.ok(restored >= revision, `the restore of ${time.toISOString()} has revision ${restored}, not ${revision}`)
+  },
+
+  /** Overwrites a tenth of the data and compacts, while a client lists the old values. Then defragments each member. */
   async compact({ site, deployment, data, entropy }) {
-    await data.write(entropy.below(data.keys), Math.ceil(data.keys / 10))
-    await deployment.compact()
+    const first = entropy.below(data.keys >> 1)
+    await data.write(first, Math.ceil(data.keys / 10))
+    const compactDuringList = async (): Promise<void> => {
+      await site.scope.pause(listHeadStartMs)
+      await data.write(first, listedKeys)
+      await deployment.compact()
+    }
+    await Promise.all([data.listSlowly(first, listedKeys), compactDuringList()])
     for (const member of site.cluster.members) {
       const defragment = () => member.client.call(methods.defragment, {}, { deadlineMs: 600_000 })
       await site.scope.until(`${member.name} is defragmented`, defragment)

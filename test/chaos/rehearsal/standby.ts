@@ -4,6 +4,9 @@ import { ReplicaPhase, ReplicaService } from '../../../src/generated/keelson/rep
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { linkUrls, memberOptions, type Site } from './site.ts'
 
+/** The link is silent for this long at the standby's first start. */
+const firstContactMs = 8_000
+
 export class Standby {
   readonly member: ClusterMember
   readonly #site: Site
@@ -21,8 +24,11 @@ export class Standby {
     const follow = [`--follow=${linkUrls(link).join()}`, ...credentials.flags('standby', 'follow-')]
     const options = { members: 1, tls, args: [...args, ...follow], supervisor: processes.supervisor('standby ') }
     const member = scope.use(await TestCluster.create(options)).member(0)
+    link.hold()
     // `start` would time out during the download of a large snapshot.
     const { lines } = member.spawn()
+    await scope.pause(firstContactMs)
+    link.restore()
     await scope.until('the standby serves', () => lines.some(({ msg }) => msg === 'ready to serve client requests'))
     return new Standby(site, member)
   }
