@@ -20,6 +20,7 @@ import { currentRevision, delayDisk, type Site } from './site.ts'
 export interface OperationContext extends Parts {
   readonly deployment: Deployment
   readonly settings: Settings
+  readonly log: (line: string) => void
   /** Belongs to this operation, so that its choices do not depend on the timing of earlier ones. */
   readonly entropy: SeededEntropy
 }
@@ -196,14 +197,22 @@ export const operations = {
     await applications.checkWatchers()
   },
 
-  /** A neighbor runs all its overloads at once. Its data is then deleted and compacted, so the store does not grow. */
-  async overload({ site, deployment, settings }) {
-    const { scope, admin, urls, credentials } = site
-    const objects = settings.isShort ? 50 : 300
-    const flags = { endpoints: urls.join(), certs: credentials.directory, objects, sizes: neighborSizes }
+  /** A neighbor aims all its overloads at one member. Its data is then deleted and compacted, so the store does not grow. */
+  async overload(context) {
+    const { site, deployment, settings, log } = context
+    const { scope, admin, credentials } = site
+    const { clientUrl } = await chooseVictim(context)
+    const objects = settings.isShort ? 50 : 600
+    const flags = { endpoints: clientUrl, certs: credentials.directory, objects, sizes: neighborSizes }
     await scope.until("the neighbor's objects are written", () => neighbor('fill', flags, scope.signal))
     const seconds = settings.overloadMs / 1000
-    await Promise.all(overloads.map((overload) => neighbor(overload, { ...flags, seconds }, scope.signal)))
+    const results = overloads.map(async (overload) => {
+      // The watchers could not even be created behind the same client's flood.
+      if (overload !== 'fanout' && overload !== 'stalled') await scope.pause(settings.overloadMs / 4)
+      const { count, failed } = await neighbor(overload, { ...flags, seconds }, scope.signal)
+      return `${overload} ${count}/${failed}`
+    })
+    log(`the neighbor's calls or events, completed/failed: ${(await Promise.all(results)).join(', ')}`)
     await scope.until("the neighbor's data is deleted", () => admin.kv.delete('/noisy/', { prefix: true }))
     await deployment.compact()
   },

@@ -55,7 +55,13 @@ export class Rehearsal implements AsyncDisposable {
     const entropy = new SeededEntropy(settings.seed)
     const untilMs = performance.now() + settings.minutes * 60_000
     for (const name of schedule(names, entropy, () => performance.now() >= untilMs)) {
-      const context = { ...deployment.parts, deployment, settings, entropy: new SeededEntropy(entropy.below(2 ** 31)) }
+      const context = {
+        ...deployment.parts,
+        deployment,
+        settings,
+        log: this.#log,
+        entropy: new SeededEntropy(entropy.below(2 ** 31)),
+      }
       await this.#measure(name, probe, () => operations[name](context))
       await scope.step(`the recovery from ${name}`, () => deployment.settle())
       betweenOperations.sample(deployment.subjects)
