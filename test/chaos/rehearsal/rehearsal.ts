@@ -20,6 +20,11 @@ import { roundTripMs, startSite } from './site.ts'
 import { watchersPerTenant } from './tenant.ts'
 
 const steadySamples = 24
+/**
+ * A member without a leader closes the API server's watches, as etcd does. The API server resumes them for 30 seconds
+ * and then relists, and it restarts that period only after a minute without such an error.
+ */
+const betweenPartitionsMs = 70_000
 
 export class Rehearsal implements AsyncDisposable {
   readonly scope: Scope
@@ -54,6 +59,7 @@ export class Rehearsal implements AsyncDisposable {
     const betweenOperations = new ResourceLog({ memoryMiB: 96, descriptors: 64, diskMiB: 256 + settings.dataMb / 4 })
     const entropy = new SeededEntropy(settings.seed)
     const untilMs = performance.now() + settings.minutes * 60_000
+    let nextPartitionMs = 0
     for (const name of schedule(names, entropy, () => performance.now() >= untilMs)) {
       const context = {
         ...deployment.parts,
@@ -62,7 +68,9 @@ export class Rehearsal implements AsyncDisposable {
         log: this.#log,
         entropy: new SeededEntropy(entropy.below(2 ** 31)),
       }
+      if (name === 'partition') await scope.pause(Math.max(0, nextPartitionMs - performance.now()))
       await this.#measure(name, probe, () => operations[name](context))
+      if (name === 'partition') nextPartitionMs = performance.now() + betweenPartitionsMs
       await scope.step(`the recovery from ${name}`, () => deployment.settle())
       betweenOperations.sample(deployment.subjects)
     }
