@@ -1,8 +1,7 @@
 /** Samples the memory, descriptors and disk use of processes, and fails if one of them keeps growing. */
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../../src/platform/io/files.ts'
-import { anonymousBytes } from '../../bench/subjects.ts'
 import { findGrowth } from './judgments.ts'
 
 const MiB = 2 ** 20
@@ -27,7 +26,7 @@ export class ResourceLog {
   sample(subjects: readonly Subject[]): void {
     for (const { name, pid, dataDir } of subjects) {
       const usage = {
-        memoryMiB: Math.round(anonymousBytes([pid]) / MiB),
+        memoryMiB: Math.round(anonymousBytes(pid) / MiB),
         descriptors: readdirSync(`/proc/${pid}/fd`).length,
         diskMiB: dataDir === undefined ? 0 : Math.round(directoryBytes(dataDir) / MiB),
       }
@@ -49,6 +48,10 @@ export class ResourceLog {
       }
     }
   }
+}
+
+function anonymousBytes(pid: number): number {
+  return 1024 * Number(/^RssAnon:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
 }
 
 /** Files and directories may disappear while they are counted. */
