@@ -1,9 +1,9 @@
 /** One rehearsal: the start, the operations with the checks between them, a steady period, and the final checks. */
 import { availableParallelism } from 'node:os'
 import { hasGo } from '../../support/install.ts'
+import { apiServerMissing } from '../../support/kubernetes/api-server-command.ts'
 import { buildGenerators } from '../../support/load-generators.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
-import { apiServerMissing } from './api-server.ts'
 import { registerCallsPerSecond } from './applications.ts'
 import { Deployment } from './deployment.ts'
 import { goWatchers } from './go-tenant.ts'
