@@ -108,19 +108,27 @@ func replay(ctx context.Context, l *load) {
 	})
 }
 
-// fanout has 2,000 watchers on one prefix, and writes 100 objects a second there.
+// fanout has 2,000 watchers on one prefix, and writes 100 objects a second there. The writes begin once all watchers
+// exist, or after a quarter of the time, because creating them is slow on an overloaded member.
 func fanout(ctx context.Context, l *load) {
-	for i := range 2000 {
-		responses := l.client(i).Watch(ctx, fanoutPrefix, clientv3.WithPrefix())
-		go func() {
-			for ; ctx.Err() == nil; responses = l.client(i).Watch(ctx, fanoutPrefix, clientv3.WithPrefix()) {
-				for response := range responses {
-					l.done.Add(int64(len(response.Events)))
-				}
-			}
-		}()
-	}
+	creating, created := context.WithTimeout(ctx, time.Duration(*seconds*float64(time.Second))/4)
+	go func() {
+		defer created()
+		for i := range 2000 {
+			go l.countEvents(ctx, l.client(i), l.client(i).Watch(ctx, fanoutPrefix, clientv3.WithPrefix()))
+		}
+	}()
+	<-creating.Done()
 	l.write(ctx, fanoutPrefix, 100)
+}
+
+// countEvents reads a watch of fanoutPrefix, and replaces it whenever it is canceled.
+func (l *load) countEvents(ctx context.Context, client *clientv3.Client, responses clientv3.WatchChan) {
+	for ; ctx.Err() == nil; responses = client.Watch(ctx, fanoutPrefix, clientv3.WithPrefix()) {
+		for response := range responses {
+			l.done.Add(int64(len(response.Events)))
+		}
+	}
 }
 
 // stalled opens 300 watch streams that are never read, and writes to the keys that they watch.
