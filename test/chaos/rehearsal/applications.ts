@@ -8,7 +8,6 @@ import { Registers } from '../../support/workloads/registers.ts'
 import { watchedPrefix } from '../watcher.ts'
 import { GoTenant } from './go-tenant.ts'
 import { History } from './history.ts'
-import { isLeaseLossExcused } from './judgments.ts'
 import type { Settings } from './settings.ts'
 import { currentRevision, type Site } from './site.ts'
 import { type Tenant, TypeScriptTenant } from './tenant.ts'
@@ -21,15 +20,11 @@ const observeMs = 100
 
 export class Applications {
   readonly tenants: Tenant[] = []
-  /** Leases that were lost while the cluster had no quorum. */
-  excusedLeases = 0
   readonly #site: Site
   readonly #journal = new Journal()
   readonly #registers: Registers
   readonly #load: Load
   readonly #history: History
-  /** When the register clients had writes acknowledged. They use no failover logic of the client under test. */
-  readonly #acknowledgedMs: number[] = []
 
   private constructor(site: Site, { seed, load, ttlSeconds }: Settings, revision: number, withGo: boolean) {
     const { scope, cluster, credentials } = site
@@ -49,11 +44,8 @@ export class Applications {
     })
     this.#load.start()
     scope.defer(() => this.#load.stop().catch(() => undefined))
-    let writes = 0
     scope.repeat(observeMs, () => {
       if (this.#load.wrong !== undefined) throw this.#load.wrong
-      if (journal.writes.size > writes) this.#acknowledgedMs.push(performance.now())
-      writes = journal.writes.size
     })
     const options = { start, ttlSeconds, onLeaseLost: this.#onLeaseLost.bind(this) }
     this.tenants.push(...site.urls.map((_, turn) => new TypeScriptTenant(site, turn, options)))
@@ -110,8 +102,8 @@ export class Applications {
     assert.ok(problem === undefined, problem)
   }
 
+  /** Every operation leaves a quorum that all clients can reach, so nothing excuses a lost lease. */
   #onLeaseLost(tenant: string, ttlSeconds: number): void {
-    if (isLeaseLossExcused(performance.now(), 1000 * ttlSeconds, this.#acknowledgedMs)) this.excusedLeases++
-    else this.#site.scope.fail(new Error(`${tenant} lost a lease of ${ttlSeconds} s while it could reach a quorum`))
+    this.#site.scope.fail(new Error(`${tenant} lost a lease of ${ttlSeconds} s while it could reach a quorum`))
   }
 }

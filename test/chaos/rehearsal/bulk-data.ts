@@ -57,11 +57,16 @@ export class BulkData {
     using client = connectWithTls(credentials.ca, credentials.files('root'))(`127.0.0.1:${link.proxies[0]?.port}`)
     // A serializable list cannot fail because of an election.
     const request = { key: keyOf(first), rangeEnd: keyOf(first + count), serializable: true }
-    const { kvs } = await client.call(methods.range, request, { deadlineMs: 600_000 }).catch((cause: unknown) => {
-      throw new Error(`a slow list from ${keyOf(first)} failed`, { cause })
-    })
-    const expected = Array.from({ length: Math.min(count, this.keys - first) }, (_, i) => sizeOf(first + i))
-    const received = kvs.map(({ value }) => value.length)
+    const { header, kvs } = await client
+      .call(methods.range, request, { deadlineMs: 600_000 })
+      .catch((cause: unknown) => {
+        throw new Error(`a slow list from ${keyOf(first)} failed`, { cause })
+      })
+    const ids = Array.from({ length: Math.min(count, this.keys - first) }, (_, i) => first + i)
+    const expected = ids.map((id) => [keyOf(id), sizeOf(id)])
+    const received = kvs.map(({ key, value }) => [key, value.length])
+    const newer = kvs.find(({ modRevision }) => modRevision > (header?.revision ?? 0))
+    assert.ok(newer === undefined, `a list at revision ${header?.revision} has revision ${newer?.modRevision}`)
     assert.ok(isDeepStrictEqual(received, expected), `a list from ${keyOf(first)} has the wrong keys or values`)
   }
 

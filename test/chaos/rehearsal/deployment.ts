@@ -78,7 +78,7 @@ export class Deployment {
     return revision
   }
 
-  /** Compacts as far as an operator's retention would allow: to a revision that every consumer has. */
+  /** Compacts as far as an operator's retention would allow: to a revision that the watchers and copies have. */
   async compact(): Promise<void> {
     const { scope, admin } = this.parts.site
     const revision = await this.settle()
@@ -91,6 +91,7 @@ export class Deployment {
       }),
     )
     this.compactedMs = performance.now()
+    await this.parts.kubernetes?.passCompaction(revision)
   }
 
   hash(member: ClusterMember, revision: number): Promise<Hash> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findGrowth, findUnexplainedRelists, isLeaseLossExcused } from './judgments.ts'
+import { findGrowth, findGrowthAcrossRestarts, findUnexplainedRelists } from './judgments.ts'
 
 test('a rising floor is growth, but peaks, a plateau and a slow drift are not', () => {
   assert.deepEqual(findGrowth([0, 90, 20, 90, 40, 90, 60, 90], 10), [0, 20, 40, 60])
@@ -10,12 +10,15 @@ test('a rising floor is growth, but peaks, a plateau and a slow drift are not', 
   assert.equal(findGrowth([0, 100, 200, 300], 10), undefined)
 })
 
-test('only an outage of half the TTL, just before the loss, excuses a lost lease', () => {
-  assert.equal(isLeaseLossExcused(100, 10, [91, 94, 97]), false)
-  assert.equal(isLeaseLossExcused(100, 10, [10, 91, 94, 97, 200]), false)
-  assert.equal(isLeaseLossExcused(100, 10, [91, 97]), true)
-  assert.equal(isLeaseLossExcused(100, 10, [91, 94]), true)
-  assert.equal(isLeaseLossExcused(100, 10, []), true)
+test('a restart hides neither a leak in each process nor growth that outlasts the processes', () => {
+  const series = (perProcess: number, value: (i: number) => number) =>
+    Array.from({ length: 32 }, (_, i) => ({ pid: Math.floor(i / perProcess), value: value(i) }))
+  const leak = series(8, (i) => 10 * (i % 8))
+  const lastingGrowth = series(4, (i) => 10 * i)
+  const warmUps = series(8, (i) => (i % 8 < 2 ? 0 : 100))
+  assert.deepEqual(findGrowthAcrossRestarts(leak, 10), [0, 20, 40, 60])
+  assert.deepEqual(findGrowthAcrossRestarts(lastingGrowth, 10), [0, 80, 160, 240])
+  assert.equal(findGrowthAcrossRestarts(warmUps, 10), undefined)
 })
 
 test('a relist is explained only if the compaction overtook the watch cache', () => {

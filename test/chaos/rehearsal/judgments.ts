@@ -13,15 +13,16 @@ export function findGrowth(samples: readonly number[], step: number): number[] |
   return floors.every((floor, i) => i === 0 || floor - (floors[i - 1] ?? 0) > step) ? floors : undefined
 }
 
-/**
- * True if the cluster acknowledged no write for half of the TTL before a lease was lost. Clients renew after a third of
- * the TTL, so a shorter outage leaves them time to reach the quorum.
- * @param acknowledgedMs the times of acknowledged writes, ascending
- */
-export function isLeaseLossExcused(lostMs: number, ttlMs: number, acknowledgedMs: readonly number[]): boolean {
-  const fromMs = lostMs - ttlMs
-  const times = [fromMs, ...acknowledgedMs.filter((ms) => ms > fromMs && ms < lostMs), lostMs]
-  return times.some((ms, i) => ms - (times[i - 1] ?? ms) >= ttlMs / 2)
+/** Judges the whole series, and the samples of each process, because a restart releases what a process has leaked. */
+export function findGrowthAcrossRestarts(
+  samples: readonly { readonly pid: number; readonly value: number }[],
+  step: number,
+): number[] | undefined {
+  const pids = [...new Set(samples.map(({ pid }) => pid))]
+  return [samples, ...pids.map((each) => samples.filter(({ pid }) => pid === each))]
+    .map((series) => series.map(({ value }) => value))
+    .map((values) => findGrowth(values, step))
+    .find((floors) => floors !== undefined)
 }
 
 /** The state of the API server's watch cache for one resource. */

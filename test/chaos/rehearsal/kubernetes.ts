@@ -65,6 +65,14 @@ export class Kubernetes {
     this.#caches = after
   }
 
+  /** Waits until every watch cache has the compacted revision. The compaction explains no relist after that. */
+  async passCompaction(revision: number): Promise<void> {
+    await this.#scope.until(`the watch caches reach revision ${revision}`, async () =>
+      [...(await this.#readCaches()).values()].every((cache) => cache.revision >= revision),
+    )
+    await this.check(revision)
+  }
+
   async #readCaches(): Promise<Map<string, WatchCache>> {
     const page = await this.#scope.until('the API server reports metrics', () => this.#api.text('/metrics'))
     const samples = parseMetricSamples(page)

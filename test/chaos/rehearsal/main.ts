@@ -35,7 +35,8 @@ async function main(): Promise<number> {
   }
   await using rehearsal = new Rehearsal(settings, log)
   // Even an interrupted run must stop its processes and remove its cgroups.
-  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => rehearsal.scope.fail(new Error(`received ${name}`)))
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(name, () => rehearsal.scope.fail(new Error(`received ${name}`)))
   process.on('uncaughtException', (error) => rehearsal.scope.fail(error))
   try {
     await rehearsal.run()

@@ -50,6 +50,7 @@ export const operations = {
     await rm(member.dataDir, { recursive: true })
     await remove(context.site, member)
     await join(context.site, member)
+    await context.deployment.assertEqualMembers(context.site.cluster.members)
   },
 
   /** Grows to five members and back. The first member to leave is the leader. */
@@ -71,18 +72,20 @@ export const operations = {
     }
   },
 
-  /** The backup must have the hash of another member. */
+  /** The backup must have the earlier writes, and the hash of another member. */
   async backup(context) {
     const { site, deployment } = context
     const source = await chooseVictim(context)
     const other = site.cluster.member(source === site.cluster.member(0) ? 1 : 0)
     const path = joinPath(site.directory, 'backup.snap')
+    const revision = await currentRevision(site)
     await waitUntilCaughtUp(site, source)
     await site.processes.keelsonctl(
       ...['snapshot', 'save', path, `--endpoints=${source.clientUrl}`, '--dial-timeout=60s'],
       ...site.credentials.flags('root'),
     )
     const backup = await hashSnapshot(site, path)
+    assert.ok(backup.hashRevision >= revision, `the backup has revision ${backup.hashRevision}, not ${revision}`)
     assertEqualHashes({ backup, [other.name]: await deployment.hash(other, backup.hashRevision) })
   },
 
@@ -97,19 +100,23 @@ export const operations = {
     assertEqualHashes({ restored, cluster: await deployment.hash(site.cluster.member(0), revision) })
   },
 
-  /** A restore to a time at which the archiver was frozen must have the earlier writes, or be rejected. */
+  /** A restore to a time at which the archiver was frozen must have the writes up to that time, or be rejected. */
   async 'freeze-archiver'(context) {
     const { site, archiver, applications } = context
     archiver.process.signal('SIGSTOP')
     await applications.waitForWrites()
-    const revision = await currentRevision(site)
+    const earliest = await currentRevision(site)
     await site.scope.pause(context.settings.faultMs)
     const time = new Date()
+    const latest = await currentRevision(site)
     await applications.waitForWrites()
     archiver.process.signal('SIGCONT')
     await archiver.waitFor(await currentRevision(site))
-    const restored = (await archiver.restoreTime(time)) ?? revision
-    assert.ok(restored >= revision, `the restore of ${time.toISOString()} has revision ${restored}, not ${revision}`)
+    const restored = (await archiver.restoreTime(time)) ?? earliest
+    assert.ok(
+      restored >= earliest && restored <= latest,
+      `the restore of ${time.toISOString()} has revision ${restored}, not ${earliest} to ${latest}`,
+    )
   },
 
   /** Overwrites a tenth of the data and compacts, while a client lists the old values. Then defragments each member. */

@@ -22,9 +22,11 @@ import { watchersPerTenant } from './tenant.ts'
 const steadySamples = 24
 /**
  * A member without a leader closes the API server's watches, as etcd does. The API server resumes them for 30 seconds
- * and then relists, and it restarts that period only after a minute without such an error.
+ * and then relists, and it restarts that period only after a minute without such an error. A partition always causes
+ * such errors, and an election can, so the rehearsal keeps a partition this far from both.
  */
-const betweenPartitionsMs = 70_000
+const aroundPartitionMs = 70_000
+const causeElections: readonly OperationName[] = ['partition', 'kill', 'freeze', 'replace']
 
 export class Rehearsal implements AsyncDisposable {
   readonly scope: Scope
@@ -59,7 +61,7 @@ export class Rehearsal implements AsyncDisposable {
     const betweenOperations = new ResourceLog({ memoryMiB: 96, descriptors: 64, diskMiB: 256 + settings.dataMb / 4 })
     const entropy = new SeededEntropy(settings.seed)
     const untilMs = performance.now() + settings.minutes * 60_000
-    let nextPartitionMs = 0
+    const notBeforeMs = new Map<OperationName, number>()
     for (const name of schedule(names, entropy, () => performance.now() >= untilMs)) {
       const context = {
         ...deployment.parts,
@@ -68,9 +70,11 @@ export class Rehearsal implements AsyncDisposable {
         log: this.#log,
         entropy: new SeededEntropy(entropy.below(2 ** 31)),
       }
-      if (name === 'partition') await scope.pause(Math.max(0, nextPartitionMs - performance.now()))
+      await scope.pause(Math.max(0, (notBeforeMs.get(name) ?? 0) - performance.now()))
       await this.#measure(name, probe, () => operations[name](context))
-      if (name === 'partition') nextPartitionMs = performance.now() + betweenPartitionsMs
+      const clearMs = performance.now() + aroundPartitionMs
+      if (causeElections.includes(name)) notBeforeMs.set('partition', clearMs)
+      if (name === 'partition') for (const other of causeElections) notBeforeMs.set(other, clearMs)
       await scope.step(`the recovery from ${name}`, () => deployment.settle())
       betweenOperations.sample(deployment.subjects)
     }
@@ -90,7 +94,6 @@ export class Rehearsal implements AsyncDisposable {
     await scope.step('the final checks', () => deployment.finish())
     const { applications, kubernetes } = deployment.parts
     this.#log(`checked ${applications.registerCalls} register calls and ${kubernetes?.writes ?? 0} API server writes`)
-    this.#log(`leases lost without a quorum: ${applications.excusedLeases}`)
     this.#log(`relists after a compaction: ${kubernetes?.explainedRelists ?? 0}`)
   }
 

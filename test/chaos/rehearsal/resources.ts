@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../../src/platform/io/files.ts'
-import { findGrowth } from './judgments.ts'
+import { findGrowthAcrossRestarts } from './judgments.ts'
 
 const MiB = 2 ** 20
 const resources = ['memoryMiB', 'descriptors', 'diskMiB'] as const
@@ -15,7 +15,7 @@ export interface Subject {
 }
 
 export class ResourceLog {
-  readonly #samples = new Map<string, Usage[]>()
+  readonly #samples = new Map<string, { readonly pid: number; readonly usage: Usage }[]>()
   readonly #steps: Usage
 
   /** @param steps the rise that `findGrowth` tolerates from one quarter of the samples to the next */
@@ -30,20 +30,20 @@ export class ResourceLog {
         descriptors: readdirSync(`/proc/${pid}/fd`).length,
         diskMiB: dataDir === undefined ? 0 : Math.round(directoryBytes(dataDir) / MiB),
       }
-      this.#samples.set(name, [...(this.#samples.get(name) ?? []), usage])
+      this.#samples.set(name, [...(this.#samples.get(name) ?? []), { pid, usage }])
     }
   }
 
   /** Describes each subject's last sample. */
   describe(): string[] {
-    return [...this.#samples].map(([name, samples]) => `${name}: ${JSON.stringify(samples.at(-1))}`)
+    return [...this.#samples].map(([name, samples]) => `${name}: ${JSON.stringify(samples.at(-1)?.usage)}`)
   }
 
   assertNoGrowth(when: string): void {
     for (const [name, samples] of this.#samples) {
       for (const resource of resources) {
-        const series = samples.map((usage) => usage[resource])
-        const floors = findGrowth(series, this.#steps[resource])
+        const series = samples.map(({ pid, usage }) => ({ pid, value: usage[resource] }))
+        const floors = findGrowthAcrossRestarts(series, this.#steps[resource])
         if (floors !== undefined) throw new Error(`${resource} of ${name} keeps growing ${when}: ${floors.join(', ')}`)
       }
     }

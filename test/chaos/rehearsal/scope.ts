@@ -22,7 +22,7 @@ export class Scope implements AsyncDisposable {
     this.#ended.abort(violation)
   }
 
-  /** Cleanups run in reverse order. */
+  /** Cleanups run in reverse order, including those that an interrupted step adds during the disposal. */
   defer(cleanup: () => unknown): void {
     this.#cleanups.push(cleanup)
   }
@@ -80,7 +80,7 @@ export class Scope implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.fail(new Error('the rehearsal has ended'))
-    for (const cleanup of this.#cleanups.splice(0).reverse()) {
+    for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop()) {
       try {
         await cleanup()
       } catch (error) {

@@ -71,12 +71,15 @@ func writeUnderLock(ctx context.Context, client *clientv3.Client, lock *concurre
 	if err != nil || !write.Succeeded {
 		return err
 	}
-	var read int64
+	var read, replaced int64
 	if len(before.Kvs) > 0 {
 		read = before.Kvs[0].ModRevision
 	}
-	if replaced := write.Responses[0].GetResponsePut().PrevKv; replaced != nil && replaced.ModRevision != read {
-		violate("the lock's holder read %s at revision %d, but replaced revision %d", *guardedKey, read, replaced.ModRevision)
+	if previous := write.Responses[0].GetResponsePut().PrevKv; previous != nil {
+		replaced = previous.ModRevision
+	}
+	if replaced != read {
+		violate("the lock's holder read %s at revision %d, but replaced revision %d", *guardedKey, read, replaced)
 	}
 	mutex.Lock()
 	defer mutex.Unlock()
