@@ -47,9 +47,9 @@ export class Applications {
     scope.repeat(observeMs, () => {
       if (this.#load.wrong !== undefined) throw this.#load.wrong
     })
-    const options = { start, ttlSeconds, onLeaseLost: this.#onLeaseLost.bind(this) }
+    const options = { start, ttlSeconds }
     this.tenants.push(...site.urls.map((_, turn) => new TypeScriptTenant(site, turn, options)))
-    if (withGo) this.tenants.push(new GoTenant(site, options))
+    if (withGo) this.tenants.push(new GoTenant(site, start))
   }
 
   static async start(site: Site, settings: Settings, withGo: boolean): Promise<Applications> {
@@ -100,10 +100,5 @@ export class Applications {
     await this.checkWatchers()
     const problem = this.#registers.problem()
     assert.ok(problem === undefined, problem)
-  }
-
-  /** Every operation leaves a quorum that all clients can reach, so nothing excuses a lost lease. */
-  #onLeaseLost(tenant: string, ttlSeconds: number): void {
-    this.#site.scope.fail(new Error(`${tenant} lost a lease of ${ttlSeconds} s while it could reach a quorum`))
   }
 }

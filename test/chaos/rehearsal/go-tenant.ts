@@ -1,8 +1,9 @@
 /** Runs `test/bench/go/tenant`, the counterpart of `TypeScriptTenant` for etcd's Go client. */
 import { Generator } from '../../support/load-generators.ts'
 import { watchedPrefix } from '../watcher.ts'
+import type { WatchPosition } from './history.ts'
 import type { Site } from './site.ts'
-import { guardedKey, lockName, type Tenant, type TenantOptions, type TenantStatus } from './tenant.ts'
+import { guardedKey, lockName, lostLeaseError, type Tenant, type TenantStatus } from './tenant.ts'
 
 export const goWatchers = 20
 /** The Go client needs 13 seconds to leave a frozen member, and may renew just before that. */
@@ -18,7 +19,7 @@ export class GoTenant implements Tenant {
   readonly name = 'the Go tenant'
   readonly #generator: Generator
 
-  constructor({ scope, urls, credentials }: Site, { start, onLeaseLost }: TenantOptions) {
+  constructor({ scope, urls, credentials }: Site, start: WatchPosition) {
     const flags = {
       endpoints: urls.join(),
       certs: credentials.directory,
@@ -30,10 +31,9 @@ export class GoTenant implements Tenant {
       ttl: ttlSeconds,
     }
     this.#generator = scope.use(new Generator('tenant', flags, [], scope.signal))
-    let reported = 0
     scope.repeat(pollMs, async () => {
       const { lostLeases } = await this.status()
-      for (; reported < lostLeases; reported++) onLeaseLost(this.name, ttlSeconds)
+      if (lostLeases > 0) throw lostLeaseError(this.name, ttlSeconds)
     })
   }
 

@@ -30,7 +30,11 @@ export interface Tenant {
 export interface TenantOptions {
   readonly start: WatchPosition
   readonly ttlSeconds: number
-  readonly onLeaseLost: (tenant: string, ttlSeconds: number) => void
+}
+
+/** Every operation leaves a quorum that all clients can reach, so nothing excuses a lost lease. */
+export function lostLeaseError(tenant: string, ttlSeconds: number): Error {
+  return new Error(`${tenant} lost a lease of ${ttlSeconds} s while it could reach a quorum`)
 }
 
 export class TypeScriptTenant implements Tenant {
@@ -50,7 +54,7 @@ export class TypeScriptTenant implements Tenant {
     this.#positions = Array<WatchPosition>(watchersPerTenant).fill(options.start)
     const client = scope.use(this.#connect())
     scope.defer(() => this.stopWatchers())
-    scope.repeat(0, () => this.#holdSession(client, options))
+    scope.repeat(0, () => this.#holdSession(client, options.ttlSeconds))
   }
 
   async status(): Promise<TenantStatus> {
@@ -93,10 +97,10 @@ export class TypeScriptTenant implements Tenant {
   }
 
   /** Takes the lock again and again, until the session's lease is lost. */
-  async #holdSession(client: Client, { ttlSeconds, onLeaseLost }: TenantOptions): Promise<void> {
+  async #holdSession(client: Client, ttlSeconds: number): Promise<void> {
     const { scope } = this.#site
     const session: Session = await scope.until(`${this.name} has a session`, () => client.session({ ttlSeconds }))
-    session.lost.addEventListener('abort', () => onLeaseLost(this.name, ttlSeconds))
+    session.lost.addEventListener('abort', () => scope.fail(lostLeaseError(this.name, ttlSeconds)))
     for (; !session.lost.aborted; await scope.pause(lockPauseMs)) {
       // A failed call is no violation. The rehearsal checks that the count of successful writes keeps rising.
       const lock = await session
