@@ -168,7 +168,7 @@ export class PeerServer {
     const server = this.#attachHandlers(
       createHttpsServer({ ...serverOptions, ...tls.server(), handshakeTimeout: handshakeTimeoutMs }),
     )
-    const reject = (socket: TLSSocket, error: string): void => {
+    const reject = (socket: Socket, error: string): void => {
       log.warn('rejected connection on peer endpoint', rejectedConnectionFields(socket, error))
     }
     const applyVerdict = (socket: TLSSocket, reason: string | undefined): boolean => {

@@ -23,14 +23,16 @@ const alerts: Readonly<Record<string, string>> = {
  * Most clients send an alert when they reject a certificate, but Node, and therefore a Keelson member, just disconnects.
  * A client whose timeout expires during the handshake does the same, so only the client knows the cause.
  */
-const abandoned =
+export const handshakeAbandoned =
   "EOF during the TLS handshake: the client timed out, stopped, or did not accept our certificate; see the client's log"
+
+export const handshakeTimedOut = 'tls: handshake timed out'
 
 /** Describes a failed handshake, given the arguments of the `tlsClientError` event. */
 export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket): string {
-  if (error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'tls: handshake timed out'
+  if (error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return handshakeTimedOut
   if (error.code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return "tls: client didn't provide a certificate"
-  if (error.code === 'ECONNRESET') return underlyingSocket(socket).bytesWritten > 0 ? abandoned : 'EOF'
+  if (error.code === 'ECONNRESET') return underlyingSocket(socket).bytesWritten > 0 ? handshakeAbandoned : 'EOF'
   if (!('reason' in error) || typeof error.reason !== 'string') return error.message
   const alert = /^(?:sslv3|tlsv1|tlsv13|ssl\/tls) alert (.+)$/.exec(error.reason)?.[1]
   if (alert !== undefined) return `remote error: tls: ${alerts[alert] ?? alert}`
@@ -44,23 +46,23 @@ export function rememberAddress(socket: Socket): void {
 }
 
 /** The fields of etcd's `rejected connection` lines. */
-export function rejectedConnectionFields(socket: TLSSocket, error: string): Readonly<Record<string, string>> {
+export function rejectedConnectionFields(socket: Socket, error: string): Readonly<Record<string, string>> {
   return { 'remote-addr': formatRemoteAddress(socket), 'server-name': serverName(socket), error }
 }
 
-function serverName(socket: TLSSocket): string {
+function serverName(socket: Socket): string {
   // False if the client sent no SNI.
   const { servername } = socket as { servername?: string | false | null }
   return typeof servername === 'string' ? servername : ''
 }
 
-function formatRemoteAddress(socket: TLSSocket): string {
+function formatRemoteAddress(socket: Socket): string {
   const { remoteAddress, remotePort } = socket.remoteAddress === undefined ? underlyingSocket(socket) : socket
   if (remoteAddress === undefined) return ''
   return formatHostPort({ host: unmapIpv4(remoteAddress), port: remotePort ?? 0 })
 }
 
 /** The TCP socket still has the cached remote address after the TLS socket's handle is closed. */
-function underlyingSocket(socket: TLSSocket): Socket {
+function underlyingSocket(socket: Socket): Socket {
   return (socket as { _parent?: Socket })._parent ?? socket
 }

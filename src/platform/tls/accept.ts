@@ -2,6 +2,8 @@
 import type { Socket } from 'node:net'
 import type { Server, TLSSocket, TlsOptions } from 'node:tls'
 import { handshakeFailure, rememberAddress } from '../io/handshake-failure.ts'
+import { handshakeTimeoutMs } from './context.ts'
+import { queueHandshakes } from './handshake-queue.ts'
 import { type ChainCheck, checkPresentedChain } from './presented-chain.ts'
 
 export interface AcceptOptions {
@@ -9,18 +11,22 @@ export interface AcceptOptions {
   readonly options: () => TlsOptions
   /** Replaces OpenSSL's verification of client certificates. */
   readonly verifyClient: ChainCheck | undefined
-  /** Called before a rejected connection is closed. */
-  readonly onRejected: (socket: TLSSocket, reason: string) => void
+  /** Called for each connection that is rejected, or that ends before its handshake does. */
+  readonly onRejected: (socket: Socket, reason: string) => void
+  /** How long a new connection may stay silent. */
+  readonly firstBytesTimeoutMs?: number
 }
 
 /**
- * Makes `server` reload its certificates, verify clients, and close every connection whose handshake fails or times
- * out.
+ * Makes `server` pace its handshakes, reload its certificates, verify clients, and close every connection whose
+ * handshake fails or times out.
  *
  * Add all `secureConnection` listeners before this call. They then run only for accepted connections, whereas a
  * listener added later would also run for rejected ones.
  */
-export function installTlsChecks(server: Server, { options, verifyClient, onRejected }: AcceptOptions): void {
+export function installTlsChecks(server: Server, accept: AcceptOptions): void {
+  const { options, verifyClient, onRejected, firstBytesTimeoutMs = handshakeTimeoutMs } = accept
+  queueHandshakes(server, { firstBytesTimeoutMs, onRejected })
   let loaded: TlsOptions | undefined
   server.prependListener('connection', (socket: Socket) => {
     rememberAddress(socket)

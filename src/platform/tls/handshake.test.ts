@@ -27,6 +27,7 @@ async function serve(t: TestContext, more: ServerOptions = {}) {
     options: () => options,
     verifyClient: (presented) => checkChain(presented, { anchors: state.anchors, nowMs: Date.now() }),
     onRejected: (_socket, reason) => state.rejected.push(reason),
+    firstBytesTimeoutMs: more.handshakeTimeout,
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())

@@ -206,7 +206,7 @@ export class ClientPort {
       ALPNProtocols: protocols,
       handshakeTimeout: this.#firstBytesTimeoutMs,
     })
-    const onRejected = (socket: TLSSocket, reason: string): void =>
+    const onRejected = (socket: Socket, reason: string): void =>
       this.#options.log.warn(rejectedMessage, rejectedConnectionFields(socket, reason))
     const serve = (socket: TLSSocket): void => {
       if (socket.alpnProtocol === 'h2') this.#toGrpc(socket)
@@ -225,7 +225,12 @@ export class ClientPort {
         socket.destroy()
       })
     })
-    installTlsChecks(server, { options: () => tls.options(), verifyClient: tls.verifyClient, onRejected })
+    installTlsChecks(server, {
+      options: () => tls.options(),
+      verifyClient: tls.verifyClient,
+      onRejected,
+      firstBytesTimeoutMs: this.#firstBytesTimeoutMs,
+    })
     return server
   }
 

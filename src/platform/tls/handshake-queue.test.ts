@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { type AddressInfo, connect as connectTcp } from 'node:net'
+import { Duplex } from 'node:stream'
+import { type TestContext, test } from 'node:test'
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { connect, createServer } from 'node:tls'
+import { leaf, pairOf } from '../../../test/support/issue-certificate.ts'
+import { handshakeAbandoned } from '../io/handshake-failure.ts'
+import { installTlsChecks } from './accept.ts'
+
+const clients = 100
+
+/** A TLS server with `clients` accepted connections that have sent nothing yet. */
+async function serve(t: TestContext) {
+  const state = { accepted: 0, started: 0, rejected: [] as string[] }
+  const options = pairOf([leaf()])
+  const server = createServer(
+    {
+      ...options,
+      // OpenSSL calls this while it processes a ClientHello.
+      ALPNCallback: ({ protocols }) => {
+        state.started++
+        return protocols[0]
+      },
+    },
+    (socket) => socket.end('served'),
+  )
+  installTlsChecks(server, {
+    options: () => options,
+    verifyClient: undefined,
+    onRejected: (_socket, reason) => state.rejected.push(reason),
+  })
+  server.on('connection', () => state.accepted++)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const at = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  const sockets = Array.from({ length: clients }, () => connectTcp(at).resume())
+  t.after(() => {
+    for (const socket of sockets) socket.destroy()
+    server.close()
+  })
+  while (state.accepted < clients || sockets.some(({ connecting }) => connecting)) await nextIteration()
+  return { state, at, sockets }
+}
+
+/** One key share, so that the server cannot ask for another and process a second ClientHello. */
+const clientOptions = { rejectUnauthorized: false, ALPNProtocols: ['test'], ecdhCurve: 'P-256' }
+
+function clientHello(): Promise<Buffer> {
+  return new Promise((resolve) => {
+    connect({ ...clientOptions, socket: new Duplex({ read() {}, write: (bytes: Buffer) => resolve(bytes) }) })
+  })
+}
+
+async function assertServed(at: { host: string; port: number }): Promise<void> {
+  assert.equal(String(await connect({ ...at, ...clientOptions }).toArray()), 'served')
+}
+
+test('handshakes that are ready together are spread over iterations of the event loop', async (t) => {
+  const { state, sockets } = await serve(t)
+  const hello = await clientHello()
+  for (const socket of sockets) socket.write(hello)
+  while (state.started < clients) {
+    const before = state.started
+    await nextIteration()
+    // One can start when its bytes are read, and one whenever timers run, which is twice an iteration in Node.js 20.
+    assert.ok(state.started - before <= 3, `${state.started - before} handshakes in one iteration`)
+  }
+})
+
+test('clients that are silent, or stall in their handshake, do not block another', async (t) => {
+  const { state, at, sockets } = await serve(t)
+  await assertServed(at)
+  const hello = await clientHello()
+  for (const socket of sockets) socket.write(hello)
+  await assertServed(at)
+  assert.deepEqual(state.rejected, [])
+})
+
+test('a client that leaves while it waits is reported once, and costs no handshake', async (t) => {
+  const { state, at, sockets } = await serve(t)
+  const hello = await clientHello()
+  for (const socket of sockets) socket.end(hello)
+  while (state.rejected.length < clients) await nextIteration()
+  await assertServed(at)
+  assert.ok(state.started < clients / 10, `${state.started} handshakes`)
+  assert.deepEqual(state.rejected, Array(clients).fill(handshakeAbandoned))
+})
