@@ -7,7 +7,7 @@ import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls'
 import { ca, der, leaf, pairOf, toPem } from '../../../test/support/issue-certificate.ts'
 import { installTlsChecks } from './accept.ts'
 import { connectTls, type DialTlsOptions, dialTlsOptions, TlsAgent } from './connect.ts'
-import { checkChain, contextOptions, requireClientCertificate } from './context.ts'
+import { checkChain, contextOptions, handshakeTimeoutMs, requireClientCertificate } from './context.ts'
 import { TrustStore } from './trust-store.ts'
 
 const root = ca()
@@ -27,7 +27,7 @@ async function serve(t: TestContext, more: ServerOptions = {}) {
     options: () => options,
     verifyClient: (presented) => checkChain(presented, { anchors: state.anchors, nowMs: Date.now() }),
     onRejected: (_socket, reason) => state.rejected.push(reason),
-    firstBytesTimeoutMs: more.handshakeTimeout,
+    firstBytesTimeoutMs: more.handshakeTimeout ?? handshakeTimeoutMs,
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())
