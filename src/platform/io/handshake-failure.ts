@@ -23,7 +23,7 @@ const alerts: Readonly<Record<string, string>> = {
  * Most clients send an alert when they reject a certificate, but Node, and therefore a Keelson member, just disconnects.
  * A client whose timeout expires during the handshake does the same, so only the client knows the cause.
  */
-export const handshakeAbandoned =
+const abandoned =
   "EOF during the TLS handshake: the client timed out, stopped, or did not accept our certificate; see the client's log"
 
 export const handshakeTimedOut = 'tls: handshake timed out'
@@ -32,7 +32,7 @@ export const handshakeTimedOut = 'tls: handshake timed out'
 export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket): string {
   if (error.code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return handshakeTimedOut
   if (error.code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return "tls: client didn't provide a certificate"
-  if (error.code === 'ECONNRESET') return underlyingSocket(socket).bytesWritten > 0 ? handshakeAbandoned : 'EOF'
+  if (error.code === 'ECONNRESET') return underlyingSocket(socket).bytesWritten > 0 ? abandoned : 'EOF'
   if (!('reason' in error) || typeof error.reason !== 'string') return error.message
   const alert = /^(?:sslv3|tlsv1|tlsv13|ssl\/tls) alert (.+)$/.exec(error.reason)?.[1]
   if (alert !== undefined) return `remote error: tls: ${alerts[alert] ?? alert}`

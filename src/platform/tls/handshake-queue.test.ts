@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { type AddressInfo, connect as connectTcp } from 'node:net'
+import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { connect, createServer } from 'node:tls'
 import { leaf, pairOf } from '../../../test/support/issue-certificate.ts'
-import { handshakeAbandoned } from '../io/handshake-failure.ts'
 import { installTlsChecks } from './accept.ts'
 
 const clients = 100
@@ -77,12 +76,30 @@ test('clients that are silent, or stall in their handshake, do not block another
   assert.deepEqual(state.rejected, [])
 })
 
+/** Sends the ClientHello in two segments, and lets the server read the first. */
+async function sendSplitHello(sockets: readonly Socket[], finish: 'write' | 'end'): Promise<void> {
+  const hello = await clientHello()
+  for (const socket of sockets) socket.setNoDelay().write(hello.subarray(0, 50))
+  await nextIteration()
+  await nextIteration()
+  for (const socket of sockets) socket[finish](hello.subarray(50))
+}
+
+test('a ClientHello that arrives in parts while it waits is answered', async (t) => {
+  const { state, sockets } = await serve(t)
+  const answers = sockets.map((socket) => once(socket, 'data'))
+  await sendSplitHello(sockets, 'write')
+  await Promise.all(answers)
+  assert.deepEqual([state.started, state.rejected], [clients, []])
+})
+
 test('a client that leaves while it waits is reported once, and costs no handshake', async (t) => {
   const { state, at, sockets } = await serve(t)
-  const hello = await clientHello()
-  for (const socket of sockets) socket.end(hello)
+  await sendSplitHello(sockets, 'end')
   while (state.rejected.length < clients) await nextIteration()
   await assertServed(at)
-  assert.ok(state.started < clients / 10, `${state.started} handshakes`)
-  assert.deepEqual(state.rejected, Array(clients).fill(handshakeAbandoned))
+  // A few clients get their turn before they leave.
+  assert.ok(state.started < clients / 4, `${state.started} handshakes`)
+  assert.equal(state.rejected.length, clients)
+  assert.ok(state.rejected.filter((reason) => reason === 'EOF').length > clients - clients / 4)
 })

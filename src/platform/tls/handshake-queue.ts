@@ -8,13 +8,15 @@
 import type { Socket } from 'node:net'
 import type { Server } from 'node:tls'
 import { Fifo } from '../../base/fifo.ts'
-import { handshakeAbandoned, handshakeTimedOut } from '../io/handshake-failure.ts'
+import { handshakeTimedOut } from '../io/handshake-failure.ts'
 
 /**
  * The least time between two starts, which is about the cost of a cheap handshake. Only the first message is queued, and
  * it costs almost nothing if the server asks for another key share. The pause spreads the second messages too.
  */
 const pauseMs = 1
+/** The size of a TLS record. Further input stays in the socket until the connection's turn. */
+const maxHeldBytes = 16 * 1024
 
 export interface HandshakeQueueOptions {
   /** How long a connection may stay silent. */
@@ -47,34 +49,41 @@ export function queueHandshakes(server: Server, options: HandshakeQueueOptions):
 /** Joins the queue when its first bytes arrive, because a silent connection would use its turn before it has work. */
 class WaitingConnection {
   readonly #socket: Socket
-  readonly #onClose: () => void
+  readonly #removeListeners: () => void
   /** Held outside the socket, which reports the end of its input only once its buffer is empty. */
-  #firstBytes: Buffer | null = null
+  #held: Buffer | undefined
 
   constructor(socket: Socket, options: HandshakeQueueOptions, onReady: (connection: WaitingConnection) => void) {
     this.#socket = socket
     let reason = 'EOF'
+    const onClose = (): void => options.onRejected(socket, reason)
     const onTimeout = (): void => {
       reason = handshakeTimedOut
       socket.destroy()
     }
     const onReadable = (): void => {
-      this.#firstBytes = socket.read() as Buffer | null
-      if (this.#firstBytes === null) return
-      reason = handshakeAbandoned
-      socket.setTimeout(0).off('timeout', onTimeout).off('readable', onReadable)
+      const held = this.#held
+      if (held !== undefined && held.length >= maxHeldBytes) return
+      const bytes = socket.read() as Buffer | null
+      if (bytes === null) return
+      this.#held = held === undefined ? bytes : Buffer.concat([held, bytes])
+      if (held !== undefined) return
+      socket.setTimeout(0)
       onReady(this)
     }
-    this.#onClose = () => options.onRejected(socket, reason)
+    this.#removeListeners = () => socket.off('close', onClose).off('timeout', onTimeout).off('readable', onReadable)
     socket.on('error', () => socket.destroy())
-    socket.on('close', this.#onClose).on('readable', onReadable).setTimeout(options.firstBytesTimeoutMs, onTimeout)
+    socket.on('close', onClose).on('timeout', onTimeout).on('readable', onReadable)
+    socket.setTimeout(options.firstBytesTimeoutMs)
     onReadable()
   }
 
   /** Returns the socket with its input restored, or undefined if the client has left. */
   release(): Socket | undefined {
     if (!this.#socket.readable) return undefined
-    this.#socket.off('close', this.#onClose).unshift(this.#firstBytes)
+    this.#removeListeners()
+    this.#socket.unshift(this.#held)
+    this.#held = undefined
     return this.#socket
   }
 }
