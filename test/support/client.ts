@@ -30,6 +30,7 @@ export class TestClient implements Disposable {
       'grpc.max_receive_message_length': -1,
       'grpc.max_send_message_length': -1,
       'grpc.use_local_subchannel_pool': 1,
+      'grpc.enable_http_proxy': 0,
     })
   }
 

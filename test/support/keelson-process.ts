@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
-const program = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
+export const builtProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
 
 export interface LogLine {
   readonly level: string
@@ -59,12 +59,14 @@ export class KeelsonProcess implements AsyncDisposable {
         this.#onLine(text)
       })
     }
+    // A program that cannot be started emits `close` only if this event is handled.
+    child.on('error', ({ message }) => this.lines.push({ level: 'error', msg: message }))
     this.exited = new Promise((resolve) => child.on('close', (code, signal) => resolve({ code, signal })))
   }
 
   /** Starts the program without waiting for it. */
   static spawn(options: StartOptions): KeelsonProcess {
-    const path = options.program ?? program
+    const path = options.program ?? builtProgram
     if (!existsSync(path)) throw new Error(`${path} is missing: run \`npm run build\` first`)
     const url = `http://127.0.0.1:${options.port ?? 0}`
     const words = [
@@ -88,7 +90,7 @@ export class KeelsonProcess implements AsyncDisposable {
   }
 
   /** Starts the program with exactly these arguments, without waiting for it. */
-  static spawnWith(words: readonly string[], path = program): KeelsonProcess {
+  static spawnWith(words: readonly string[], path = builtProgram): KeelsonProcess {
     return KeelsonProcess.spawnCommand([process.execPath, path, ...words])
   }
 
@@ -104,7 +106,7 @@ export class KeelsonProcess implements AsyncDisposable {
     args: readonly string[],
     more: Readonly<Record<string, string>> = {},
   ): Promise<KeelsonProcess> {
-    const words = [program, name, 'start', '--listen-addr=127.0.0.1:0', ...args]
+    const words = [builtProgram, name, 'start', '--listen-addr=127.0.0.1:0', ...args]
     const env = { PATH: process.env['PATH'] ?? '', ...more }
     const started = new KeelsonProcess(spawn(process.execPath, words, { env, stdio: ['ignore', 'pipe', 'pipe'] }))
     const ready = name === 'gateway' ? 'ready to proxy client requests' : 'started gRPC proxy'

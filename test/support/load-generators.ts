@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { cacheDirectory, installOnce, isInstalled, step } from './install.ts'
+import { cacheDirectory, hasGo, installOnce, isInstalled, step } from './install.ts'
 
 export interface Throughput {
   readonly count: number
@@ -53,7 +53,9 @@ export function buildGenerators(): void {
   const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
   const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './...']
   if (!installOnce(binaries, () => step('go', args, { cwd: goModule, env }))) {
-    throw new Error(`cannot build the load generators in ${goModule}: they need Go on the PATH`)
+    throw new Error(
+      `cannot build the load generators in ${goModule}: ${hasGo() ? 'see the output of go build above' : 'they need Go on the PATH'}`,
+    )
   }
 }
 

@@ -1,6 +1,7 @@
 /** `npm run chaos -- rehearsal`: see "The production rehearsal" in docs/internals/testing.md. */
 import { inspect } from 'node:util'
 import { operationNames } from './operations.ts'
+import { checkPrerequisites, type Skips } from './prerequisites.ts'
 import { Rehearsal } from './rehearsal.ts'
 import { parseSettings, type Settings, usage } from './settings.ts'
 
@@ -20,6 +21,8 @@ function reproduction({ seed, minutes, dataMb, load, only, isShort, previous }: 
   ].join(' ')
 }
 
+class Interruption extends Error {}
+
 /** Returns the exit code. */
 async function main(): Promise<number> {
   let settings: Settings | undefined
@@ -33,16 +36,28 @@ async function main(): Promise<number> {
     say(usage(operationNames))
     return 0
   }
-  await using rehearsal = new Rehearsal(settings, log)
+  let skips: Skips
+  try {
+    skips = checkPrerequisites(settings)
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`)
+    return 2
+  }
+  await using rehearsal = new Rehearsal(settings, skips, log)
   // Even an interrupted run must stop its processes and remove its cgroups.
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-    process.on(name, () => rehearsal.scope.fail(new Error(`received ${name}`)))
+    process.on(name, () => rehearsal.scope.fail(new Interruption(name)))
   process.on('uncaughtException', (error) => rehearsal.scope.fail(error))
   try {
     await rehearsal.run()
     log(`PASSED\n\n${rehearsal.table}`)
     return 0
   } catch (error) {
+    const reason: unknown = rehearsal.scope.signal.reason
+    if (reason instanceof Interruption) {
+      log(`INTERRUPTED by ${reason.message}`)
+      return 1
+    }
     say(rehearsal.processes.describeLogs())
     log(`FAILED: ${inspect(error).slice(0, 10_000)}`)
     say(`To repeat the operations, but not their timing: ${reproduction(settings)}\n\n${rehearsal.table}`)

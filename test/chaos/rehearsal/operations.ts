@@ -219,7 +219,9 @@ export const operations = {
       const { count, failed } = await neighbor(overload, { ...flags, seconds }, scope.signal)
       return `${overload} ${count}/${failed}`
     })
-    log(`the neighbor's calls or events, completed/failed: ${(await Promise.all(results)).join(', ')}`)
+    log(
+      `the neighbor's calls, events or streams, completed/failed, without those in flight: ${(await Promise.all(results)).join(', ')}`,
+    )
     await scope.until("the neighbor's data is deleted", () => admin.kv.delete('/noisy/', { prefix: true }))
     await deployment.compact()
   },

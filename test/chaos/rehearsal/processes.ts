@@ -78,7 +78,9 @@ export class Processes {
       const { code, signal } = await started.exited
       await this.#scope.pause(0)
       this.#assertNoneKilledForMemory()
-      if (isNeeded()) throw new Error(`${name} exited unexpectedly with ${signal ?? `code ${code}`}`)
+      if (!isNeeded()) return
+      const lastLine = JSON.stringify(started.lines.at(-1) ?? 'none')
+      throw new Error(`${name} exited unexpectedly with ${signal ?? `code ${code}`}; its last log line: ${lastLine}`)
     }
     check().catch((error: unknown) => this.#scope.fail(error))
   }

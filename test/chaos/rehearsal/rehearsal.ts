@@ -1,7 +1,5 @@
 /** One rehearsal: the start, the operations with the checks between them, a steady period, and the final checks. */
 import { availableParallelism } from 'node:os'
-import { hasGo } from '../../support/install.ts'
-import { apiServerMissing } from '../../support/kubernetes/api-server-command.ts'
 import { buildGenerators } from '../../support/load-generators.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { registerCallsPerSecond } from './applications.ts'
@@ -9,6 +7,7 @@ import { Deployment } from './deployment.ts'
 import { goWatchers } from './go-tenant.ts'
 import { kubernetesWritesPerSecond } from './kubernetes.ts'
 import { type OperationName, operationNames, operations } from './operations.ts'
+import type { Skips } from './prerequisites.ts'
 import { Probe, probeCallsPerSecond } from './probe.ts'
 import { Processes } from './processes.ts'
 import { formatTable, type Measurement } from './report.ts'
@@ -34,26 +33,27 @@ export class Rehearsal implements AsyncDisposable {
   readonly #settings: Settings
   readonly #log: (line: string) => void
   readonly #measurements: Measurement[] = []
-  readonly #skipped: OperationName[] = []
+  readonly #skips: Skips
 
-  constructor(settings: Settings, log: (line: string) => void) {
+  constructor(settings: Settings, skips: Skips, log: (line: string) => void) {
     this.#settings = settings
+    this.#skips = { ...skips }
     this.#log = log
     this.scope = new Scope(settings.deadlineMs)
     this.processes = new Processes(this.scope)
   }
 
   get table(): string {
-    return formatTable(this.#measurements, this.#skipped)
+    return formatTable(this.#measurements, Object.keys(this.#skips))
   }
 
   /** @throws the first violation */
   async run(): Promise<void> {
     const { scope } = this
     const settings = this.#settings
-    const withGo = hasGo()
-    const names = this.#selectOperations(withGo)
-    const deployment = await this.#deploy(withGo)
+    const { only } = settings
+    const names = operationNames.filter((name) => (only.length === 0 || only.includes(name)) && !(name in this.#skips))
+    const deployment = await this.#deploy()
     const probe = new Probe(deployment.parts.site, settings.load)
     await scope.step('the first check', () => deployment.settle())
 
@@ -101,32 +101,17 @@ export class Rehearsal implements AsyncDisposable {
     return this.scope[Symbol.asyncDispose]()
   }
 
-  #selectOperations(withGo: boolean): OperationName[] {
-    const { only, previous } = this.#settings
-    const obstacles: Partial<Record<OperationName, string | false>> = {
-      upgrade: previous === undefined && "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js",
-      overload: !withGo && 'the neighbor needs Go',
-    }
-    const wanted = operationNames.filter((name) => only.length === 0 || only.includes(name))
-    for (const name of wanted.filter((each) => obstacles[each])) {
-      if (only.length > 0) throw new Error(`cannot run ${name}: ${obstacles[name]}`)
-      this.#skipped.push(name)
-      this.#log(`SKIPPED ${name}: ${obstacles[name]}`)
-    }
-    return wanted.filter((name) => !obstacles[name])
-  }
-
-  async #deploy(withGo: boolean): Promise<Deployment> {
+  async #deploy(): Promise<Deployment> {
     const { scope, processes } = this
     const log = this.#log
+    const skips = this.#skips
     for (const line of describeScale(this.#settings)) log(line)
+    const [withGo, withKubernetes] = [!('the Go tenant' in skips), !('Kubernetes' in skips)]
     if (withGo) buildGenerators()
-    else log('SKIPPED the Go tenant: it needs Go')
-    const noApiServer = apiServerMissing()
-    if (noApiServer !== undefined) log(`SKIPPED Kubernetes: ${noApiServer}`)
     const site = await scope.step('the start of the cluster', () => startSite(scope, processes))
-    if (processes.noCgroups !== undefined) log(`SKIPPED the memory limits: ${processes.noCgroups}`)
-    return Deployment.start(site, this.#settings, { withGo, withKubernetes: noApiServer === undefined, log })
+    if (processes.noCgroups !== undefined) skips['the memory limits'] = processes.noCgroups
+    for (const [part, reason] of Object.entries(skips)) log(`SKIPPED ${part}: ${reason}`)
+    return Deployment.start(site, this.#settings, { withGo, withKubernetes, log })
   }
 
   async #measure(name: string, probe: Probe, work: () => Promise<void>): Promise<void> {

@@ -3,6 +3,8 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 
 const pollMs = 200
+/** How long an interrupted step may take to register what it was just creating. */
+const interruptedStepMs = 2_000
 
 export class Scope implements AsyncDisposable {
   readonly #ended = new AbortController()
@@ -12,6 +14,7 @@ export class Scope implements AsyncDisposable {
   readonly #deadlineMs: number
   /** What `until` is waiting for, with the last error of each condition. */
   readonly #waits = new Set<{ readonly what: string; error?: unknown }>()
+  #latestWork: Promise<unknown> | undefined
 
   constructor(deadlineMs: number) {
     this.#deadlineMs = deadlineMs
@@ -70,7 +73,7 @@ export class Scope implements AsyncDisposable {
     try {
       return await new Promise<T>((resolve, reject) => {
         this.signal.addEventListener('abort', () => reject(this.signal.reason), { signal: finished.signal })
-        work().then(resolve, reject)
+        this.#latestWork = work().then(resolve, reject)
       })
     } finally {
       clearTimeout(timer)
@@ -80,6 +83,7 @@ export class Scope implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.fail(new Error('the rehearsal has ended'))
+    await Promise.race([this.#latestWork, pause(interruptedStepMs)])
     for (let cleanup = this.#cleanups.pop(); cleanup !== undefined; cleanup = this.#cleanups.pop()) {
       try {
         await cleanup()

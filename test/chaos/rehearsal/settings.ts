@@ -41,16 +41,24 @@ export function parseSettings(args: readonly string[], operations: readonly stri
   const flag = { type: 'boolean' } as const
   const { values } = parseArgs({
     args: [...args],
-    options: { seed: text, minutes: text, 'data-mb': text, load: text, only: text, short: flag, help: flag },
+    options: {
+      seed: text,
+      minutes: text,
+      'data-mb': text,
+      load: text,
+      only: { ...text, multiple: true },
+      short: flag,
+      help: flag,
+    },
   })
   if (values.help === true) return undefined
   const isShort = values.short === true
   const number = (name: 'seed' | 'minutes' | 'data-mb' | 'load', byDefault: number, min: number): number => {
-    const value = Number(values[name] ?? byDefault)
+    const value = values[name]?.trim() === '' ? Number.NaN : Number(values[name] ?? byDefault)
     if (Number.isFinite(value) && value >= min) return value
-    throw new Error(`--${name} must be a number of at least ${min}, not ${values[name]}`)
+    throw new Error(`--${name} must be a number of at least ${min}, not "${values[name]}"`)
   }
-  const only = values.only?.split(',') ?? []
+  const only = values.only?.flatMap((list) => list.split(',')) ?? []
   const unknown = only.find((name) => !operations.includes(name))
   if (unknown !== undefined) throw new Error(`unknown operation "${unknown}": use ${operations.join(', ')}`)
   const minutes = number('minutes', isShort ? 0 : 40, 0)

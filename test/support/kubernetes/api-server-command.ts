@@ -15,7 +15,9 @@ export interface StoreAccess extends PairFiles {
 
 /** Returns why no API server can run, or undefined if one can. */
 export function apiServerMissing(): string | undefined {
-  return existsSync(program) ? undefined : `${program} is missing: run npm run tools -- kubernetes`
+  return existsSync(program)
+    ? undefined
+    : `${program} is missing: run npm run tools -- kubernetes, or set KEELSON_K8S_BIN to its directory`
 }
 
 /** Writes the server's certificates and a kubeconfig into `directory`. The server never compacts its store. */

@@ -29,7 +29,7 @@ var overloads = map[string]func(context.Context, *load){
 	"compact": compact,
 }
 
-// load counts the operations of an overload: lists, replays, events or puts.
+// load counts the operations of an overload: lists, replays, events, puts or stalled streams.
 type load struct {
 	clients      []*clientv3.Client
 	done, failed atomic.Int64
@@ -142,6 +142,8 @@ func stalled(ctx context.Context, l *load) {
 		}
 		if err != nil {
 			l.failed.Add(1)
+		} else {
+			l.done.Add(1)
 		}
 	}
 	l.write(ctx, "/noisy/stalled/", 50)

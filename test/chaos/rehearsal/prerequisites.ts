@@ -1,0 +1,60 @@
+/** Finds out, before anything starts, whether this machine can run a rehearsal, and which parts it must skip. */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, statfsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { hasGo } from '../../support/install.ts'
+import { builtProgram } from '../../support/keelson-process.ts'
+import { apiServerMissing } from '../../support/kubernetes/api-server-command.ts'
+import type { Settings } from './settings.ts'
+
+/** The reason for each part that cannot run. Operations appear under their names. */
+export type Skips = Partial<
+  Record<'upgrade' | 'overload' | 'the Go tenant' | 'Kubernetes' | 'the memory limits', string>
+>
+
+/** @throws Error with the remedy, if the rehearsal cannot run as requested */
+export function checkPrerequisites({ only, previous, dataMb }: Settings): Skips {
+  checkDiskSpace(dataMb)
+  if (previous !== undefined) checkPreviousRelease(previous)
+  const skips: Skips = {}
+  const skipOperation = (name: 'upgrade' | 'overload', reason: string): void => {
+    if (only.includes(name)) throw new Error(`cannot run ${name}: ${reason}`)
+    if (only.length === 0) skips[name] = reason
+  }
+  if (previous === undefined) {
+    skipOperation('upgrade', "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js")
+  }
+  if (!hasGo()) {
+    skipOperation('overload', 'the neighbor needs Go')
+    skips['the Go tenant'] = 'it needs Go'
+  }
+  const noApiServer = apiServerMissing()
+  if (noApiServer !== undefined) skips.Kubernetes = noApiServer
+  return skips
+}
+
+/** Five members, the standby, the archive and a restored backup each hold a copy of the data. */
+function checkDiskSpace(dataMb: number): void {
+  const neededMb = Math.ceil(8 * dataMb + 500)
+  const directory = tmpdir()
+  mkdirSync(directory, { recursive: true })
+  const { bavail, bsize } = statfsSync(directory)
+  const freeMb = Math.floor((bavail * bsize) / 1e6)
+  if (freeMb >= neededMb) return
+  throw new Error(
+    `${dataMb} MB of values need ${neededMb} MB of disk space, and ${directory} has ${freeMb} MB free: ` +
+      'lower --data-mb, or set TMPDIR to a larger disk',
+  )
+}
+
+function checkPreviousRelease(previous: string): void {
+  const version = readVersion(previous)
+  if (version !== undefined && version !== readVersion(builtProgram)) return
+  const problem = version === undefined ? 'is not a Keelson server' : `has this checkout's version, ${version}`
+  throw new Error(`KEELSON_PREVIOUS=${previous} ${problem}: set it to the previous release's dist/cli/keelson.js`)
+}
+
+function readVersion(program: string): string | undefined {
+  const { stdout } = spawnSync(process.execPath, ['--', program, '--version'], { encoding: 'utf8', timeout: 60_000 })
+  return /^Keelson Version: (.+)$/m.exec(stdout)?.[1]
+}
