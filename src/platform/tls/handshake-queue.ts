@@ -12,7 +12,7 @@ import { handshakeTimedOut } from '../io/handshake-failure.ts'
 
 /**
  * The least time between two starts, which is about the cost of a cheap handshake. Only the first message is queued, and
- * it costs almost nothing if the server asks for another key share. The pause spreads the second messages too.
+ * it costs almost nothing if the server asks for another key share. Second messages can still arrive together.
  */
 const pauseMs = 1
 /** The size of a TLS record. Further input stays in the socket until the connection's turn. */
