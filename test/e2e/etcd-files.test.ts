@@ -14,7 +14,7 @@ import { methods as others, TestClient } from '../support/client.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
 import { etcdutlProgram, skipUnlessCi } from '../support/etcd-programs.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
+import { assertStartFails, KeelsonProcess } from '../support/keelson-process.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
@@ -191,12 +191,12 @@ test('data from one member of a larger cluster, or from a killed etcd, is reject
   await using folder = await temporaryDirectory()
   const dataDir = join(folder.path, 'etcd')
   {
-    await using etcd = await EtcdProcess.start(folder.path)
+    // By default, etcd commits its database every 100 ms. With this interval, the write is only in its WAL at the kill.
+    await using etcd = await EtcdProcess.start(folder.path, ['--backend-batch-interval=1h'])
     using client = new TestClient(etcd.endpoint)
     await client.put('k', 'v')
-    // The write is in etcd's WAL, but reaches its database only after 100 ms.
   }
-  await assert.rejects(KeelsonProcess.start({ dataDir }), /etcd was not shut down cleanly: its log ends at index \d+/)
+  await assertStartFails(KeelsonProcess.start({ dataDir }), /etcd was not shut down cleanly: its log ends at index \d+/)
   {
     await using etcd = await EtcdProcess.start(folder.path)
     using client = new TestClient(etcd.endpoint)
@@ -204,7 +204,10 @@ test('data from one member of a larger cluster, or from a killed etcd, is reject
     await client.call(methods.memberAdd, { peerUrls: ['http://127.0.0.1:1'], isLearner: true })
     await etcd.stop()
   }
-  await assert.rejects(KeelsonProcess.start({ dataDir }), /one of 2 members of a running etcd cluster: save a snapshot/)
+  await assertStartFails(
+    KeelsonProcess.start({ dataDir }),
+    /one of 2 members of a running etcd cluster: save a snapshot/,
+  )
   await using etcd = await EtcdProcess.start(folder.path)
   using client = new TestClient(etcd.endpoint)
   assert.equal(String(await client.get('k')), 'v')

@@ -11,7 +11,7 @@ import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import { TestCa, writePair } from '../support/certificates.ts'
 import { methods, StreamReader, TestClient } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
+import { assertStartFails, KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 /** Reads one value from a metrics page. */
@@ -108,7 +108,7 @@ test('with TLS on both sides, users keep their identity through a proxy that has
     args: [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, ...shown],
   })
   const upstream = [`--endpoints=https://${member.endpoint}`, `--cacert=${ca}`]
-  await assert.rejects(
+  await assertStartFails(
     KeelsonProcess.startProxy('grpc-proxy', [...upstream, `--cert=${named.cert}`, `--key=${named.key}`]),
     /cert has non empty Common Name \(root\)/,
   )
@@ -145,5 +145,5 @@ test("conflicting flags are rejected with etcd's messages", async () => {
     { args: ['--experimental-leasing-prefix=l'], want: /not supported/ },
     { args: ['--nonsense'], want: /unknown flag: --nonsense/ },
   ]
-  for (const { args, want } of rows) await assert.rejects(KeelsonProcess.startProxy('grpc-proxy', args), want)
+  for (const { args, want } of rows) await assertStartFails(KeelsonProcess.startProxy('grpc-proxy', args), want)
 })

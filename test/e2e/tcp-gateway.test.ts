@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestClient } from '../support/client.ts'
 import { freePorts } from '../support/free-port.ts'
-import { KeelsonProcess } from '../support/keelson-process.ts'
+import { assertStartFails, KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 test('the gateway forwards calls despite a dead endpoint, and finds a member that returns', async () => {
@@ -29,7 +29,7 @@ test('the gateway forwards calls despite a dead endpoint, and finds a member tha
 test('a gateway that would forward to itself is rejected', async () => {
   const [port = 0] = await freePorts(1)
   const own = [`--listen-addr=127.0.0.1:${port}`, `--endpoints=localhost:${port}`]
-  await assert.rejects(KeelsonProcess.startProxy('gateway', own), /should not resolve to the gateway listen addr/)
+  await assertStartFails(KeelsonProcess.startProxy('gateway', own), /should not resolve to the gateway listen addr/)
 })
 
 test('a gateway starts and serves while the name of one endpoint does not resolve', async () => {

@@ -1,4 +1,5 @@
 /** Runs the built `keelson` program on loopback, with its own data directory and system-assigned ports. */
+import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -211,4 +212,9 @@ export class KeelsonProcess implements AsyncDisposable {
       waiting.resolve(line)
     }
   }
+}
+
+/** Asserts that a start fails. Kills a program that starts nevertheless, because it would keep the test file running. */
+export async function assertStartFails(starting: Promise<KeelsonProcess>, reason: RegExp): Promise<void> {
+  await assert.rejects(async () => (await starting).kill(), reason)
 }

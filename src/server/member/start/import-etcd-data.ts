@@ -69,14 +69,15 @@ export async function importEtcdData(options: {
   const members = configuration === undefined ? listed : filterConfiguredMembers(configuration, listed)
   const advice =
     "save a snapshot with 'etcdctl snapshot save', and restore it into a data directory with 'keelsonctl snapshot restore'"
-  if (!members.some(({ id }) => id === memberId)) {
-    throw new Error(`the etcd database ${data.database} does not list its own member ${hexId(memberId)}`)
-  }
+  // Checked first, because a database that is behind its log can also lack members.
   if (lastIndex > database.appliedIndex) {
     throw new Error(
       `etcd was not shut down cleanly: its log ends at index ${lastIndex}, its database at ${database.appliedIndex}. ` +
         `Start etcd once more and stop it with SIGTERM; or ${advice}`,
     )
+  }
+  if (!members.some(({ id }) => id === memberId)) {
+    throw new Error(`the etcd database ${data.database} does not list its own member ${hexId(memberId)}: ${advice}`)
   }
   if (members.length > 1 && hasHistory) {
     throw new Error(`this is the data of one of ${members.length} members of a running etcd cluster: ${advice}`)
