@@ -13,7 +13,6 @@ import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { connect, createServer, type SecureContextOptions } from 'node:tls'
-import { fileURLToPath } from 'node:url'
 import { PeerClient } from '../../src/consensus/peer/peer-client.ts'
 import { realClock } from '../../src/platform/io/clock.ts'
 import { dialTlsOptions } from '../../src/platform/tls/connect.ts'
@@ -22,6 +21,7 @@ import { etcdMissing } from '../support/etcd-process.ts'
 import { etcdctlProgram, etcdProgram } from '../support/etcd-programs.ts'
 import { freePorts } from '../support/free-port.ts'
 import { ca, leaf, pairOf, toPem } from '../support/issue-certificate.ts'
+import { builtProgram } from '../support/keelson-process.ts'
 import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { dnsNameShapes, type Role, type Shape, shapes } from './shapes.ts'
@@ -150,11 +150,10 @@ async function checkDialer(table: readonly Shape[], dial: (urls: readonly string
   }
 }
 
-const keelsonProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
 const products = [
   {
     name: 'Keelson',
-    server: [process.execPath, keelsonProgram],
+    server: [process.execPath, builtProgram],
     ctl: [process.execPath, keelsonctlProgram],
     skip: false,
   },

@@ -1,6 +1,6 @@
 /** The workloads beyond etcd's advised size, which run only on Keelson. */
-import { statfs } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
+import { requireDiskSpace } from '../../support/disk-space.ts'
 import { large } from '../../support/load-generators.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { formatDecimal } from '../figures.ts'
@@ -22,7 +22,7 @@ const overwrittenShare = 0.25
 /** Lists and updates 20 GB on one member, and samples the member's anonymous memory. */
 export async function twentyGigabytes(run: Run): Promise<Figures> {
   const objects = scaled(run, (20 * GB) / objectBytes)
-  await requireDiskSpace(run, objects * objectBytes)
+  checkDiskSpace(run, objects * objectBytes)
   const { endpoint, pids } = await startCluster(run, 1, [quotaFlag])
   const flags = { endpoints: endpoint, objects, size: objectBytes }
   const fill = await withPeakMemory('fill', pids, large('bulk-fill', flags, run.signal))
@@ -56,7 +56,7 @@ async function withPeakMemory<Result extends { readonly seconds: number }>(
 /** Runs maintenance on three members with 6 GB, under a steady update load. */
 export async function sixGigabytes(run: Run): Promise<Figures> {
   const objects = scaled(run, (6 * GB) / objectBytes)
-  await requireDiskSpace(run, 3 * (1 + overwrittenShare) * objects * objectBytes)
+  checkDiskSpace(run, 3 * (1 + overwrittenShare) * objects * objectBytes)
   const cluster = await OperatedCluster.start(run, [quotaFlag])
   const steps = await Steps.start(run, cluster, objects)
   await steps.fill('fill')
@@ -82,7 +82,7 @@ export async function sixGigabytes(run: Run): Promise<Figures> {
 /** Restarts three members with 20 GB in turn, and then replaces one, under a steady update load. */
 export async function twentyGigabytesOnThree(run: Run): Promise<Figures> {
   const objects = scaled(run, (20 * GB) / objectBytes)
-  await requireDiskSpace(run, 3 * objects * objectBytes)
+  checkDiskSpace(run, 3 * objects * objectBytes)
   const cluster = await OperatedCluster.start(run, [quotaFlag])
   const steps = await Steps.start(run, cluster, objects)
   await steps.fill('fill')
@@ -110,11 +110,6 @@ async function snapshotsReceivedBy(member: OperatedMember): Promise<number> {
   return received.reduce((sum, [, count]) => sum + count, 0)
 }
 
-async function requireDiskSpace({ directory }: Run, valueBytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(directory)
-  const [freeGb, neededGb] = [(bavail * bsize) / GB, (diskPerValueByte * valueBytes) / GB]
-  if (freeGb >= neededGb) return
-  throw new Error(
-    `${directory} has ${Math.floor(freeGb)} GB free, and the run needs ${Math.ceil(neededGb)} GB: set TMPDIR or lower --scale`,
-  )
+function checkDiskSpace({ directory }: Run, valueBytes: number): void {
+  requireDiskSpace(directory, diskPerValueByte * valueBytes, '--scale')
 }

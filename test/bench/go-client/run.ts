@@ -1,14 +1,12 @@
 /** One run of a workload on one server: its data directory, its processes and their removal. */
 import { execFile } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { etcdProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
+import { builtProgram } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { type KeelsonOptions, prepareEtcd, prepareKeelson, type Subject } from '../subjects.ts'
-
-const ownProgram = fileURLToPath(new URL('../../../dist/cli/keelson.js', import.meta.url))
 
 export const MiB = 1024 * 1024
 
@@ -71,7 +69,7 @@ export async function startCluster(run: Run, members: number, args: readonly str
 }
 
 export function serverCommand(build: Server['build']): readonly [string, ...string[]] {
-  return build === undefined ? [etcdProgram()] : [process.execPath, build.program ?? ownProgram]
+  return build === undefined ? [etcdProgram()] : [process.execPath, build.program ?? builtProgram]
 }
 
 /** A count multiplied by the run's scale, and at least 1. */

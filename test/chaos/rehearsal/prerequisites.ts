@@ -1,7 +1,8 @@
 /** Finds out, before anything starts, whether this machine can run a rehearsal, and which parts it must skip. */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, statfsSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { requireDiskSpace } from '../../support/disk-space.ts'
 import { hasGo } from '../../support/install.ts'
 import { builtProgram } from '../../support/keelson-process.ts'
 import { apiServerMissing } from '../../support/kubernetes/api-server-command.ts'
@@ -35,16 +36,8 @@ export function checkPrerequisites({ only, previous, dataMb }: Settings): Skips 
 
 /** Five members, the standby, the archive and a restored backup each hold a copy of the data. */
 function checkDiskSpace(dataMb: number): void {
-  const neededMb = Math.ceil(8 * dataMb + 500)
-  const directory = tmpdir()
-  mkdirSync(directory, { recursive: true })
-  const { bavail, bsize } = statfsSync(directory)
-  const freeMb = Math.floor((bavail * bsize) / 1e6)
-  if (freeMb >= neededMb) return
-  throw new Error(
-    `${dataMb} MB of values need ${neededMb} MB of disk space, and ${directory} has ${freeMb} MB free: ` +
-      'lower --data-mb, or set TMPDIR to a larger disk',
-  )
+  mkdirSync(tmpdir(), { recursive: true })
+  requireDiskSpace(tmpdir(), (8 * dataMb + 500) * 1e6, '--data-mb')
 }
 
 function checkPreviousRelease(previous: string): void {
