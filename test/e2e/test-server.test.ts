@@ -24,21 +24,22 @@ const program = `
     await server.client().kv.put('key', 'x'.repeat(10_000))
     await server.stop()
   }
-  const usedBytes = async () => {
-    for (let i = 0; i < 3; i++) await new Promise((resolve) => setImmediate(resolve, gc()))
-    const { heapUsed, arrayBuffers } = process.memoryUsage()
-    return heapUsed + arrayBuffers
+  // The last member's buffers are freed a few collections after its sockets close. A leak is part of every sample.
+  async function usedBytes() {
+    const samples = []
+    for (let i = 0; i < 20; i++) {
+      await new Promise((resolve) => setTimeout(resolve, 5, gc()))
+      const { heapUsed, arrayBuffers } = process.memoryUsage()
+      samples.push(heapUsed + arrayBuffers)
+    }
+    return Math.min(...samples)
   }
   await cycle({ members: 3 })
   for (let i = 0; i < 20; i++) await cycle()
-  const growths = []
-  for (let round = 0; round < 5; round++) {
-    const before = await usedBytes()
-    for (let i = 0; i < 40; i++) await cycle()
-    growths.push((await usedBytes()) - before)
-  }
+  const before = await usedBytes()
+  for (let i = 0; i < 200; i++) await cycle()
   console.log(JSON.stringify({
-    growths,
+    growthBytes: (await usedBytes()) - before,
     listenersAdded: listeners().filter((name) => !listenersBefore.includes(name)),
     unwantedModules: Object.keys(createRequire(import.meta.url).cache).filter((path) => unwanted.test(path)),
   }))
@@ -50,11 +51,10 @@ test('200 starts and stops leave no memory, handle, listener, file or heavy modu
   // The program does not call exit, so it finishes only if no handle is left.
   const args = ['--expose-gc', '--input-type=module', '--eval', program]
   const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { ...options, timeout: 240_000 })
-  const { growths, listenersAdded, unwantedModules } = JSON.parse(stdout)
+  const { growthBytes, listenersAdded, unwantedModules } = JSON.parse(stdout)
   assert.deepEqual({ stderr, listenersAdded, unwantedModules }, { stderr: '', listenersAdded: [], unwantedModules: [] })
-  // A leaked member would add more than 200 KiB per start, in every round. The median ignores growth that happens once.
-  const medianBytes = growths.toSorted((a: number, b: number) => a - b)[2]
-  assert.ok(medianBytes < 40 * 30 * 1024, `the rounds added ${growths.join(', ')} bytes`)
+  // Optimized code accounts for some growth. A leaked member would add more than 200 KiB per start.
+  assert.ok(growthBytes < 200 * 30 * 1024, `the heap grew by ${growthBytes} bytes`)
   assert.deepEqual(await readdir(directory.path), [])
 })
 
