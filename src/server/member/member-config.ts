@@ -52,11 +52,3 @@ export function memberRequestTimeoutMs({
 }): number {
   return requestTimeoutMs((regions ?? config).electionTimeoutMs)
 }
-
-/**
- * The time that a shutdown may spend on the index checkpoint, which saves far more time at the next start. By default,
- * Docker kills a process after 10 s, and Kubernetes after 30 s. The chart gives a managed member at least 150 s.
- */
-export function shutdownCheckpointMs({ managed }: Pick<MemberConfig, 'managed'>): number {
-  return managed ? 60_000 : 8_000
-}

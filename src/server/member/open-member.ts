@@ -37,7 +37,7 @@ import { Proposals } from './loop/proposals.ts'
 import { LinearizableReads } from './loop/reads.ts'
 import { Maintenance } from './maintenance.ts'
 import { Member, type MemberServices } from './member.ts'
-import { type MemberConfig, memberRequestTimeoutMs, shutdownCheckpointMs } from './member-config.ts'
+import { type MemberConfig, memberRequestTimeoutMs } from './member-config.ts'
 import type { MemberParts } from './member-parts.ts'
 import { ClusterMembers } from './members/cluster-members.ts'
 import { Leadership } from './members/leadership.ts'
@@ -621,7 +621,6 @@ export function stateMachineOptions(
     writeBehindBytes: () => Math.min(config.writeBehindBytes, memory.limitOf('writeBehind')),
     watchFragmentBytes: config.maxRequestBytes + 512 * 1024,
     nowMs: () => clock.monotonicMs(),
-    maxCheckpointMs: shutdownCheckpointMs(config),
     scheduleWrite: (go: () => void) => clock.setTimer(engineWritePauseMs, go),
   }
 }

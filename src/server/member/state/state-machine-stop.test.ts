@@ -6,30 +6,13 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { shutdownCheckpointMs } from '../member-config.ts'
 import { bootstrapEngine } from '../start/bootstrap.ts'
 
-for (const { name, managed = false, blockMs, willReopen, isWritten, failures } of [
+for (const { name, blockMs, willReopen, isWritten, failures } of [
   { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, isWritten: true, failures: [] },
   {
     name: 'abandons the index checkpoint after 8 s',
     blockMs: 5_000,
-    willReopen: true,
-    isWritten: false,
-    failures: ['it was not finished in time'],
-  },
-  {
-    name: 'of a managed member finishes a slow index checkpoint',
-    managed: true,
-    blockMs: 5_000,
-    willReopen: true,
-    isWritten: true,
-    failures: [],
-  },
-  {
-    name: 'of a managed member abandons the index checkpoint after a minute',
-    managed: true,
-    blockMs: 31_000,
     willReopen: true,
     isWritten: false,
     failures: ['it was not finished in time'],
@@ -56,7 +39,7 @@ for (const { name, managed = false, blockMs, willReopen, isWritten, failures } o
     const machine = await openStateMachine(
       Object.assign(memory, { checkpointStorage: copy }),
       { onCheckpointFailed },
-      { nowMs: () => nowMs, maxCheckpointMs: shutdownCheckpointMs({ managed }) },
+      () => nowMs,
     )
     const request = { case: 'put' as const, value: PutRequest.create({ key: 'a' }) }
     const data = Command.encode({ id: 7n, term: 0n, header: undefined, request })

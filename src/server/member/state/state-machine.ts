@@ -60,8 +60,6 @@ export interface StateMachineOptions {
   readonly watcherBytesMax?: number
   readonly watchRoundBytesMax?: () => number
   readonly nowMs: () => number
-  /** The time that `close` may spend on the index checkpoint. */
-  readonly maxCheckpointMs: number
   /** See `WriteBehindOptions`. */
   readonly scheduleWrite?: WriteBehindOptions['scheduleWrite']
   readonly hooks: StateMachineHooks
@@ -72,6 +70,11 @@ export interface StateMachineOptions {
  * requests, which go to disk while the rest is applied.
  */
 const sliceEntries = 256
+/**
+ * The time that shutdown may spend on the index checkpoint, which speeds up the next start. Docker kills a process
+ * after 10 s, and Kubernetes after 30 s.
+ */
+const maxCheckpointMs = 8_000
 
 /** A request's completion, deferred until its whole batch is applied. */
 interface PendingCompletion {
@@ -103,7 +106,6 @@ export class StateMachine {
   readonly #counts: RowCounter
   readonly #hooks: StateMachineHooks
   readonly #nowMs: () => number
-  readonly #maxCheckpointMs: number
   /** When the last command finished. */
   #observedMs = 0
   readonly #writeBehind: WriteBehind
@@ -169,7 +171,6 @@ export class StateMachine {
     this.#hooks = options.hooks
     this.#yieldToLoop = options.store.yieldToLoop
     this.#nowMs = options.nowMs
-    this.#maxCheckpointMs = options.maxCheckpointMs
     this.#writeBehind = new WriteBehind(options.engine, parts.index, {
       maxPendingBytes: options.writeBehindBytes,
       now: options.nowMs,
@@ -337,7 +338,7 @@ export class StateMachine {
   async close({ willReopen = false } = {}): Promise<void> {
     const startMs = this.#nowMs()
     await this.hub.close()
-    await this.store.close(() => willReopen && this.#nowMs() - startMs < this.#maxCheckpointMs)
+    await this.store.close(() => willReopen && this.#nowMs() - startMs < maxCheckpointMs)
     if (this.#writeBehind.failed === undefined) {
       await this.#writeBehind.drain()
       if (willReopen) {
