@@ -142,13 +142,15 @@ describe('Patroni', installations.patroni.testOptions, () => {
     await node.hasRole('primary')
     const started = await node.sql(startTime)
 
-    await etcd.stop()
-    const server = await cluster.member(0).start()
+    const server = await node.whilePaused(async () => {
+      await etcd.stop()
+      return cluster.member(0).start()
+    })
     assert.match(server.transcript(), /imported etcd's data/)
     await node.reconfigure()
     await node.sql('CREATE TABLE orders (id int)')
     assert.equal(await node.sql(startTime), started)
-    assert.doesNotMatch(node.process.output, /Cluster ID changed|Old known term/)
+    assert.doesNotMatch(node.process.output, /Cluster ID changed|Old known term|acquired session lock/)
   })
 
   test('a restore from a snapshot needs a new cluster token or a restart of Patroni', needsEtcd, async () => {
@@ -160,7 +162,7 @@ describe('Patroni', installations.patroni.testOptions, () => {
     const started = await node.sql(startTime)
 
     // A new token gives a new cluster ID, so Patroni forgets the term that it has seen.
-    await replaceFromSnapshot(etcd, member, 'restored')
+    await node.whilePaused(() => replaceFromSnapshot(etcd, member, 'restored'))
     await node.reconfigure()
     assert.match(node.process.output, /Cluster ID changed/)
     assert.equal(await node.sql(startTime), started)

@@ -120,19 +120,25 @@ export class PatroniNode implements AsyncDisposable {
    * store, so this proves that Patroni can write to the store and read from it.
    */
   async reconfigure(nodes: readonly PatroniNode[] = [this]): Promise<void> {
-    await this.#seesStore()
     const value = `${++this.#workMemKb}kB`
-    const patch = { postgresql: { parameters: { work_mem: value } } }
-    await this.process.until(
-      'Patroni stores the setting',
-      async () => (await this.#request('PATCH', 'config', patch)).ok,
-    )
+    await this.#patchConfig({ postgresql: { parameters: { work_mem: value } } })
     for (const node of nodes) {
       await node.process.until(
         `${node.name} applies the setting`,
         async () => (await node.sql('SHOW work_mem')) === value,
       )
     }
+  }
+
+  /**
+   * Runs `outage` between the equivalents of `patronictl pause` and `patronictl resume`, on the primary. If all endpoints fail in the
+   * middle of its loop, a Patroni that is not paused demotes PostgreSQL without waiting for `retry_timeout`.
+   */
+  async whilePaused<T>(outage: () => Promise<T>): Promise<T> {
+    await this.#setPaused(true)
+    const result = await outage()
+    await this.#setPaused(false)
+    return result
   }
 
   async switchOverTo(candidate: PatroniNode): Promise<void> {
@@ -164,6 +170,21 @@ export class PatroniNode implements AsyncDisposable {
     await new ConsumerProcess(join(this.#bin, 'pg_ctl'), args, { cwd: this.#home.path, ...account }).closed
     await this.process.closed
     await this.#home[Symbol.asyncDispose]()
+  }
+
+  async #setPaused(pause: boolean): Promise<void> {
+    await this.#patchConfig({ pause })
+    const seen = this.process.output.length
+    const line = `INFO: ${pause ? 'PAUSE: ' : ''}no action. I am (${this.name}), the leader with the lock`
+    await this.process.until(`Patroni logs "${line}"`, () => this.process.output.includes(line, seen))
+  }
+
+  async #patchConfig(patch: object): Promise<void> {
+    await this.#seesStore()
+    await this.process.until(
+      'Patroni stores the setting',
+      async () => (await this.#request('PATCH', 'config', patch)).ok,
+    )
   }
 
   /**
