@@ -55,7 +55,9 @@ test('a member that lost its data directory exits with code 7, so that no acknow
   const leader = await cluster.leader()
   const [forgetful, behind] = await cluster.followers()
   assert.ok(forgetful !== undefined && behind !== undefined)
-  await behind.kill()
+  // A peer recognizes a member only if it has stored that member's first start. The read catches up, and the stop flushes.
+  await behind.client.get('acknowledged')
+  await behind.stop()
   await leader.client.put('acknowledged', 'by two')
   // Restart two of the three together: one has lost the write, and the other never had it.
   await Promise.all([leader.kill(), forgetful.kill()])

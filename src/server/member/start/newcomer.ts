@@ -10,6 +10,9 @@
  * member. The members of a cluster that is being bootstrapped respond to each other. One linearizable response is also
  * sufficient, which matters if most initial members have since been replaced.
  *
+ * The check passes wrongly if none of the responding peers has applied the published URLs. Waiting for more peers would
+ * prevent a cluster from starting with only a majority of its initial members.
+ *
  * The member records a passed check in the WAL by voting for itself in the bootstrap term. That vote has no other
  * effect, because no leader is elected in that term.
  */
