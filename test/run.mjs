@@ -2,7 +2,7 @@
  * Runs every `*.test.ts` under `src/`, `test/` and `scripts/`, or under the given directories and files. `npm test --
  * src/consensus/raft` runs one module. Other options go to Node's test runner (`--test-name-pattern ...`).
  *
- * The tests listed in `long` run only when they are named, or with `--all`, which CI passes.
+ * The tests listed in `long` run only with `--all`, or when they or their directory are named, as in CI.
  *
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
  * `--test-concurrency=N` overrides the number.
