@@ -1,8 +1,8 @@
-/** `npm run tools -- helm`: builds Helm from its Go module into the cache, unless one is already installed. */
+/** `npm run tools -- helm`: builds Helm into the cache, unless one is already installed. */
 import { mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { step } from '../test/support/install.ts'
-import { cachedHelm, helmProgram, helmVersion } from '../test/support/kubernetes/chart.ts'
+import { goBuild } from '../test/support/install.ts'
+import { cachedHelm, controlPlaneModule, helmProgram, helmVersion } from '../test/support/kubernetes/chart.ts'
 
 if (helmProgram() !== undefined) {
   console.log(`${helmProgram()} is already installed`)
@@ -14,8 +14,8 @@ const directory = dirname(cachedHelm)
 const temporary = `${directory}.${process.pid}`
 mkdirSync(temporary, { recursive: true })
 console.log(`building helm ${helmVersion} (a few minutes)`)
-const env = { ...process.env, CGO_ENABLED: '0', GOBIN: temporary, GOFLAGS: '', GOWORK: 'off' }
-if (!step('go', ['install', '-trimpath', `helm.sh/helm/v3/cmd/helm@${helmVersion}`], { env })) {
+// With the control plane's module, the Kubernetes client libraries are compiled once for both.
+if (!goBuild(controlPlaneModule, `${temporary}/`, 'helm.sh/helm/v3/cmd/helm')) {
   rmSync(temporary, { recursive: true })
   console.error('cannot build helm: it needs Go on the PATH and access to the Go module proxy')
   process.exit(1)

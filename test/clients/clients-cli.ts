@@ -3,7 +3,7 @@
  * but sets exit code 1.
  */
 import { existsSync } from 'node:fs'
-import { createVirtualEnvironment, installOnce, step } from '../support/install.ts'
+import { createVirtualEnvironment, goBuild, installOnce, step } from '../support/install.ts'
 import {
   etcdBenchmark,
   goDirectory,
@@ -15,12 +15,6 @@ import {
   rustLoad,
   rustPackage,
 } from './prepared.ts'
-
-function buildGo(output: string, path: string): boolean {
-  // The same settings as in the build of etcd, so that both share Go's build cache.
-  const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
-  return step('go', ['build', '-mod=readonly', '-trimpath', '-o', output, path], { cwd: goModule, env })
-}
 
 function reportFailure(client: string, prerequisite: string): void {
   console.error(`cannot build the ${client} client: it needs ${prerequisite}`)
@@ -38,6 +32,6 @@ else if (!step('cargo', ['build', '--locked', '--quiet'], cargoOptions)) {
 }
 
 if (existsSync(etcdBenchmark)) console.log(`${goDirectory} is already installed`)
-else if (!buildGo(goLoad, '.') || !buildGo(etcdBenchmark, 'go.etcd.io/etcd/v3/tools/benchmark')) {
+else if (!goBuild(goModule, goLoad, '.') || !goBuild(goModule, etcdBenchmark, 'go.etcd.io/etcd/v3/tools/benchmark')) {
   reportFailure('Go', 'Go on the PATH')
 }

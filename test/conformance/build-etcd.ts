@@ -1,9 +1,8 @@
 /** Builds the programs of an etcd release from their Go modules into the cache, where the tests find them. */
-import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { hasGo } from '../support/install.ts'
+import { goBuild, hasGo } from '../support/install.ts'
 
 const packages = {
   etcd: 'go.etcd.io/etcd/server/v3',
@@ -29,14 +28,7 @@ export function buildEtcd(module: string, output: string, names: readonly (keyof
   mkdirSync(temporary, { recursive: true })
   for (const name of names) {
     process.stdout.write(`building ${name} for ${basename(output)} (about a minute)\n`)
-    const args = ['build', '-mod=readonly', '-trimpath', '-o', join(temporary, name), packages[name]]
-    const { status } = spawnSync('go', args, {
-      cwd: fileURLToPath(new URL(module, import.meta.url)),
-      env: { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' },
-      stdio: 'inherit',
-      timeout: 20 * 60_000,
-    })
-    if (status !== 0) {
+    if (!goBuild(fileURLToPath(new URL(module, import.meta.url)), join(temporary, name), packages[name])) {
       rmSync(temporary, { recursive: true })
       process.stderr.write(`cannot build ${name}: see the output of go build above\n`)
       process.exit(1)

@@ -1,5 +1,5 @@
 /**
- * Installs third-party programs for tests into `~/.cache/keelson`. Shared by `npm run tools -- clients` and `npm run tools -- consumers`.
+ * Installs third-party programs for tests into `~/.cache/keelson`. Shared by the commands of `npm run tools`.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -60,6 +60,16 @@ export function pipInstall(directory: string, requirements: string): boolean {
 /** Creates a virtual environment with the `python3` on the PATH, and installs a requirements file into it. */
 export function createVirtualEnvironment(directory: string, requirements: string): boolean {
   return step('python3', ['-m', 'venv', directory]) && pipInstall(directory, requirements)
+}
+
+/**
+ * Builds packages of the Go module in the directory `module`. All builds, including `test/k8s/plane/build.sh`, use the same flags, so
+ * they share Go's build cache. Omitting debug information and collecting less garbage in the compiler make them faster.
+ */
+export function goBuild(module: string, output: string, packages: string): boolean {
+  const env = { GOGC: '400', ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
+  const flags = ['-mod=readonly', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwarf=false']
+  return step('go', ['build', ...flags, '-o', output, packages], { cwd: module, env })
 }
 
 export function hasGo(): boolean {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { cacheDirectory, hasGo, installOnce, isInstalled, step } from './install.ts'
+import { cacheDirectory, goBuild, hasGo, installOnce, isInstalled } from './install.ts'
 
 export interface Throughput {
   readonly count: number
@@ -49,10 +49,7 @@ const binaries = cacheDirectory('bench', ...sources.map((name) => join(goModule,
 /** Builds the generators into the cache, unless these sources have been built before. */
 export function buildGenerators(): void {
   if (isInstalled(binaries)) return
-  // The same settings as in the build of etcd, so that both share Go's build cache.
-  const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' }
-  const args = ['build', '-mod=readonly', '-trimpath', '-o', `${binaries}/`, './...']
-  if (!installOnce(binaries, () => step('go', args, { cwd: goModule, env }))) {
+  if (!installOnce(binaries, () => goBuild(goModule, `${binaries}/`, './...'))) {
     throw new Error(
       `cannot build the load generators in ${goModule}: ${hasGo() ? 'see the output of go build above' : 'they need Go on the PATH'}`,
     )

@@ -18,7 +18,12 @@ export const manifestsFile = join(root, 'deploy/manifests/keelson.yaml')
 export const readmeFile = join(chartFolder, 'README.md')
 const valuesFolder = join(root, 'test/helm/values')
 
-export const helmVersion = 'v3.22.0'
+/** The Go module that pins Helm's version. */
+export const controlPlaneModule = join(root, 'test/k8s/plane')
+export const helmVersion = /helm\.sh\/helm\/v3 (v\S+)/.exec(
+  readFileSync(join(controlPlaneModule, 'go.mod'), 'utf8'),
+)?.[1]
+assert.ok(helmVersion !== undefined, `${controlPlaneModule}/go.mod does not require Helm`)
 /** The output path of `npm run tools -- helm`. */
 export const cachedHelm = join(
   process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),

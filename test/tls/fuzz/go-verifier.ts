@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { goBuild } from '../../support/install.ts'
 import type { ChainCase } from './draw-chain.ts'
 
 /** Returns Go's reason for rejecting each case, or the empty string where Go accepts it. */
@@ -11,7 +12,7 @@ export type GoVerifier = (cases: readonly ChainCase[]) => string[]
 export function buildGoVerifier(directory: string): GoVerifier {
   const program = join(directory, 'go-verifier')
   const cwd = fileURLToPath(new URL('go-verifier', import.meta.url))
-  execFileSync('go', ['build', '-buildvcs=false', '-o', program, '.'], { cwd, stdio: 'inherit' })
+  if (!goBuild(cwd, program, '.')) throw new Error(`cannot build ${cwd}: see the output of go build above`)
   return (cases) => {
     const output = execFileSync(program, { input: cases.map(formatCase).join('\n'), maxBuffer: 2 ** 28 })
     return output
