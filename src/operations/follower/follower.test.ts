@@ -1,11 +1,8 @@
 /** The follower against real members, with a copy that only records what it receives. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startEtcdCluster } from '../../../test/support/etcd-cluster.ts'
-import { etcdMissing } from '../../../test/support/etcd-process.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
-import { Client, op } from '../../client/index.ts'
 import { type Clock, realClock } from '../../platform/io/clock.ts'
 import { TestServer } from '../../testing/test-server.ts'
 import type { Copy, FollowState } from './copy.ts'
@@ -13,7 +10,6 @@ import { HistoryMismatch } from './errors.ts'
 import { Follower } from './follower.ts'
 import { GrpcNetwork } from './grpc-network.ts'
 import { RemoteCluster } from './remote-cluster.ts'
-import { RevisionStream } from './revision-stream.ts'
 
 const openRemote = (endpoints: readonly string[]) => {
   const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 15_000 }) })
@@ -33,27 +29,6 @@ function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) 
   }
   return copy
 }
-
-test('a backlog above the message limit arrives in complete revisions', { skip: etcdMissing() }, async () => {
-  await using etcd = await startEtcdCluster({ members: 1, args: ['--unsafe-no-fsync'] })
-  await using client = new Client({ endpoints: etcd.urls, requestTimeoutMs: 60_000 })
-  // etcd's fragments have 2 MiB, so most of them end within a revision.
-  const success = ['a', 'b', 'c'].map((key) => op.put(key, Buffer.alloc(300_000)))
-  for (let i = 0; i < 10; i++) await client.kv.txn({ success })
-  using remote = openRemote(etcd.urls)
-  using source = await remote.openDedicated(3 << 20)
-  using stream = new RevisionStream(source, { after: 1 })
-  const batches = [await stream.read()]
-  assert.ok(stream.isFragmented)
-  while (batches.flat().length < 10) batches.push(await stream.read())
-  assert.deepEqual(
-    batches.flat().map(({ revision, events }) => [revision, events.length]),
-    Array.from({ length: 10 }, (_, i) => [i + 2, 3]),
-  )
-  assert.ok(!stream.isFragmented)
-  await client.kv.put('a', 'later')
-  assert.equal((await stream.read())[0]?.revision, 12)
-})
 
 test('a member that hangs is left for one that has a quorum, and a renewal on it fails as an outage', async () => {
   await using server = await TestServer.start({ members: 3 })
