@@ -165,6 +165,7 @@ describe('Patroni', installations.patroni.testOptions, () => {
     await node.whilePaused(() => replaceFromSnapshot(etcd, member, 'restored'))
     await node.reconfigure()
     assert.match(node.process.output, /Cluster ID changed/)
+    assert.doesNotMatch(node.process.output, /acquired session lock/)
     assert.equal(await node.sql(startTime), started)
 
     // Raise the term, and restore with the same token: the cluster ID stays and the term goes back.
