@@ -2,12 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client, op } from '../../src/client/index.ts'
-import { GrpcNetwork } from '../../src/operations/follower/grpc-network.ts'
-import { RemoteCluster } from '../../src/operations/follower/remote-cluster.ts'
 import { RevisionStream } from '../../src/operations/follower/revision-stream.ts'
-import { realClock } from '../../src/platform/io/clock.ts'
 import { startEtcdCluster } from '../support/etcd-cluster.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
+import { openRemote } from '../support/remote-cluster.ts'
 
 test('a backlog above the message limit arrives in complete revisions', { skip: etcdMissing() }, async () => {
   await using etcd = await startEtcdCluster({ members: 1, args: ['--unsafe-no-fsync'] })
@@ -15,8 +13,7 @@ test('a backlog above the message limit arrives in complete revisions', { skip: 
   // etcd's fragments have 2 MiB, so most of them end within a revision.
   const success = ['a', 'b', 'c'].map((key) => op.put(key, Buffer.alloc(300_000)))
   for (let i = 0; i < 10; i++) await client.kv.txn({ success })
-  const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 15_000 }) })
-  using remote = new RemoteCluster({ endpoints: etcd.urls, clusterId: () => 0n, network, clock: realClock })
+  using remote = openRemote(etcd.urls)
   using source = await remote.openDedicated(3 << 20)
   using stream = new RevisionStream(source, { after: 1 })
   const batches = [await stream.read()]

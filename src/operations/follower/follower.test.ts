@@ -3,18 +3,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
+import { openRemote } from '../../../test/support/remote-cluster.ts'
 import { type Clock, realClock } from '../../platform/io/clock.ts'
 import { TestServer } from '../../testing/test-server.ts'
 import type { Copy, FollowState } from './copy.ts'
 import { HistoryMismatch } from './errors.ts'
 import { Follower } from './follower.ts'
-import { GrpcNetwork } from './grpc-network.ts'
-import { RemoteCluster } from './remote-cluster.ts'
-
-const openRemote = (endpoints: readonly string[]) => {
-  const network = new GrpcNetwork({ readOptions: () => ({ dialTimeoutMs: 15_000 }) })
-  return new RemoteCluster({ endpoints, clusterId: () => 0n, network, clock: realClock })
-}
 
 function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) {
   const copy: Copy & { changes: number } = {
