@@ -33,6 +33,7 @@ const groups: Readonly<Record<string, Group>> = {
   tools: {
     byDefault: 'all',
     commands: {
+      release: ['scripts/build-release.ts', 'build the previous release, or the given versions or git revisions'],
       etcd: ['test/conformance/etcd-cli.ts', 'build etcd, etcdctl and etcdutl (needs Go)'],
       'older-etcd': ['test/conformance/older-etcd-cli.ts', 'build etcd 3.5 and 3.6, for the replica tests (needs Go)'],
       helm: ['scripts/build-helm.ts', 'build Helm (needs Go)'],

@@ -3,16 +3,14 @@
  * the PATH.
  */
 import { existsSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
-
-const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson')
+import { toolCache } from './install.ts'
 
 /** The output directory of `npm run tools -- etcd`. */
-export const cachedPrograms = join(cache, 'etcd-3.7.1')
+export const cachedPrograms = join(toolCache, 'etcd-3.7.1')
 
 /** The output directories of `npm run tools -- older-etcd`. */
-export const olderPrograms = { '3.5': join(cache, 'etcd-3.5.36'), '3.6': join(cache, 'etcd-3.6.17') }
+export const olderPrograms = { '3.5': join(toolCache, 'etcd-3.5.36'), '3.6': join(toolCache, 'etcd-3.6.17') }
 
 export type EtcdRelease = keyof typeof olderPrograms | '3.7'
 

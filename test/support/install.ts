@@ -7,16 +7,16 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 
-const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson')
+export const toolCache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'keelson')
 /** Only ends a step that hangs. CI fails if a step does, and a build on a busy machine can take many minutes. */
-const stepTimeoutMs = 30 * 60_000
+export const stepTimeoutMs = 30 * 60_000
 const markerName = '.installed'
 
 /** A directory in the cache whose name includes a hash of `files`, so that changing one of them causes a new installation. */
 export function cacheDirectory(name: string, ...files: readonly string[]): string {
   const hash = createHash('sha256')
   for (const file of files) hash.update(readFileSync(file))
-  return join(cache, `${name}-${hash.digest('hex').slice(0, 12)}`)
+  return join(toolCache, `${name}-${hash.digest('hex').slice(0, 12)}`)
 }
 
 /** Runs a command with this process's output. Returns false if it fails or times out. */
