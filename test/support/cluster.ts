@@ -15,10 +15,10 @@ import type { PairFiles } from './certificates.ts'
 import { connectPlain, connectWithTls, methods, type TestClient } from './client.ts'
 import { eventually } from './eventually.ts'
 import { freePorts } from './free-port.ts'
-import { type Exit, KeelsonProcess, type LogLine } from './keelson-process.ts'
+import { type Exit, KeelsonProcess, type LogLine, type StartOptions } from './keelson-process.ts'
 import { parseCallerId } from './peer/caller.ts'
 import { TcpProxy } from './peer/proxy.ts'
-import { temporaryDirectory } from './temporary-directory.ts'
+import { givenOrTemporaryDirectory } from './temporary-directory.ts'
 
 /** The paths of a CA certificate and of a pair that it issued for 127.0.0.1 and localhost. */
 export interface TlsFiles {
@@ -29,6 +29,18 @@ export interface TlsFiles {
   readonly client?: PairFiles
 }
 
+/** The flags with which Keelson or etcd serves clients over TLS and peers over mutual TLS. */
+export function tlsFlags({ ca, cert, key }: TlsFiles): string[] {
+  return [
+    `--cert-file=${cert}`,
+    `--key-file=${key}`,
+    `--peer-cert-file=${cert}`,
+    `--peer-key-file=${key}`,
+    `--peer-trusted-ca-file=${ca}`,
+    '--peer-client-cert-auth',
+  ]
+}
+
 /** Takes part in every start of a member. */
 export interface Supervisor {
   /** A command and arguments that wrap the member's command. */
@@ -36,7 +48,9 @@ export interface Supervisor {
   onSpawn(member: ClusterMember, process: KeelsonProcess): void
 }
 
-export interface ClusterOptions {
+export interface ClusterOptions extends Pick<StartOptions, 'env' | 'logLinesMax' | 'sizesV8Pool' | 'told'> {
+  /** Holds the data directories, and belongs to the caller. Defaults to a temporary directory. */
+  readonly directory?: string
   /** Defaults to 3. */
   readonly members?: number
   readonly proxied?: boolean
@@ -46,7 +60,6 @@ export interface ClusterOptions {
   readonly args?: readonly string[]
   /** Node options for every member, such as a preloaded module that receives `tell` messages. */
   readonly nodeArgs?: readonly string[]
-  readonly env?: Readonly<Record<string, string>>
   /** The `keelson.js` of every member. Defaults to this checkout's build. */
   readonly program?: string | undefined
   readonly supervisor?: Supervisor
@@ -64,11 +77,11 @@ export class ClusterMember {
   args: readonly string[]
   /** The `keelson.js` of the next start. Defaults to this checkout's build. */
   program: string | undefined
+  /** A command and arguments that wrap the member's command, unless the cluster has a supervisor. */
+  wrapper: readonly string[] = []
   process: KeelsonProcess | undefined
   readonly #tls: TlsFiles | undefined
-  readonly #nodeArgs: readonly string[]
-  readonly #env: Readonly<Record<string, string>>
-  readonly #supervisor: Supervisor | undefined
+  readonly #cluster: ClusterOptions
   #client: TestClient | undefined
   #id = 0n
 
@@ -78,14 +91,11 @@ export class ClusterMember {
     clientPort: number
     peerPort: number
     proxy: TcpProxy | undefined
-    tls?: TlsFiles | undefined
     args: readonly string[]
-    nodeArgs: readonly string[]
-    env?: Readonly<Record<string, string>> | undefined
-    supervisor?: Supervisor | undefined
+    cluster: ClusterOptions
   }) {
-    const { name, directory, clientPort, peerPort, proxy, args, nodeArgs } = options
-    this.#tls = options.tls
+    const { name, directory, clientPort, peerPort, proxy, args, cluster } = options
+    this.#tls = cluster.tls
     this.name = name
     this.dataDir = join(directory, name)
     this.clientPort = clientPort
@@ -93,9 +103,8 @@ export class ClusterMember {
     this.proxy = proxy
     this.peerUrl = this.#url(proxy?.port ?? peerPort)
     this.args = args
-    this.#nodeArgs = nodeArgs
-    this.#env = options.env ?? {}
-    this.#supervisor = options.supervisor
+    this.program = cluster.program
+    this.#cluster = cluster
   }
 
   get endpoint(): string {
@@ -138,14 +147,24 @@ export class ClusterMember {
   /** Starts the process without waiting for it. */
   spawn(extra: readonly string[] = []): KeelsonProcess {
     assert.ok(this.process === undefined, `${this.name} runs already`)
+    const {
+      supervisor,
+      env,
+      logLinesMax,
+      sizesV8Pool = false,
+      nodeArgs = [],
+      told = nodeArgs.length > 0,
+    } = this.#cluster
     const started = KeelsonProcess.spawn({
       dataDir: this.dataDir,
       port: this.clientPort,
       program: this.program,
-      wrapper: this.#supervisor?.wrapper(this) ?? [],
-      nodeArgs: this.#nodeArgs,
-      env: this.#env,
-      told: this.#nodeArgs.length > 0,
+      wrapper: supervisor?.wrapper(this) ?? this.wrapper,
+      nodeArgs,
+      env,
+      told,
+      logLinesMax,
+      sizesV8Pool,
       args: [
         `--name=${this.name}`,
         `--listen-peer-urls=${this.listenPeerUrl}`,
@@ -156,7 +175,7 @@ export class ClusterMember {
       ],
     })
     this.process = started
-    this.#supervisor?.onSpawn(this, started)
+    supervisor?.onSpawn(this, started)
     return started
   }
 
@@ -210,16 +229,10 @@ export class ClusterMember {
 
   #tlsArgs(): string[] {
     if (this.#tls === undefined) return []
-    const { ca, cert, key } = this.#tls
     return [
       `--listen-client-urls=${this.clientUrl}`,
       `--advertise-client-urls=${this.clientUrl}`,
-      `--cert-file=${cert}`,
-      `--key-file=${key}`,
-      `--peer-cert-file=${cert}`,
-      `--peer-key-file=${key}`,
-      `--peer-trusted-ca-file=${ca}`,
-      '--peer-client-cert-auth',
+      ...tlsFlags(this.#tls),
     ]
   }
 
@@ -247,7 +260,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** Configures a cluster without starting its members. */
   static async create(options: ClusterOptions = {}): Promise<TestCluster> {
-    const cluster = new TestCluster(await temporaryDirectory(), options)
+    const cluster = new TestCluster(await givenOrTemporaryDirectory(options.directory), options)
     for (let i = 0; i < (options.members ?? 3); i++) await cluster.newMember()
     const initialCluster = cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')
     for (const member of cluster.members) member.args = [`--initial-cluster=${initialCluster}`, ...member.args]
@@ -264,13 +277,9 @@ export class TestCluster implements AsyncDisposable {
       clientPort,
       peerPort,
       proxy: this.#options.proxied === true ? await TcpProxy.start({ host: '127.0.0.1', port: peerPort }) : undefined,
-      tls: this.#options.tls,
       args: [...(this.#options.args ?? []), ...args],
-      nodeArgs: this.#options.nodeArgs ?? [],
-      env: this.#options.env,
-      supervisor: this.#options.supervisor,
+      cluster: this.#options,
     })
-    member.program = this.#options.program
     if (member.proxy !== undefined) member.proxy.latencyMs = this.#latencyMs
     this.members.push(member)
     return member

@@ -1,69 +1,45 @@
 /** Runs a real etcd, if available, as the reference for test expectations. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { createInterface } from 'node:readline'
+import { spawnSync } from 'node:child_process'
+import { defaultLimitMs } from './deadline.ts'
 import { etcdProgram, skipUnlessCi } from './etcd-programs.ts'
 import { freePorts } from './free-port.ts'
+import { LoggedProcess, shortLogLines } from './logged-process.ts'
 
 /** Returns why etcd cannot be used, or undefined if it can. */
 export function etcdMissing(): string | undefined {
-  const { error, stdout } = spawnSync(etcdProgram(), ['--version'], { encoding: 'utf8' })
+  const { error, stdout } = spawnSync(etcdProgram(), ['--version'], { encoding: 'utf8', timeout: defaultLimitMs })
   if (error !== undefined)
     return skipUnlessCi(`no etcd to compare with (\`npm run tools -- etcd\` builds one): ${error.message}`)
   const version = /etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'unknown'
   return version.startsWith('3.7.') ? undefined : skipUnlessCi(`the etcd found is ${version}, the reference is 3.7`)
 }
 
-export class EtcdProcess implements AsyncDisposable {
-  readonly endpoint: string
-  readonly #child: ChildProcess
-  readonly #exited: Promise<void>
+export class EtcdProcess extends LoggedProcess {
+  /** `127.0.0.1:port`, set once the process serves clients. */
+  endpoint = ''
 
-  private constructor(child: ChildProcess, endpoint: string) {
-    this.#child = child
-    this.endpoint = endpoint
-    this.#exited = new Promise((resolve) => child.on('close', () => resolve()))
+  /** Keeps a short log, because etcd logs every slow request. */
+  constructor(words: readonly string[], env?: NodeJS.ProcessEnv) {
+    super(words, { env, logLinesMax: shortLogLines })
   }
 
-  get pid(): number {
-    return this.#child.pid ?? -1
-  }
-
-  static async start(dataDir: string, args: readonly string[] = [], program = etcdProgram()): Promise<EtcdProcess> {
-    const child = spawn(
+  /** Starts a single member and waits until it serves clients. */
+  static start(dataDir: string, args: readonly string[] = [], program = etcdProgram()): Promise<EtcdProcess> {
+    return new EtcdProcess([
       program,
-      [
-        `--data-dir=${dataDir}/etcd`,
-        '--listen-client-urls=http://127.0.0.1:0',
-        '--advertise-client-urls=http://127.0.0.1:0',
-        '--listen-peer-urls=http://127.0.0.1:0',
-        ...args,
-      ],
-      { env: { PATH: process.env['PATH'] ?? '' }, stdio: ['ignore', 'ignore', 'pipe'] },
-    )
-    const endpoint = await new Promise<string>((resolve, reject) => {
-      let lastError = ''
-      child.on('error', reject)
-      child.on('close', (code) => reject(new Error(`etcd exited with code ${code}: ${lastError}`)))
-      if (child.stderr === null) return reject(new Error('etcd has no output'))
-      createInterface({ input: child.stderr }).on('line', (text) => {
-        // etcd's gRPC library also writes non-JSON lines.
-        if (!text.startsWith('{')) return
-        const line = JSON.parse(text) as { level: string; msg: string; address?: string }
-        if (['error', 'panic', 'fatal'].includes(line.level)) lastError = text
-        if (line.msg.startsWith('serving client traffic')) resolve(line.address ?? '')
-      })
-    })
-    return new EtcdProcess(child, endpoint)
+      `--data-dir=${dataDir}/etcd`,
+      '--listen-client-urls=http://127.0.0.1:0',
+      '--advertise-client-urls=http://127.0.0.1:0',
+      '--listen-peer-urls=http://127.0.0.1:0',
+      ...args,
+    ]).waitUntilServing()
   }
 
-  async stop(): Promise<void> {
-    this.#child.kill('SIGTERM')
-    await this.#exited
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#child.kill('SIGKILL')
-    await this.#exited
+  /** Kills a process that does not serve clients in time. */
+  async waitUntilServing(): Promise<this> {
+    const line = await this.killOnFailure(this.waitForLine(({ msg }) => msg.startsWith('serving client traffic')))
+    this.endpoint = String(line['address'])
+    return this
   }
 }
 

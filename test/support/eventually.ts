@@ -1,19 +1,22 @@
 /** Polling for conditions in other processes, which send no notification. */
 import { setTimeout as pause } from 'node:timers/promises'
+import { DeadlineError, defaultLimitMs, withDeadline } from './deadline.ts'
+import type { LoggedProcess } from './logged-process.ts'
 
 const pollIntervalMs = 30
 
-/** Polls until the result is not undefined. Throws after `limitMs`, with the last attempt's error as the cause. */
-export async function eventually<T>(
-  what: string,
-  ask: () => Promise<T | undefined> | T | undefined,
-  limitMs = 180_000,
-): Promise<T> {
+type Ask<T> = () => Promise<T | undefined> | T | undefined
+
+/**
+ * Polls until the result is not undefined. Throws a `DeadlineError` after `limitMs`, with the last attempt's error as the
+ * cause. Each attempt has the same limit, so an attempt that hangs also ends the wait.
+ */
+export async function eventually<T>(what: string, ask: Ask<T>, limitMs = defaultLimitMs): Promise<T> {
   const untilMs = performance.now() + limitMs
   let cause: unknown
   while (performance.now() < untilMs) {
     try {
-      const answer = await ask()
+      const answer = await withDeadline('an attempt returns', Promise.resolve(ask()), { limitMs })
       if (answer !== undefined) return answer
       cause = undefined
     } catch (error) {
@@ -21,5 +24,20 @@ export async function eventually<T>(
     }
     await pause(pollIntervalMs)
   }
-  throw new Error(`not within ${limitMs} ms: ${what}`, { cause })
+  throw new DeadlineError(what, { limitMs }, { cause })
+}
+
+/** Like `eventually`, but fails as soon as one of the processes has exited. */
+export async function eventuallyWhileRunning<T>(
+  processes: readonly LoggedProcess[],
+  what: string,
+  ask: Ask<T>,
+  limitMs?: number,
+): Promise<T> {
+  const findExited = () => processes.find(({ exit }) => exit !== undefined)
+  const result = await eventually(what, () => (findExited() === undefined ? ask() : null), limitMs)
+  const exited = findExited()
+  if (exited === undefined) return result as T
+  await exited.ended()
+  throw new Error(`a process exited before ${what}\n${exited.describe()}`)
 }

@@ -1,34 +1,26 @@
 /** Runs the built `keelson` program on loopback, with its own data directory and system-assigned ports. */
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { LoggedProcess, type ProcessOptions } from './logged-process.ts'
 
 export const builtProgram = fileURLToPath(new URL('../../dist/cli/keelson.js', import.meta.url))
 
-export interface LogLine {
-  readonly level: string
-  readonly msg: string
-  readonly [field: string]: unknown
-}
+export type { Exit, LogLine } from './logged-process.ts'
 
-export interface Exit {
-  readonly code: number | null
-  readonly signal: NodeJS.Signals | null
-}
-
-export interface StartOptions {
+export interface StartOptions extends Pick<ProcessOptions, 'env' | 'logLinesMax'> {
   /** Created by `temporaryDirectory` and kept across restarts. */
   readonly dataDir: string
   readonly args?: readonly string[]
-  readonly env?: Readonly<Record<string, string>>
   /** A command and arguments that wrap `node keelson.js`, such as a shell that sets limits. */
   readonly wrapper?: readonly string[]
   /** The command that runs Node.js. Defaults to this process's executable. */
   readonly node?: readonly string[]
   /** Options for Node itself. */
   readonly nodeArgs?: readonly string[]
+  /** Lets the server size V8's thread pool as in production, for which it restarts itself on a small machine. */
+  readonly sizesV8Pool?: boolean
   /** Port to bind; 0 lets the system choose. */
   readonly port?: number
   /** Opens an IPC channel for `tell`. */
@@ -37,33 +29,9 @@ export interface StartOptions {
   readonly program?: string | undefined
 }
 
-/** A generous startup timeout. Anything slower counts as hung. */
-const startTimeoutMs = 180_000
-/** The shutdown timeout, which includes whatever a member waits for before it exits. */
-const endTimeoutMs = 120_000
-
-export class KeelsonProcess implements AsyncDisposable {
-  readonly lines: LogLine[] = []
-  readonly stdout: string[] = []
-  readonly exited: Promise<Exit>
+export class KeelsonProcess extends LoggedProcess {
   /** `127.0.0.1:port`, set once the process serves clients. */
   endpoint = ''
-  readonly #child: ChildProcess
-  readonly #waiting = new Set<{ test: (line: LogLine) => boolean; resolve: (line: LogLine) => void }>()
-
-  private constructor(child: ChildProcess) {
-    this.#child = child
-    for (const stream of [child.stdout, child.stderr]) {
-      if (stream === null) continue
-      createInterface({ input: stream }).on('line', (text) => {
-        if (stream === child.stdout) this.stdout.push(text)
-        this.#onLine(text)
-      })
-    }
-    // A program that cannot be started emits `close` only if this event is handled.
-    child.on('error', ({ message }) => this.lines.push({ level: 'error', msg: message }))
-    this.exited = new Promise((resolve) => child.on('close', (code, signal) => resolve({ code, signal })))
-  }
 
   /** Starts the program without waiting for it. */
   static spawn(options: StartOptions): KeelsonProcess {
@@ -73,8 +41,7 @@ export class KeelsonProcess implements AsyncDisposable {
     const words = [
       ...(options.wrapper ?? []),
       ...(options.node ?? [process.execPath]),
-      // On a small machine, the server would otherwise restart itself to set this option.
-      '--v8-pool-size=1',
+      ...(options.sizesV8Pool === true ? [] : ['--v8-pool-size=1']),
       ...(options.nodeArgs ?? []),
       path,
       `--data-dir=${options.dataDir}`,
@@ -84,10 +51,7 @@ export class KeelsonProcess implements AsyncDisposable {
       '--listen-peer-urls=http://127.0.0.1:0',
       ...(options.args ?? []),
     ]
-    const [command = '', ...rest] = words
-    const env = { PATH: process.env['PATH'] ?? '', ...options.env }
-    const channel = options.told === true ? (['ipc'] as const) : []
-    return new KeelsonProcess(spawn(command, rest, { env, stdio: ['ignore', 'pipe', 'pipe', ...channel] }))
+    return new KeelsonProcess(words, { env: options.env, ipc: options.told, logLinesMax: options.logLinesMax })
   }
 
   /** Starts the program with exactly these arguments, without waiting for it. */
@@ -96,9 +60,8 @@ export class KeelsonProcess implements AsyncDisposable {
   }
 
   /** Starts a command that ends up executing the program, without waiting for it. */
-  static spawnCommand([command = '', ...args]: readonly string[]): KeelsonProcess {
-    const env = { PATH: process.env['PATH'] ?? '' }
-    return new KeelsonProcess(spawn(command, args, { env, stdio: ['ignore', 'pipe', 'pipe'] }))
+  static spawnCommand(words: readonly string[]): KeelsonProcess {
+    return new KeelsonProcess(words)
   }
 
   /** Starts one of the two proxies on a free port and waits until it serves. */
@@ -108,109 +71,30 @@ export class KeelsonProcess implements AsyncDisposable {
     more: Readonly<Record<string, string>> = {},
   ): Promise<KeelsonProcess> {
     const words = [builtProgram, name, 'start', '--listen-addr=127.0.0.1:0', ...args]
-    const env = { PATH: process.env['PATH'] ?? '', ...more }
-    const started = new KeelsonProcess(spawn(process.execPath, words, { env, stdio: ['ignore', 'pipe', 'pipe'] }))
+    const started = new KeelsonProcess([process.execPath, ...words], { env: more })
     const ready = name === 'gateway' ? 'ready to proxy client requests' : 'started gRPC proxy'
-    started.endpoint = String((await started.waitForLine(({ msg }) => msg === ready))['address'])
+    started.endpoint = String((await started.#waitForStartup(ready))['address'])
     return started
   }
 
   /** Starts the program and waits until it serves clients. */
   static async start(options: StartOptions): Promise<KeelsonProcess> {
     const started = KeelsonProcess.spawn(options)
-    const line = await started.waitForLine((at) => at.msg === 'now serving client')
-    await started.waitForLine((at) => at.msg === 'ready to serve client requests')
+    const line = await started.#waitForStartup('now serving client')
+    await started.#waitForStartup('ready to serve client requests')
     started.endpoint = String(line['bound'])
     return started
   }
 
-  get pid(): number {
-    if (this.#child.pid === undefined) throw new Error('the program did not start')
-    return this.#child.pid
-  }
-
-  /** Returns the first past or future log line that passes `test`. Rejects if the program exits without one. */
-  waitForLine(test: (line: LogLine) => boolean): Promise<LogLine> {
-    const found = this.lines.find(test)
-    if (found !== undefined) return Promise.resolve(found)
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no such line in time:\n${this.transcript()}`)), startTimeoutMs)
-      const waiting = {
-        test,
-        resolve: (line: LogLine) => {
-          clearTimeout(timer)
-          resolve(line)
-        },
-      }
-      this.#waiting.add(waiting)
-      void this.exited.then(({ code, signal }) => {
-        // Has no effect if the promise has already settled.
-        clearTimeout(timer)
-        reject(new Error(`ended (code ${code}, signal ${signal}) without the line:\n${this.transcript()}`))
-      })
-    })
-  }
-
-  transcript(): string {
-    return this.lines.map((line) => JSON.stringify(line)).join('\n')
-  }
-
   /** Sends a message to a module that the test preloaded into this process, and waits for its response. */
   async tell(message: object): Promise<void> {
-    const answered = new Promise<void>((resolve, reject) => {
-      this.#child.once('message', () => resolve())
-      void this.exited.then(() => reject(new Error(`ended without an answer to ${JSON.stringify(message)}`)))
-    })
-    this.#child.send(message)
-    await answered
+    const response = once(this.child, 'message')
+    this.child.send(message)
+    await this.waitFor(`the process responds to ${JSON.stringify(message)}`, response)
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal)
-  }
-
-  async stop(): Promise<Exit> {
-    this.signal('SIGTERM')
-    return this.ended()
-  }
-
-  /**
-   * Like `exited`, but kills a program that does not exit in time and throws with its log, so that the test cannot
-   * hang.
-   */
-  async ended(): Promise<Exit> {
-    let late = false
-    const timer = setTimeout(() => {
-      late = true
-      this.signal('SIGKILL')
-    }, endTimeoutMs)
-    const exit = await this.exited
-    clearTimeout(timer)
-    if (late) throw new Error(`did not end within ${endTimeoutMs} ms:\n${this.transcript()}`)
-    return exit
-  }
-
-  async kill(): Promise<Exit> {
-    this.signal('SIGKILL')
-    return this.exited
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.kill()
-  }
-
-  #onLine(text: string): void {
-    if (!text.startsWith('{')) {
-      this.lines.push({ level: 'raw', msg: text })
-      return
-    }
-    const line = JSON.parse(text) as LogLine
-    this.lines.push(line)
-    for (const waiting of this.#waiting) {
-      if (!waiting.test(line)) continue
-      this.#waiting.delete(waiting)
-      waiting.resolve(line)
-    }
+  #waitForStartup(message: string) {
+    return this.killOnFailure(this.waitForLine(({ msg }) => msg === message))
   }
 }
 

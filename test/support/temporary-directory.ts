@@ -13,6 +13,11 @@ export async function temporaryDirectory(): Promise<AsyncDisposable & { readonly
   return { path, [Symbol.asyncDispose]: () => remove(path) }
 }
 
+/** The caller's directory, which disposal leaves in place, or else a temporary directory. */
+export async function givenOrTemporaryDirectory(path: string | undefined): ReturnType<typeof temporaryDirectory> {
+  return path === undefined ? temporaryDirectory() : { path, [Symbol.asyncDispose]: () => Promise.resolve() }
+}
+
 /** A directory that is removed after the test `t`. Pass `{ after }` from node:test to keep it for the whole file. */
 export function testDirectory(t: { after(hook: () => Promise<void>): void }): string {
   const path = mkdtempSync(prefix())

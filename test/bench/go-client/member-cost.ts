@@ -10,7 +10,7 @@ type Counts = Readonly<Record<(typeof counters)[number], number>> & { readonly i
 
 /** Starts counting. The returned function ends the count, and takes the number of writes since the start. */
 export async function startCounting(cluster: TlsCluster): Promise<(writes: number) => Promise<Figures>> {
-  const pids = cluster.members.map(({ pid }) => pid as number)
+  const pids = cluster.members.map(({ pid }) => pid)
   const readAll = () => Promise.all(pids.map((pid, i) => readCounts(pid, cluster.metricsEndpoints[i] as string)))
   const before = await readAll()
   const cpuBefore = cpuSeconds(pids)

@@ -1,6 +1,7 @@
 /** One client overloads a cluster with mutual TLS, while a well-behaved client is measured. */
-import type { ChildProcess } from 'node:child_process'
+
 import { setTimeout as pause } from 'node:timers/promises'
+import { defined } from '../../../src/base/assert.ts'
 import { type Flags, neighbor, type Overload } from '../../support/load-generators.ts'
 import { MemoryCgroup } from '../../support/memory-cgroup.ts'
 import { anonymousBytes } from '../subjects.ts'
@@ -69,8 +70,8 @@ export async function overloadInCgroup(
   overloads: readonly Overload[],
 ): Promise<MemoryResult> {
   await writeCertificates(run.directory)
-  await using cluster = await startTlsCluster(run, overloads.join('-'), 1, cgroup.wrapper)
-  const [member] = cluster.members as [ChildProcess]
+  await using cluster = await startTlsCluster(run, overloads.join('-'), 1, () => cgroup.wrapper)
+  const member = defined(cluster.members[0], 'the cluster has a member')
   const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, objects: 300, sizes: mixedSizes }
   await neighbor('fill', flags, run.signal)
   const timed = { ...flags, seconds: 600 * run.scale }
@@ -78,9 +79,9 @@ export async function overloadInCgroup(
     neighbor('quiet', timed, run.signal),
     ...[...overloads, 'compact' as const].map((overload) => neighbor(overload, timed, run.signal)),
   ])
-  const exit = (): string | undefined => member.signalCode ?? member.exitCode?.toString()
+  const exit = (): string | undefined => member.exit?.signal ?? member.exit?.code?.toString()
   // A member that has just died has no memory figures.
-  const sampleMiB = (): number => (exit() === undefined ? anonymousBytes([member.pid as number]) / MiB : Number.NaN)
+  const sampleMiB = (): number => (exit() === undefined ? anonymousBytes([member.pid]) / MiB : Number.NaN)
   let peakMiB = 0
   let results: Awaited<typeof loads> | undefined
   while (results === undefined) {

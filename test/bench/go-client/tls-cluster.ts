@@ -1,81 +1,104 @@
 /** A cluster of Keelson or etcd with mutual TLS, both to clients and between members. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
+
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { lowestClusterVersion } from '../../../src/state/cluster/versions.ts'
 import { TestCa } from '../../support/certificates.ts'
-import { eventually } from '../../support/eventually.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import { EtcdCluster } from '../../support/etcd-cluster.ts'
+import { eventually, eventuallyWhileRunning } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { type LoggedProcess, shortLogLines } from '../../support/logged-process.ts'
+import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { serverEnvironment } from '../subjects.ts'
-import { type Run, serverCommand } from './run.ts'
+import type { Run } from './run.ts'
 
 export interface TlsCluster extends AsyncDisposable {
+  /** The client URLs. */
   readonly endpoints: readonly string[]
   /** `host:port`, without TLS. */
   readonly metricsEndpoints: readonly string[]
-  readonly members: readonly ChildProcess[]
+  readonly members: readonly LoggedProcess[]
+  /** Waits until exactly one running member is the leader. */
+  leaderIndex(): Promise<number>
 }
 
-export async function writeCertificates(directory: string): Promise<void> {
+/** Writes `ca.crt`, and `NAME.crt` and `NAME.key` for `member` and for each client. */
+export async function writeCertificates(
+  directory: string,
+  clientNames: readonly string[] = ['quiet', 'noisy'],
+): Promise<void> {
   const ca = new TestCa('ca')
   await writeFile(join(directory, 'ca.crt'), ca.cert)
-  for (const cn of ['member', 'quiet', 'noisy']) {
+  for (const cn of ['member', ...clientNames]) {
     const { cert, key } = ca.issue({ cn, hosts: ['127.0.0.1'] })
     await writeFile(join(directory, `${cn}.crt`), cert)
     await writeFile(join(directory, `${cn}.key`), key)
   }
 }
 
-/** Starts the members without waiting for them. */
+/**
+ * Starts the members, and waits until they serve clients and have agreed on the cluster version. They log only errors,
+ * so that logging each slow request is not part of a measurement.
+ * @param wrapper returns a command and arguments that wrap a member's command
+ */
 export async function startTlsCluster(
-  run: Run,
+  { directory, server: { build }, signal }: Run,
   name: string,
   count: number,
-  wrapper: readonly string[] = [],
+  wrapper: (memberIndex: number) => readonly string[] = () => [],
 ): Promise<TlsCluster> {
-  const { directory, server } = run
-  const addresses = (await freePorts(3 * count)).map((port) => `127.0.0.1:${port}`)
-  const metricsEndpoints = addresses.splice(0, count)
-  const urls = addresses.map((address) => `https://${address}`)
-  const [endpoints, peers] = [urls.slice(0, count), urls.slice(count)]
-  const tls = ['', 'peer-'].flatMap((side) => [
-    `--${side}cert-file=${directory}/member.crt`,
-    `--${side}key-file=${directory}/member.key`,
-    `--${side}trusted-ca-file=${directory}/ca.crt`,
-    `--${side}client-cert-auth`,
-  ])
-  const program = serverCommand(server.build)
-  const members = endpoints.map((endpoint, i) => {
-    const [command = '', ...args] = [
-      ...[...wrapper, ...program, ...tls, `--name=m${i}`, `--data-dir=${directory}/${name}-${i}`, '--log-level=error'],
-      ...[
-        `--listen-client-urls=${endpoint}`,
-        `--advertise-client-urls=${endpoint}`,
-        `--listen-metrics-urls=http://${metricsEndpoints[i]}`,
-        '--quota-backend-bytes=32000000000',
-      ],
-      ...[`--listen-peer-urls=${peers[i]}`, `--initial-advertise-peer-urls=${peers[i]}`],
-      `--initial-cluster=${peers.map((url, n) => `m${n}=${url}`).join(',')}`,
-    ]
-    return spawn(command, args, {
-      env: { ...process.env, ...serverEnvironment },
-      stdio: ['ignore', 'ignore', 'inherit'],
+  const tls = { ca: join(directory, 'ca.crt'), cert: join(directory, 'member.crt'), key: join(directory, 'member.key') }
+  const options = {
+    members: count,
+    directory: join(directory, name),
+    tls,
+    env: { ...process.env, ...serverEnvironment },
+    args: [
+      `--trusted-ca-file=${tls.ca}`,
+      '--client-cert-auth',
+      '--log-level=error',
+      '--quota-backend-bytes=32000000000',
+    ],
+  }
+  const metricsEndpoints = (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
+  const cluster = await (build === undefined
+    ? EtcdCluster.create(options)
+    : TestCluster.create({ ...options, ...build, sizesV8Pool: true, logLinesMax: shortLogLines }))
+  try {
+    signal.throwIfAborted()
+    const members = cluster.members.map((member, i) => {
+      member.wrapper = wrapper(i)
+      return member.spawn([`--listen-metrics-urls=http://${metricsEndpoints[i]}`])
     })
-  })
-  const exits = members.map((member) => once(member, 'exit'))
-  return {
-    endpoints,
-    metricsEndpoints,
-    members,
-    [Symbol.asyncDispose]: async () => {
-      for (const member of members) member.kill('SIGKILL')
-      await Promise.all(exits)
-    },
+    for (const endpoint of metricsEndpoints) {
+      await eventuallyWhileRunning(members, `${endpoint} is ready`, async () => (await isReady(endpoint)) || undefined)
+    }
+    return {
+      endpoints: cluster.members.map(({ clientUrl }) => clientUrl),
+      metricsEndpoints,
+      members,
+      leaderIndex: () => findLeaderIndex(members, metricsEndpoints),
+      [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+    }
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]()
+    throw error
   }
 }
 
-export async function waitUntilHealthy({ metricsEndpoints }: TlsCluster): Promise<void> {
-  for (const endpoint of metricsEndpoints) {
-    await eventually(`${endpoint} is healthy`, async () => (await fetch(`http://${endpoint}/health`)).ok || undefined)
-  }
+/** `TestCluster.waitForClusterVersion` explains the lowest version. That method needs the log at level info. */
+async function isReady(metricsEndpoint: string): Promise<boolean> {
+  if (!(await fetch(`http://${metricsEndpoint}/health`)).ok) return false
+  const version = /^etcd_cluster_version\{cluster_version="(\d+\.\d+).*"\} 1$/m.exec(await scrape(metricsEndpoint))?.[1]
+  return version !== undefined && !lowestClusterVersion.startsWith(version)
+}
+
+function findLeaderIndex(members: readonly LoggedProcess[], metricsEndpoints: readonly string[]): Promise<number> {
+  const isLeader = async (endpoint: string, i: number): Promise<boolean> =>
+    members[i]?.exit === undefined && parseMetricSamples(await scrape(endpoint)).get('etcd_server_is_leader') === 1
+  return eventually('one member is the leader', async () => {
+    const leads = await Promise.all(metricsEndpoints.map(isLeader))
+    return leads.filter(Boolean).length === 1 ? leads.indexOf(true) : undefined
+  })
 }

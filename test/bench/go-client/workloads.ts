@@ -6,7 +6,7 @@ import { type Flags, kubeload, large, startSteadyLoad } from '../../support/load
 import { anonymousBytes, residentBytes, type Subject } from '../subjects.ts'
 import { startCounting } from './member-cost.ts'
 import { type Figures, MiB, prepareCluster, type Run, scaled, startCluster } from './run.ts'
-import { startTlsCluster, waitUntilHealthy, writeCertificates } from './tls-cluster.ts'
+import { startTlsCluster, writeCertificates } from './tls-cluster.ts'
 
 export const objectBytes = 5000
 
@@ -23,7 +23,6 @@ export const growthRows = { fill: 'time to fill, s', restart: 'restart until a r
 export async function leases(run: Run, members: number): Promise<Figures> {
   await writeCertificates(run.directory)
   await using cluster = await startTlsCluster(run, 'leases', members)
-  await waitUntilHealthy(cluster)
   const flags = { endpoints: cluster.endpoints.join(','), certs: run.directory, nodes: scaled(run, 5000) }
   const renew = (seconds: number, objects = 0) =>
     kubeload({ ...flags, objects, seconds: seconds * run.scale }, run.signal)
