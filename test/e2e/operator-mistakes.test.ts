@@ -27,6 +27,30 @@ test('a member on an older copy of its disk exits with code 7 and advice', async
   assert.match(restored.transcript(), /older copy.*add it again with an empty data directory/)
 })
 
+test('a member whose peers were restored from older copies exits with code 7 instead of serving other data', async () => {
+  // The copy must not cause an election, because terms cannot tell two histories apart that use the same term.
+  await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
+  const [newest, older] = [await cluster.leader(), await cluster.followers()]
+  const [survivor = assert.fail()] = older
+  for (const member of older) {
+    await member.kill()
+    cpSync(member.dataDir, `${member.dataDir}.old`, { recursive: true })
+    await member.start()
+  }
+  for (let i = 0; i < 10; i++) await put(newest, `lost${i}`)
+  await Promise.all(cluster.members.map((member) => member.kill()))
+  for (const { dataDir } of older) {
+    rmSync(dataDir, { recursive: true })
+    renameSync(`${dataDir}.old`, dataDir)
+  }
+  await Promise.all(older.map((member) => member.start()))
+  for (let i = 0; i < 30; i++) await put(survivor, `kept${i}`)
+  const diverged = newest.spawn()
+  assert.equal((await newest.ended()).code, 7)
+  assert.match(diverged.transcript(), /copies of different ages.*add it again with an empty data directory/)
+  await put(survivor, 'afterwards')
+})
+
 test('a member at a new peer address serves and suggests `member update`', async () => {
   await using cluster = await startCluster({ members: 2 })
   const [other, moved] = [cluster.member(0), cluster.member(1)]

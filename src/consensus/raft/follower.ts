@@ -3,6 +3,7 @@
  */
 import { assert, BrokenInvariant } from '../../base/assert.ts'
 import type { Core } from './core.ts'
+import { checkCommittedPrefix } from './divergence.ts'
 import type { Entry, EntryId } from './entry.ts'
 import { restoreConfiguration } from './membership.ts'
 import { draftMessage, type Message, newMessage } from './message.ts'
@@ -24,13 +25,13 @@ export class LogRolledBack extends BrokenInvariant {
 export function onAppend(core: Core, { from, term, logTerm, index, entries, commit }: Message): void {
   assert(term === core.term, 'appends from other terms are filtered out earlier', term, core.term)
   const { log } = core
+  if (index <= log.committed) checkCommittedPrefix(log, { term: logTerm, index }, entries)
   // The append is stale. The committed entries already match the leader's log.
   if (index < log.committed) {
     acknowledge(core, from, log.committed)
     return
   }
-  // If the append follows the last committed entry, use this log's term for that entry. A committed entry always
-  // matches, but the leader's copy may have another term if the leader recovered it from the fast path.
+  // The leader's copy of the last committed entry may have another term, if it was recovered from the fast path.
   const previous = { term: index === log.committed ? log.knownTerm(index) : logTerm, index }
   if (index < log.lastIndex && log.matches(previous)) assertKeepsSharedEntries(core, entries)
   const lastNew = log.tryAppend(previous, core.fast.beforeAppend(previous, entries))

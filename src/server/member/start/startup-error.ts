@@ -3,6 +3,7 @@
  * so each has its own code.
  */
 
+import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { LogRolledBack } from '../../../consensus/raft/follower.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
@@ -54,6 +55,6 @@ export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals,
 }
 
 export function exitCodeForError(error: unknown): number {
-  if (error instanceof LogRolledBack) return startupExitCodes.dataLost
+  if (error instanceof LogRolledBack || error instanceof LogDiverged) return startupExitCodes.dataLost
   return error instanceof StartupError ? error.exitCode : 1
 }
