@@ -1,7 +1,7 @@
 /** A child cgroup with a memory limit that the kernel enforces. */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorCode } from '../../src/platform/io/files.ts'
+import { delegateMemoryController } from './cgroup-delegation.ts'
 import { eventually } from './eventually.ts'
 
 let created = 0
@@ -15,24 +15,25 @@ export class MemoryCgroup implements AsyncDisposable {
     this.#isVersion1 = isVersion1
   }
 
-  /** Creates a cgroup below this process's own. Returns the reason if this process may not. */
+  /** Creates a cgroup below the one in which the tests were started. Returns the reason if this process may not. */
   static create(limitBytes: number): MemoryCgroup | string {
     const memberships = existsSync('/proc/self/cgroup') ? readFileSync('/proc/self/cgroup', 'utf8') : ''
     const version1 = /^\d+:memory:(.*)$/m.exec(memberships)?.[1]
     const own = version1 === undefined ? /^0::(.*)$/m.exec(memberships)?.[1] : join('memory', version1)
     if (own === undefined) return 'this system has no memory cgroups'
-    const path = join('/sys/fs/cgroup', own, `keelson-test-${process.pid}-${created++}`)
+    const ownPath = join('/sys/fs/cgroup', own)
+    let path: string
     try {
+      const parent = version1 === undefined ? delegateMemoryController(ownPath) : ownPath
+      path = join(parent, `keelson-test-${process.pid}-${created++}`)
       mkdirSync(path)
     } catch (error) {
-      return `cannot create a memory cgroup (${errorCode(error)})`
+      return `cannot create a memory cgroup (${(error as Error).message})`
     }
-    const limitFile = join(path, version1 === undefined ? 'memory.max' : 'memory.limit_in_bytes')
-    if (!existsSync(limitFile)) {
-      rmdirSync(path)
-      return 'the memory controller is not delegated to child cgroups'
-    }
-    writeFileSync(limitFile, String(limitBytes))
+    writeFileSync(join(path, version1 === undefined ? 'memory.max' : 'memory.limit_in_bytes'), String(limitBytes))
+    // With swap, a process could exceed the limit without being killed.
+    const swapFile = join(path, version1 === undefined ? 'memory.swap.max' : 'memory.swappiness')
+    if (existsSync(swapFile)) writeFileSync(swapFile, '0')
     return new MemoryCgroup(path, version1 !== undefined)
   }
 
