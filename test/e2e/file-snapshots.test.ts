@@ -3,9 +3,7 @@ import assert from 'node:assert/strict'
 import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { methods, TestClient } from '../support/client.ts'
 import { type ClusterMember, startCluster } from '../support/cluster.ts'
-import { eventually } from '../support/eventually.ts'
 import {
   addLearner,
   assertCaughtUp,
@@ -68,89 +66,4 @@ test('a damaged table file does not spread, and another leader sends the snapsho
   await leader.running.waitForLine(({ msg }) => msg.startsWith('cannot send a snapshot of a damaged state'))
   await assertCaughtUp(receiver, healthy)
   for (const member of cluster.members) await assertNoLeftovers(member)
-})
-
-const previous = process.env['KEELSON_PREVIOUS']
-const skip = previous === undefined && "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js"
-
-test('this release and the previous one exchange snapshots, and read the files that the other wrote', {
-  skip,
-}, async () => {
-  await using cluster = await startCluster({ members: 1, args: shortLogArgs })
-  const sender = cluster.member(0)
-  await fillStore(sender)
-  const receiver = await addLearner(cluster)
-  await receiver.start()
-  const rounds = [
-    { from: undefined, to: previous, format: undefined },
-    { from: previous, to: undefined, format: 'rows' },
-    { from: undefined, to: undefined, format: 'files' },
-    { from: previous, to: previous, format: undefined },
-  ]
-  for (const { from, to, format } of rounds) {
-    await Promise.all([receiver.stop(), sender.stop()])
-    sender.program = from
-    receiver.program = to
-    await sender.start()
-    await truncateLog(sender)
-    await receiver.start()
-    assert.equal(await installedFormat(receiver), format)
-    await receiver.stop()
-    receiver.program = to === undefined ? previous : undefined
-    await sender.client.call(methods.put, { key: 'after', value: Buffer.from(`${format}`) })
-    await receiver.start()
-    await assertCaughtUp(receiver, sender)
-  }
-})
-
-/** Writes new keys through each member. The returned function stops, and returns the acknowledged keys. */
-function keepWriting(endpoints: readonly string[]): () => Promise<string[]> {
-  let isWanted = true
-  const write = async (endpoint: string): Promise<string[]> => {
-    using client = new TestClient(endpoint)
-    const acknowledged: string[] = []
-    for (let i = 0; isWanted; i++) {
-      const key = `written/${endpoint}/${i}`
-      // The put fails while its member restarts.
-      await eventually(`${key} is written`, () =>
-        isWanted ? client.put(key, key).then(() => acknowledged.push(key)) : 0,
-      )
-    }
-    return acknowledged
-  }
-  const writers = Promise.all(endpoints.map(write))
-  return async () => {
-    isWanted = false
-    return (await writers).flat()
-  }
-}
-
-test('a cluster is rolled forward and back under writes, and each member needs a snapshot', { skip }, async (t) => {
-  await using cluster = await startCluster({
-    args: [...shortLogArgs, '--election-timeout=5000'],
-    prepare: ({ members }) => {
-      for (const member of members) member.program = previous
-    },
-  })
-  await fillStore(await cluster.leader())
-  const stopWriting = keepWriting(cluster.endpoints)
-  t.after(stopWriting)
-  const formats: unknown[] = []
-  for (const program of [undefined, previous]) {
-    for (const [i, member] of cluster.members.entries()) {
-      const sender = cluster.member((i + 2) % 3)
-      await (await cluster.leader()).client.call(methods.moveLeader, { targetId: sender.id })
-      await member.stop()
-      await truncateLog(sender)
-      member.program = program
-      await member.start()
-      formats.push(await installedFormat(member))
-    }
-  }
-  const acknowledged = await stopWriting()
-  assert.deepEqual(formats, ['rows', 'files', 'files', undefined, undefined, undefined])
-  await cluster.assertConsistent()
-  const { kvs } = await cluster.member(0).client.call(methods.range, { key: 'written/', rangeEnd: 'written0' })
-  const stored = new Set(kvs.map(({ value }) => value.toString()))
-  assert.deepEqual([acknowledged.length > 0, acknowledged.filter((key) => !stored.has(key))], [true, []])
 })

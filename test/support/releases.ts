@@ -45,6 +45,12 @@ export function missingRelease(version: string): string {
   return `Keelson ${version} is not built: run \`npm run tools -- release ${version}\``
 }
 
+/** The version that a server program reports, or undefined if the file is not a Keelson server. */
+export function readVersion(program: string): string | undefined {
+  const { stdout } = spawnSync(process.execPath, ['--', program, '--version'], { encoding: 'utf8', timeout: 60_000 })
+  return /^Keelson Version: (.+)$/m.exec(stdout)?.[1]
+}
+
 function resolveCommit(revision: string): string {
   const revParse = (...args: string[]) =>
     spawnSync('git', ['rev-parse', ...args], { cwd: repository, encoding: 'utf8' })

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import test from 'node:test'
 import { builtProgram } from '../../support/keelson-process.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
-import { checkPrerequisites } from './prerequisites.ts'
+import { checkPrerequisites, rejectSkipsInCi } from './prerequisites.ts'
 import { parseSettings } from './settings.ts'
 
 function settings(args: string[], previous?: string) {
@@ -19,9 +19,16 @@ test('an empty number is rejected, and --only may be repeated', () => {
 })
 
 test('the upgrade is skipped without a previous release, unless it was asked for', () => {
-  assert.match(checkPrerequisites(settings([])).upgrade ?? '', /KEELSON_PREVIOUS/)
+  assert.match(checkPrerequisites(settings([])).upgrade ?? '', /npm run tools -- release/)
   assert.equal(checkPrerequisites(settings(['--only', 'kill'])).upgrade, undefined)
   assert.throws(() => checkPrerequisites(settings(['--only', 'upgrade'])), /cannot run upgrade/)
+})
+
+test('a skipped part is an error only in CI', () => {
+  const skips = { 'the Go tenant': 'it needs Go' }
+  assert.throws(() => rejectSkipsInCi(skips, { CI: 'true' }), /cannot skip the Go tenant \(it needs Go\)/)
+  assert.doesNotThrow(() => rejectSkipsInCi(skips, {}))
+  assert.doesNotThrow(() => rejectSkipsInCi({}, { CI: 'true' }))
 })
 
 test('the previous release must be a server of another version', async (t) => {

@@ -1,11 +1,11 @@
 /** Finds out, before anything starts, whether this machine can run a rehearsal, and which parts it must skip. */
-import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { requireDiskSpace } from '../../support/disk-space.ts'
 import { hasGo } from '../../support/install.ts'
 import { builtProgram } from '../../support/keelson-process.ts'
 import { apiServerMissing } from '../../support/kubernetes/api-server-command.ts'
+import { missingRelease, previousRelease, readVersion } from '../../support/releases.ts'
 import type { Settings } from './settings.ts'
 
 /** The reason for each part that cannot run. Operations appear under their names. */
@@ -22,9 +22,7 @@ export function checkPrerequisites({ only, previous, dataMb }: Settings): Skips 
     if (only.includes(name)) throw new Error(`cannot run ${name}: ${reason}`)
     if (only.length === 0) skips[name] = reason
   }
-  if (previous === undefined) {
-    skipOperation('upgrade', "set KEELSON_PREVIOUS to the previous release's dist/cli/keelson.js")
-  }
+  if (previous === undefined) skipOperation('upgrade', missingRelease(previousRelease.version))
   if (!hasGo()) {
     skipOperation('overload', 'the neighbor needs Go')
     skips['the Go tenant'] = 'it needs Go'
@@ -47,7 +45,8 @@ function checkPreviousRelease(previous: string): void {
   throw new Error(`KEELSON_PREVIOUS=${previous} ${problem}: set it to the previous release's dist/cli/keelson.js`)
 }
 
-function readVersion(program: string): string | undefined {
-  const { stdout } = spawnSync(process.execPath, ['--', program, '--version'], { encoding: 'utf8', timeout: 60_000 })
-  return /^Keelson Version: (.+)$/m.exec(stdout)?.[1]
+/** @throws Error if a part is skipped with `CI=true` */
+export function rejectSkipsInCi(skips: Skips, env: NodeJS.ProcessEnv): void {
+  const parts = Object.entries(skips).map(([part, reason]) => `${part} (${reason})`)
+  if (env['CI'] === 'true' && parts.length > 0) throw new Error(`with CI=true, cannot skip ${parts.join(', ')}`)
 }

@@ -7,7 +7,7 @@ import { Deployment } from './deployment.ts'
 import { goWatchers } from './go-tenant.ts'
 import { kubernetesWritesPerSecond } from './kubernetes.ts'
 import { type OperationName, operationNames, operations } from './operations.ts'
-import type { Skips } from './prerequisites.ts'
+import { rejectSkipsInCi, type Skips } from './prerequisites.ts'
 import { Probe, probeCallsPerSecond } from './probe.ts'
 import { Processes } from './processes.ts'
 import { formatTable, type Measurement } from './report.ts'
@@ -111,6 +111,7 @@ export class Rehearsal implements AsyncDisposable {
     const site = await scope.step('the start of the cluster', () => startSite(scope, processes))
     if (processes.noCgroups !== undefined) skips['the memory limits'] = processes.noCgroups
     for (const [part, reason] of Object.entries(skips)) log(`SKIPPED ${part}: ${reason}`)
+    rejectSkipsInCi(skips, process.env)
     return Deployment.start(site, this.#settings, { withGo, withKubernetes, log })
   }
 

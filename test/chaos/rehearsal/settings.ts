@@ -1,5 +1,6 @@
 /** The rehearsal's flags, and the sizes and durations that follow from them. */
 import { parseArgs } from 'node:util'
+import { previousProgram } from '../../support/releases.ts'
 
 export interface Settings {
   readonly seed: number
@@ -30,10 +31,10 @@ export const usage = (operations: readonly string[]): string => `usage: npm run 
   --data-mb N    the size of the stored values (default: 1100)
   --load X       multiplies the steady request rates (default: 1)
   --only A,B     runs only these operations
-  --short        the form that CI runs: each operation once, 30 MB of data and shorter faults
+  --short        runs each operation once, with 30 MB of data and shorter faults
 
 Operations: ${operations.join(', ')}.
-The upgrade needs KEELSON_PREVIOUS, the path of the previous release's dist/cli/keelson.js.`
+The upgrade uses the release that "npm run tools -- release" builds, or the dist/cli/keelson.js that KEELSON_PREVIOUS names.`
 
 /** Returns undefined for `--help`. Throws for a bad flag. */
 export function parseSettings(args: readonly string[], operations: readonly string[]): Settings | undefined {
@@ -70,7 +71,7 @@ export function parseSettings(args: readonly string[], operations: readonly stri
     load: number('load', 1, 0.1),
     only,
     isShort,
-    previous: process.env['KEELSON_PREVIOUS'] || undefined,
+    previous: previousProgram(),
     faultMs: isShort ? 6_000 : 20_000,
     overloadMs: isShort ? 5_000 : 20_000,
     ttlSeconds: isShort ? 30 : 15,
