@@ -1,16 +1,10 @@
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { test } from 'node:test'
 import { runConfChangeFile } from './confchange-runner.ts'
-import { scenarioFiles, sharedScenarios } from './run-stanzas.ts'
+import { etcdScenarioFiles, noEtcdScenarios } from './run-stanzas.ts'
 
-const folder = `${sharedScenarios}confchange`
-
-if (existsSync(folder)) {
-  for (const path of scenarioFiles(folder)) {
-    test(`scenario confchange/${basename(path)}`, () => assert.equal(runConfChangeFile(path).join('\n'), ''))
-  }
-} else {
-  test('confchange scenarios', { skip: `${folder} is absent` }, () => {})
+if (noEtcdScenarios) test('confchange scenarios', { skip: noEtcdScenarios })
+for (const path of etcdScenarioFiles('confchange')) {
+  test(`scenario confchange/${basename(path)}`, () => assert.equal(runConfChangeFile(path).join('\n'), ''))
 }

@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict'
-import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { test } from 'node:test'
 import { fastOptions } from './fast-group.ts'
 import { InteractionEnv } from './interaction-env.ts'
 import { rewriteInteractionFile, runInteractionFile } from './interaction-runner.ts'
-import { scenarioFiles, sharedScenarios } from './run-stanzas.ts'
+import { etcdScenarioFiles, noEtcdScenarios, scenarioFiles } from './run-stanzas.ts'
 
 const own = new URL('scenarios/interaction', import.meta.url).pathname
-const given = `${sharedScenarios}interaction`
 
 for (const path of scenarioFiles(own)) {
   if (process.env['UPDATE'] !== undefined) rewriteInteractionFile(path)
@@ -16,17 +14,14 @@ for (const path of scenarioFiles(own)) {
 }
 
 test('every scenario runs unchanged with the fast path enabled and no eligible proposals', () => {
-  for (const path of [own, given].filter(existsSync).flatMap((folder) => scenarioFiles(folder))) {
+  for (const path of [...scenarioFiles(own), ...etcdScenarioFiles('interaction')]) {
     const env = new InteractionEnv()
     env.fastPath = { ...fastOptions, idOf: () => undefined }
     assert.equal(runInteractionFile(path, env).join('\n'), '')
   }
 })
 
-if (existsSync(given)) {
-  for (const path of scenarioFiles(given)) {
-    test(`scenario interaction/${basename(path)}`, () => assert.equal(runInteractionFile(path).join('\n'), ''))
-  }
-} else {
-  test('interaction scenarios', { skip: `${given} is absent` }, () => {})
+if (noEtcdScenarios) test('interaction scenarios', { skip: noEtcdScenarios })
+for (const path of etcdScenarioFiles('interaction')) {
+  test(`scenario interaction/${basename(path)}`, () => assert.equal(runInteractionFile(path).join('\n'), ''))
 }

@@ -3,8 +3,18 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, type Stanza } from './datadriven.ts'
 
-/** The externally provided scenarios. They are next to the repository and may be absent. */
-export const sharedScenarios = new URL('../../../shared/raft-scenarios/', import.meta.url).pathname
+const etcdScenarios = process.env['KEELSON_RAFT_SCENARIOS'] || undefined
+
+/** The reason to skip the scenarios of etcd's Raft library, which are not part of this repository, or false. */
+export const noEtcdScenarios = etcdScenarios === undefined && 'KEELSON_RAFT_SCENARIOS is not set'
+
+/** The paths of etcd's scenarios of one kind. Empty only if `noEtcdScenarios` gives a reason. */
+export function etcdScenarioFiles(kind: 'confchange' | 'interaction' | 'quorum'): string[] {
+  if (etcdScenarios === undefined) return []
+  const files = scenarioFiles(join(etcdScenarios, kind))
+  if (files.length === 0) throw new Error(`KEELSON_RAFT_SCENARIOS=${etcdScenarios} has no ${kind}/*.txt`)
+  return files
+}
 
 /**
  * Runs a whole file. `runCommand` returns the output of a command.
