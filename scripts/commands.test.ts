@@ -27,14 +27,14 @@ test('every tool that cannot be installed is reported, and the command fails', (
   const { status, stderr } = node(['scripts/commands.ts', 'tools'], { PATH: empty, XDG_CACHE_HOME: empty })
   assert.equal(status, 1)
   const failed = [...stderr.matchAll(/^npm run tools -- ([\w-]+) failed$/gm)].map(([, tool]) => tool)
-  assert.deepEqual(failed, ['etcd', 'older-etcd', 'helm', 'kubernetes', 'clients', 'consumers'])
-})
-
-test('a missing etcd is a reason to skip, but an error with CI=true', (t) => {
-  const ETCD = `${testDirectory(t)}/etcd`
-  const args = ['-e', "import('./test/support/etcd-process.ts').then((etcd) => console.log(etcd.etcdMissing()))"]
-  assert.match(node(args, { ETCD }).stdout, /no etcd/)
-  const { status, stderr } = node(args, { ETCD, CI: 'true' })
-  assert.equal(status, 1)
-  assert.match(stderr, /no etcd.*CI=true/)
+  assert.deepEqual(failed, [
+    'release',
+    'etcd',
+    'older-etcd',
+    'helm',
+    'kubernetes',
+    'clients',
+    'rpc-suites',
+    'consumers',
+  ])
 })

@@ -42,9 +42,10 @@ const groups: Readonly<Record<string, Group>> = {
         'test/clients/clients-cli.ts',
         'build the Go, Python and Rust clients (needs their toolchains, protoc)',
       ],
+      'rpc-suites': ['test/rpc/suites-cli.ts', "build h2spec and grpc-go's interoperability client (needs Go)"],
       consumers: [
         'test/consumers/consumers-cli.ts',
-        'install grpcurl, Patroni, Prometheus, tooz and Vault (needs conda)',
+        'install compose, grpcurl, moto, patroni, prometheus, tooz and vault, or the named ones (needs conda)',
       ],
     },
   },

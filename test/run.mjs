@@ -1,8 +1,7 @@
 /**
- * Runs every `*.test.ts` under `src/`, `test/` and `scripts/`, or under the given directories and files. `npm test --
- * src/consensus/raft` runs one module. Other options go to Node's test runner (`--test-name-pattern ...`).
- *
- * The tests listed in `long` run only with `--all`, or when they or their directory are named, as in CI.
+ * Runs the tests of the stage `quick`, which need only Node.js. `--stage=A,B` selects other stages of `run/stages.mjs`, and `--all`
+ * selects every test. Directories and files select the tests below them: `npm test -- src/consensus/raft` runs one module. Other
+ * options go to Node's test runner (`--test-name-pattern ...`).
  *
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
  * `--test-concurrency=N` overrides the number.
@@ -16,65 +15,13 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { compile } from './run/compile.mjs'
+import { firstStage, stageOf, stages } from './run/stages.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 /** The most resource-intensive tests, in descending order. */
 const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 
-/** The tests that use most of the suite's CPU time. Without them, `npm test` stays under ten minutes on two cores. */
-const long = [
-  'test/bench/go-client/',
-  'test/chaos/archive',
-  'test/chaos/chaos',
-  'test/chaos/file-snapshot',
-  'test/chaos/sudden-end',
-  'test/client-failover/',
-  'test/clients/',
-  'test/console/',
-  'test/consumers/',
-  'test/deploy/rocksdb',
-  'test/e2e/archive',
-  'test/e2e/audit-log',
-  'test/e2e/chart-scripts',
-  'test/e2e/clients',
-  'test/e2e/cluster-members',
-  'test/e2e/cluster-recovery',
-  'test/e2e/cluster-refusals',
-  'test/e2e/crash',
-  'test/e2e/data-transfers',
-  'test/e2e/etcd-files',
-  'test/e2e/explorer',
-  'test/e2e/fast-path',
-  'test/e2e/faults',
-  'test/e2e/file-snapshots',
-  'test/e2e/hygiene',
-  'test/e2e/keelsonctl',
-  'test/e2e/large-values',
-  'test/e2e/log-catch-up',
-  'test/e2e/managed',
-  'test/e2e/memory',
-  'test/e2e/operator-mistakes',
-  'test/e2e/package',
-  'test/e2e/quotas',
-  'test/e2e/regions',
-  'test/e2e/replica',
-  'test/e2e/restore',
-  'test/e2e/shortages',
-  'test/e2e/snapshot-store',
-  'test/e2e/space',
-  'test/e2e/stores',
-  'test/e2e/test-server',
-  'test/e2e/tls',
-  'test/k8s/',
-  'test/replica/',
-  'test/sim/cluster/',
-  'test/sim/disks/',
-  'test/sim/regions/',
-  'test/sim/replica/',
-  'test/tls/',
-]
-
-const options = process.argv.slice(2).filter((word) => word.startsWith('-') && word !== '--all')
+const options = process.argv.slice(2).filter((word) => word.startsWith('-') && !/^--(all$|stage=)/.test(word))
 const places = process.argv.slice(2).filter((word) => !word.startsWith('-'))
 
 /** Returns the value of the last `--name=N` option. */
@@ -102,13 +49,27 @@ function testsBelow(place) {
   })
 }
 
+/** The stages whose tests run. */
+function selectStages() {
+  const withTests = Object.keys(stages).filter((name) => stages[name].tests !== undefined)
+  const named = process.argv.flatMap((word) => /^--stage=(.*)/.exec(word)?.[1].split(',') ?? [])
+  const unknown = named.find((name) => !withTests.includes(name))
+  if (unknown !== undefined) {
+    console.error(`no test files belong to a stage "${unknown}": use ${withTests.join(', ')}`)
+    process.exit(2)
+  }
+  if (named.length > 0) return named
+  return places.length > 0 || process.argv.includes('--all') ? withTests : [firstStage]
+}
+
 const found = (places.length > 0 ? places : ['src', 'scripts', 'test'])
   .flatMap(testsBelow)
   .sort()
   .sort((a, b) => turnOf(a) - turnOf(b))
-const all = places.length > 0 || process.argv.includes('--all')
-const files = all ? found : found.filter((file) => !long.some((start) => file.startsWith(join(start))))
-if (!all) console.log(`${found.length - files.length} long files are left to \`npm test -- --all\`: ${long.join(' ')}`)
+const selected = selectStages()
+const files = found.filter((file) => selected.includes(stageOf(file)))
+if (files.length < found.length)
+  console.log(`running ${files.length} of ${found.length} test files (${selected.join(', ')}); --all runs every file`)
 if (files.length === 0) {
   console.error(`no tests below ${places.join(' ')}`)
   process.exit(1)

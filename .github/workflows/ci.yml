@@ -4,26 +4,71 @@ on:
   push:
     branches: [main]
   pull_request:
+  # These two events run the nightly stages.
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
-  test:
+  # Runs without root and installs no tools, as a new contributor would.
+  quick:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    # .ci/run expects Debian and root. The Kubernetes tests create network and mount namespaces, which needs --privileged.
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+          cache: npm
+      - run: .ci/run quick
+
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    env:
+      GROUP: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'nightly' || '' }}
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
+      timeout: ${{ env.GROUP == 'nightly' && 240 || 60 }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: .ci/run --list ${GROUP:+"$GROUP"} | jq --raw-output '"stages=\(. - ["quick"])"' >>"$GITHUB_OUTPUT"
+
+  stage:
+    name: ${{ matrix.stage }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(needs.list.outputs.stages) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ fromJSON(needs.list.outputs.timeout) }}
+    # These stages expect Debian and root. Tests create namespaces, mounts and cgroups, which needs --privileged.
     # The image's Node.js only downloads the releases that test/support/node-releases.mjs pins.
     container:
       image: node:24-bookworm
       options: --init --privileged
+    env:
+      STAGE: ${{ matrix.stage }}
+      XDG_CACHE_HOME: /var/cache
+      KEELSON_K8S_BIN: /var/cache/keelson/kubernetes
     steps:
       - uses: actions/checkout@v4
         with:
+          # Earlier releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
       - name: Install system packages
@@ -31,12 +76,29 @@ jobs:
           apt-get update -qq
           apt-get install -y -qq python3-venv
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v5
+      - id: go
+        uses: actions/setup-go@v5
         with:
           go-version: stable
-          cache-dependency-path: test/**/go.sum
-      - uses: dtolnay/rust-toolchain@stable
+          cache: false
+      - if: matrix.stage == 'clients'
+        uses: dtolnay/rust-toolchain@stable
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - id: tools
+        uses: actions/cache/restore@v4
+        with:
+          path: /var/cache/keelson
+          key: >-
+            tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('test/**/go.mod', 'test/**/*.go', 'test/clients/**',
+            'test/consumers/packages/*', 'test/k8s/plane/build.sh', 'test/run/stages.mjs', 'test/support/*releases.*') }}
+          restore-keys: tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-
+      - run: .ci/run --install "$STAGE"
+      # Saved before the tests run, so that a failed test does not discard the builds.
+      - if: steps.tools.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v4
+        with:
+          path: /var/cache/keelson
+          key: ${{ steps.tools.outputs.cache-primary-key }}
+      - run: .ci/run "$STAGE"

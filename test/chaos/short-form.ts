@@ -23,7 +23,7 @@ export async function runFaultTests(
 ): Promise<void> {
   let broken = false
   for (const name of faults) {
-    await t.test(name, { skip: broken }, async () => {
+    await t.test(name, { skip: broken && 'an earlier fault failed' }, async () => {
       broken = true
       await run.fault(name, { changing })
       broken = false

@@ -1,6 +1,6 @@
 /**
- * `npm run tools -- consumers`: installs the programs that the tests in this directory run. A failed installation does not stop the others,
- * but sets exit code 1.
+ * `npm run tools -- consumers [NAME...]`: installs the third-party programs that tests run, or the named ones. A failed installation
+ * does not stop the others, but sets exit code 1.
  */
 
 import { type Installation, installations } from '../support/external-programs.ts'
@@ -13,7 +13,15 @@ function install({ directory, condaPackages, pipPackages }: Installation): boole
   return pipPackages === undefined || pipInstall(directory, pipPackages)
 }
 
+const names = process.argv.slice(2)
+const unknown = names.find((name) => !Object.hasOwn(installations, name))
+if (unknown !== undefined) {
+  console.error(`unknown program "${unknown}": use ${Object.keys(installations).join(', ')}`)
+  process.exit(2)
+}
+
 for (const installation of Object.values(installations)) {
+  if (names.length > 0 && !names.includes(installation.name)) continue
   if (installOnce(installation.directory, () => install(installation))) continue
   console.error(`cannot install ${installation.name}, so its tests are skipped: it needs ${installation.prerequisite}`)
   process.exitCode = 1

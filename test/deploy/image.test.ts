@@ -9,6 +9,7 @@ import { parse } from 'yaml'
 import { parseCommandLine } from '../../src/server/config/command-line.ts'
 import type { Config } from '../../src/server/config/config.ts'
 import { checkInitialCluster } from '../../src/server/config/initial-cluster.ts'
+import { installations } from '../support/external-programs.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const composeFile = join(root, 'deploy/compose.yaml')
@@ -72,12 +73,9 @@ test('compose.yaml defines one cluster of three members, addressed by name, each
   assert.equal(new Set(published).size, published.length)
 })
 
-test('docker compose accepts compose.yaml', (t) => {
-  const { status, stderr, error } = spawnSync('docker', ['compose', '-f', composeFile, 'config', '--quiet'], {
-    encoding: 'utf8',
-  })
-  const missing = error !== undefined || /not a docker command|unknown (docker )?command|unknown shorthand/.test(stderr)
-  if (missing) return t.skip(`no docker compose here: ${error?.message ?? stderr.split('\n')[0]}`)
+test('Docker Compose accepts compose.yaml', installations.compose.testOptions, () => {
+  const program = installations.compose.program('docker-compose')
+  const { status, stderr } = spawnSync(program, ['-f', composeFile, 'config', '--quiet'], { encoding: 'utf8' })
   assert.equal(status, 0, stderr)
 })
 

@@ -13,7 +13,7 @@ import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import { methods as others, TestClient } from '../support/client.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../support/etcd-process.ts'
-import { etcdutlProgram, skipUnlessCi } from '../support/etcd-programs.ts'
+import { etcdutlProgram } from '../support/etcd-programs.ts'
 import { assertStartFails, KeelsonProcess } from '../support/keelson-process.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
@@ -25,9 +25,7 @@ function missing(): string | undefined {
   const { error } = spawnSync(etcdutlProgram(), ['version'])
   return (
     etcdMissing() ??
-    (error === undefined
-      ? undefined
-      : skipUnlessCi(`no etcdutl (\`npm run tools -- etcd\` builds one): ${error.message}`))
+    (error === undefined ? undefined : `no etcdutl (\`npm run tools -- etcd\` builds one): ${error.message}`)
   )
 }
 

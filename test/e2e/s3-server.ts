@@ -3,14 +3,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { installations } from '../support/external-programs.ts'
 
-const program = (process.env['PATH'] ?? '')
-  .split(delimiter)
-  .map((folder) => join(folder, 'moto_server'))
-  .find((path) => existsSync(path))
+const onPath = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'moto_server'))
+const program = [installations.moto.program('moto_server'), ...onPath].find((path) => existsSync(path))
 
 /** The reason to skip S3 tests, or false if the service is available. */
-export const noS3 = program === undefined ? "no moto_server on the PATH: pip install 'moto[server]'" : false
+export const noS3 = program === undefined ? 'no moto_server: run `npm run tools -- consumers moto`' : false
 
 export class S3Server implements AsyncDisposable {
   readonly url: string

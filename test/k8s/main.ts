@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- kubernetes`: builds any missing control plane binaries and runs all tests of this directory in
- * full. `--lean` runs the short form that `npm test` runs. `--build` only builds the binaries, for `npm test` to use.
+ * full. `--lean` runs the short form that CI runs for every change. `--build` only builds the binaries.
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'

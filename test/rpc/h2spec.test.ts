@@ -1,19 +1,13 @@
-/**
- * Runs h2spec, an HTTP/2 conformance suite (`go install github.com/summerwind/h2spec/cmd/h2spec@latest`), against the
- * client port with the native host, in plaintext and over TLS. Uses `$H2SPEC` or the PATH.
- */
+/** Runs h2spec, an HTTP/2 conformance suite, against the client port with the native host, in plaintext and over TLS. */
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import test, { type TestContext } from 'node:test'
 import { ClientPort } from '../../src/protocols/rpc/client-port.ts'
 import { TestCa } from '../support/certificates.ts'
 import { silentLog } from '../support/fakes/api.ts'
 import { startNativeHost } from '../support/rpc/native-server.ts'
-
-const program = process.env['H2SPEC'] ?? 'h2spec'
-const missing =
-  spawnSync(program, ['--version']).error === undefined ? false : 'h2spec is neither in $H2SPEC nor on the PATH'
+import { suitesMissing as skip, suiteProgram } from './suites.ts'
 
 /** Runs all cases, including those for SHOULD requirements. */
 async function conforms(t: TestContext, words: readonly string[], tls: boolean): Promise<void> {
@@ -30,7 +24,7 @@ async function conforms(t: TestContext, words: readonly string[], tls: boolean):
   const bound = await port.listen({ host: '127.0.0.1', port: 0 }, pair && { options: () => pair })
   assert.ok('port' in bound)
   const args = ['--strict', '-h', '127.0.0.1', '-p', String(bound.port), '-o', '5', ...words]
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(suiteProgram('h2spec'), args, { stdio: ['ignore', 'pipe', 'inherit'] })
   let output = ''
   child.stdout.on('data', (chunk: Buffer) => {
     output += chunk.toString()
@@ -39,6 +33,6 @@ async function conforms(t: TestContext, words: readonly string[], tls: boolean):
   assert.match(output, /\n146 tests, 146 passed, 0 skipped, 0 failed/, output.slice(output.indexOf('Failures:')))
 }
 
-test('h2spec passes in plaintext', { skip: missing }, (t) => conforms(t, [], false))
+test('h2spec passes in plaintext', { skip }, (t) => conforms(t, [], false))
 
-test('h2spec passes over TLS', { skip: missing }, (t) => conforms(t, ['-t', '-k'], true))
+test('h2spec passes over TLS', { skip }, (t) => conforms(t, ['-t', '-k'], true))

@@ -1,21 +1,13 @@
-/**
- * Runs grpc-go's interoperability client (`go install google.golang.org/grpc/interop/client@latest`) against a service
- * on the native host. Uses `$GRPC_INTEROP_CLIENT`, or `grpc-interop-client` on the PATH.
- */
+/** Runs grpc-go's interoperability client against a service on the native host. */
 import assert from 'node:assert/strict'
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import test from 'node:test'
 import { ClientPort } from '../../src/protocols/rpc/client-port.ts'
 import { silentLog } from '../support/fakes/api.ts'
 import { startNativeHost } from '../support/rpc/native-server.ts'
 import { interopService } from './interop-service.ts'
-
-const program = process.env['GRPC_INTEROP_CLIENT'] ?? 'grpc-interop-client'
-const skip =
-  spawnSync(program, ['-help']).error === undefined
-    ? false
-    : 'grpc-go\u2019s interop client is neither in $GRPC_INTEROP_CLIENT nor on the PATH'
+import { suitesMissing as skip, suiteProgram } from './suites.ts'
 
 const cases = [
   'empty_unary',
@@ -45,7 +37,7 @@ for (const name of cases) {
     const bound = await port.listen({ host: '127.0.0.1', port: 0 })
     assert.ok('port' in bound)
     const words = ['-server_host=127.0.0.1', `-server_port=${bound.port}`, `-test_case=${name}`]
-    const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] })
+    const child = spawn(suiteProgram('grpc-interop-client'), words, { stdio: ['ignore', 'ignore', 'pipe'] })
     let output = ''
     child.stderr.on('data', (chunk: Buffer) => {
       output += chunk.toString()

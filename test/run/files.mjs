@@ -4,12 +4,19 @@
  *
  * Arguments: the concurrency, the timeout per file, and the files, heaviest first. Files are taken from both ends of
  * the list, so that the heavy ones neither all run at once nor are left until the end.
+ *
+ * With `CI=true`, a skip that `skips.mjs` does not allow counts as a failure.
  */
 import { once } from 'node:events'
 import { run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
+import { inspect } from 'node:util'
+import { recordResult } from './results.mjs'
+import { isAllowedSkip, skipReason } from './skips.mjs'
 
 const longestShown = 10
+/** How much of each error `.ci/run` repeats before its summary. */
+const failureChars = 4000
 /** Matches the summary lines that Node.js prints after a run. */
 const summary = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) ([\d.]+)$/
 
@@ -17,8 +24,16 @@ const [atOnce, timeoutMs, ...files] = process.argv.slice(2)
 const startMs = performance.now()
 const sums = new Map()
 const took = []
+const failures = []
+const skips = []
 const report = new Spec()
 report.pipe(process.stdout, { end: false })
+
+function recordFailure(file, { name, details: { error } }) {
+  process.exitCode = 1
+  if (error.failureType === 'subtestsFailed') return
+  failures.push(`${file}: ${name}\n${inspect(error.cause ?? error).slice(0, failureChars)}`)
+}
 
 async function runFile(file) {
   const beginMs = performance.now()
@@ -28,7 +43,10 @@ async function runFile(file) {
     const [, what, count] = (type === 'test:diagnostic' && data.nesting === 0 && summary.exec(data.message)) || []
     if (what === undefined) events.push(event)
     else sums.set(what, (sums.get(what) ?? 0) + Number(count))
-    if (type === 'test:fail' && !data.todo) process.exitCode = 1
+    if (type !== 'test:pass' && type !== 'test:fail') continue
+    const reason = skipReason(file, data)
+    if (type === 'test:fail' && !data.todo) recordFailure(file, data)
+    else if (reason !== undefined) skips.push({ file, name: data.name, reason })
   }
   const seconds = (performance.now() - beginMs) / 1000
   took.push({ file, seconds })
@@ -52,5 +70,20 @@ const longest = took.toSorted((a, b) => b.seconds - a.seconds).slice(0, longestS
 if (files.length > longestShown) {
   console.log(`\n\nlongest: ${longest.map(({ file, seconds }) => `${file} ${seconds.toFixed(0)} s`).join(', ')}`)
 }
+
+const describeSkip = ({ file, name, reason }) => `${file}: ${name} (${reason})`
+const rejected = process.env.CI === 'true' ? skips.filter((skip) => !isAllowedSkip(skip)) : []
+for (const skip of rejected) {
+  const message = `skipped, but not listed in test/run/skips.mjs: ${describeSkip(skip)}`
+  console.log(`✖ ${message}`)
+  failures.push(message)
+  process.exitCode = 1
+}
+const skipped = skips.filter((skip) => !rejected.includes(skip)).map(({ reason }) => reason)
+recordResult({ passed: sums.get('pass') ?? 0, failures, skipped })
+
+sums.set('fail', (sums.get('fail') ?? 0) + rejected.length)
+// Node.js does not count skipped suites.
+sums.set('skipped', skipped.length)
 sums.set('duration_ms', performance.now() - startMs)
 console.log(['\n', ...[...sums].map(([what, count]) => `ℹ ${what} ${count}`)].join('\n'))

@@ -1,17 +1,16 @@
 /** Runs a real etcd, if available, as the reference for test expectations. */
 import { spawnSync } from 'node:child_process'
 import { defaultLimitMs } from './deadline.ts'
-import { etcdProgram, skipUnlessCi } from './etcd-programs.ts'
+import { etcdProgram } from './etcd-programs.ts'
 import { freePorts } from './free-port.ts'
 import { LoggedProcess, shortLogLines } from './logged-process.ts'
 
 /** Returns why etcd cannot be used, or undefined if it can. */
 export function etcdMissing(): string | undefined {
   const { error, stdout } = spawnSync(etcdProgram(), ['--version'], { encoding: 'utf8', timeout: defaultLimitMs })
-  if (error !== undefined)
-    return skipUnlessCi(`no etcd to compare with (\`npm run tools -- etcd\` builds one): ${error.message}`)
+  if (error !== undefined) return `no etcd to compare with (\`npm run tools -- etcd\` builds one): ${error.message}`
   const version = /etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'unknown'
-  return version.startsWith('3.7.') ? undefined : skipUnlessCi(`the etcd found is ${version}, the reference is 3.7`)
+  return version.startsWith('3.7.') ? undefined : `the etcd found is ${version}, the reference is 3.7`
 }
 
 export class EtcdProcess extends LoggedProcess {

@@ -36,9 +36,3 @@ function cached(name: string): string {
   const built = join(cachedPrograms, name)
   return existsSync(built) ? built : name
 }
-
-/** Returns `reason`, for a test to skip with. With `CI=true` it throws instead, so that CI cannot pass without the comparison. */
-export function skipUnlessCi(reason: string): string {
-  if (process.env['CI'] === 'true') throw new Error(`${reason}; with CI=true this test cannot be skipped`)
-  return reason
-}

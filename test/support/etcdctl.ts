@@ -2,7 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Writable } from 'node:stream'
-import { etcdctlProgram, skipUnlessCi } from './etcd-programs.ts'
+import { etcdctlProgram } from './etcd-programs.ts'
 
 export interface CommandResult {
   readonly status: number
@@ -14,9 +14,7 @@ export interface CommandResult {
 /** Returns why etcdctl cannot be used, or undefined if it can. `etcd-programs.ts` has the search order. */
 export function etcdctlMissing(): string | undefined {
   const { error } = spawnSync(etcdctlProgram(), ['version'], { encoding: 'utf8' })
-  return error === undefined
-    ? undefined
-    : skipUnlessCi(`no etcdctl on the PATH (Debian: etcd-client): ${error.message}`)
+  return error === undefined ? undefined : `no etcdctl on the PATH (Debian: etcd-client): ${error.message}`
 }
 
 export function etcdctlVersion(): string {

@@ -32,7 +32,7 @@ export class Installation {
 
   /** Options for `test` that skip it, with instructions, if the program is not installed. */
   get testOptions(): { skip: string | false } {
-    const advice = `${this.name} is not installed: run \`npm run tools -- consumers\`, which needs ${this.prerequisite}`
+    const advice = `${this.name} is not installed: run \`npm run tools -- consumers ${this.name}\`, which needs ${this.prerequisite}`
     return { skip: isInstalled(this.directory) ? false : advice }
   }
 
@@ -49,6 +49,8 @@ export class Installation {
 export const installations = {
   /** Includes PostgreSQL and its own Python, because the `python3` on the PATH may be unreadable for the user that runs PostgreSQL. */
   patroni: new Installation('patroni', ['conda', 'pip']),
+  compose: new Installation('compose', ['conda']),
+  moto: new Installation('moto', ['pip']),
   grpcurl: new Installation('grpcurl', ['conda']),
   prometheus: new Installation('prometheus', ['conda']),
   tooz: new Installation('tooz', ['pip']),

@@ -29,7 +29,7 @@ async function ask(path: string, body?: string): Promise<{ status: number; text:
   return { status: response.status, text: (await response.text()).trim() }
 }
 
-test('the default listen address also accepts IPv6', { skip: !hasIpv6 }, async () => {
+test('the default listen address also accepts IPv6', { skip: !hasIpv6 && 'no IPv6 loopback address' }, async () => {
   const response = await fetch(`http://[::1]:${new URL(url).port}/v1/intent`, {
     method: 'POST',
     body: '{"slot":"k-3"}',

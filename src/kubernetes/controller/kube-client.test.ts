@@ -295,7 +295,7 @@ test('a StatefulSet that owns its claims is not copied', async (t) => {
   ])
 })
 
-test('an API server is reached over IPv6', { skip: !hasIpv6 }, async (t) => {
+test('an API server is reached over IPv6', { skip: !hasIpv6 && 'no IPv6 loopback address' }, async (t) => {
   const { kube, answer } = await setUp(t, { host: '[::1]' })
   const [set] = await Promise.all([kube.readSet(), answer('GET statefulsets/k', { spec: { replicas: 5 } })])
   assert.equal(set?.replicas, 5)

@@ -166,7 +166,12 @@ test('process metrics are exported', async () => {
   for (const name of ['process_resident_memory_bytes', 'process_cpu_seconds_total', 'process_start_time_seconds']) {
     assert.ok(Number(found.get(name)) > 0, name)
   }
-  if (process.platform !== 'linux') return
+})
+
+test('descriptor and virtual memory metrics are exported', {
+  skip: process.platform !== 'linux' && 'needs Linux',
+}, async () => {
+  const found = samples(await createMetrics().render())
   for (const name of [
     'process_open_fds',
     'process_max_fds',

@@ -109,13 +109,19 @@ test('the error names a directory that cannot be created, and the reason', async
   await assert.rejects(openRocksDb(join(file, 'state')), refused)
 })
 
-test('the error names a directory that is not writable', {
-  skip: process.getuid?.() === 0 && 'root may do everything',
-}, async (t) => {
+test('the error names a directory that is not writable', async (t) => {
   const directory = testDirectory(t)
   await fill(directory, 2)
-  await chmod(directory, 0o500)
-  await assert.rejects(openRocksDb(directory), { failure: 'NotWritable' })
+  await chmod(directory, 0o555)
+  // Root can write anywhere, so root opens the directory as the user nobody.
+  const isRoot = process.geteuid?.() === 0
+  if (isRoot) process.seteuid?.(65534)
+  try {
+    await assert.rejects(openRocksDb(directory), { failure: 'NotWritable' })
+  } finally {
+    if (isRoot) process.seteuid?.(0)
+    await chmod(directory, 0o700)
+  }
 })
 
 test('a truncated MANIFEST fails the open, fails the row count, or yields a consistent older state', async (t) => {

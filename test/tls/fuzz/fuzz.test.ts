@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { skipUnlessCi } from '../../support/etcd-programs.ts'
 import { hasGo } from '../../support/install.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { casesPerSeed, compareWithGo } from './compare-with-go.ts'
 import { buildGoVerifier } from './go-verifier.ts'
 
-const skip = hasGo() ? false : skipUnlessCi('Go is not installed')
+const skip = hasGo() ? false : 'Go is not installed'
 
 test('no mutated chain that Go rejects is accepted, and every one gets a verdict', { skip }, (t) => {
   const verifyInGo = buildGoVerifier(testDirectory(t))

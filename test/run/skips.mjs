@@ -1,0 +1,28 @@
+/** Recognizes tests that did not run, and lists the skips that CI allows. */
+import { resolve } from 'node:path'
+
+/** Each row has the start of the test file's path, and the start of the reason that the test gives. */
+const allowedSkips = [
+  // The nightly stage `kubernetes-full` runs these tests.
+  ['test/k8s/', 'only in the full form'],
+  // The nightly stage `node` runs this test.
+  ['src/protocols/rpc/dead-connections.test.ts', 'only Node.js 20'],
+  // etcd's scenario files are not part of this repository.
+  ['test/raft/', 'KEELSON_RAFT_SCENARIOS is not set'],
+  // Containers often have IPv6 disabled.
+  ['src/kubernetes/controller/', 'no IPv6 loopback address'],
+  // The clone may be in a directory that only root can read.
+  ['test/e2e/faults.test.ts', 'another user cannot run the program from here'],
+]
+
+export function isAllowedSkip({ file, reason }) {
+  return allowedSkips.some(([path, start]) => file.startsWith(path) && reason.startsWith(start))
+}
+
+/** Returns why a finished test or suite of `file` checked nothing, or undefined if it ran. */
+export function skipReason(file, { name, skip, todo }) {
+  if (todo) return 'marked as todo'
+  if (skip !== undefined && skip !== false) return skip === true ? 'no reason given' : String(skip)
+  // Node.js reports a file without tests as one passed test, named after the file.
+  return resolve(name) === resolve(file) ? 'the file ran no tests' : undefined
+}

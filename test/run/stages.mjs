@@ -1,0 +1,121 @@
+/** The stages of `.ci/run`: what each runs, and what it needs. `stages.d.mts` describes the fields. */
+import { sep } from 'node:path'
+
+/** The stage whose tests plain `npm test` runs. It needs only Node.js, and no root. */
+export const firstStage = 'quick'
+
+const controlPlane = { tools: ['etcd', 'helm', 'kubernetes'], packages: { ip: 'iproute2', curl: 'curl' } }
+
+export const stages = {
+  quick: {
+    summary: 'lint, types and `npm test`',
+    commands: ['lint'],
+    // In addition to every file that no other stage names.
+    tests: [
+      'test/chaos/rehearsal/',
+      'test/e2e/cluster.test.ts',
+      'test/e2e/lifecycle.test.ts',
+      'test/e2e/npm-start.test.ts',
+      'test/e2e/restart.test.ts',
+    ],
+  },
+  e2e: {
+    summary: 'real processes, faults, memory limits, packaging, and unit tests that need other programs',
+    tests: [
+      'src/operations/archive/encryption.test.ts',
+      'src/platform/io/systemd-notify.test.ts',
+      'src/storage/engine/rocksdb-faults.test.ts',
+      'src/tools/keelsonctl/completion.test.ts',
+      'test/bench/',
+      'test/chaos/',
+      'test/client-failover/',
+      'test/deploy/rocksdb.test.ts',
+      'test/e2e/',
+      'test/fuzz/',
+      'test/rpc/',
+    ],
+    tools: ['etcd', 'consumers moto'],
+    packages: {
+      age: 'age',
+      cc: 'build-essential',
+      curl: 'curl',
+      etcdctl: 'etcd-client',
+      fish: 'fish',
+      ip: 'iproute2',
+      'systemd-notify': 'systemd',
+      zsh: 'zsh',
+    },
+  },
+  conformance: {
+    summary: 'the API, TLS and live moves, compared with etcd',
+    tests: ['test/conformance/', 'test/replica/', 'test/tls/'],
+    tools: ['etcd', 'older-etcd'],
+  },
+  simulation: { summary: 'the simulations, with fixed seeds', tests: ['test/sim/'] },
+  console: {
+    summary: 'the web console in a browser',
+    tests: ['test/console/'],
+    tools: ['etcd'],
+    packages: { chromium: 'chromium' },
+  },
+  chart: {
+    summary: 'the chart, the alert rules and the Compose file',
+    tests: ['test/helm/', 'test/deploy/image.test.ts', 'test/deploy/prometheus.test.ts'],
+    tools: ['helm', 'consumers compose'],
+    packages: { promtool: 'prometheus' },
+  },
+  kubernetes: { summary: 'the short form of the Kubernetes tests', tests: ['test/k8s/'], ...controlPlane },
+  upgrade: {
+    summary: 'the upgrade from the previous release, and the return to it',
+    tests: ['test/e2e/upgrade'],
+    tools: ['release', 'release 0.2.0'],
+  },
+
+  consumers: {
+    summary: 'grpcurl, Patroni, Prometheus, tooz and Vault',
+    nightly: true,
+    tests: ['test/consumers/', 'test/e2e/reflection.test.ts'],
+    tools: ['etcd', 'consumers grpcurl patroni prometheus tooz vault'],
+  },
+  clients: {
+    summary: 'the Go, Python and Rust clients',
+    nightly: true,
+    tests: ['test/clients/'],
+    tools: ['clients'],
+    packages: { cc: 'build-essential', protoc: 'protobuf-compiler' },
+  },
+  interop: {
+    summary: 'h2spec and gRPC interoperability',
+    nightly: true,
+    tests: ['test/rpc/h2spec.test.ts', 'test/rpc/interop.test.ts'],
+    tools: ['rpc-suites'],
+  },
+  node: { summary: 'the shorter suite on each supported Node.js', nightly: true, commands: ['suite -- node'] },
+  mutants: {
+    summary: 'injected bugs that the tests and simulations must find',
+    nightly: true,
+    commands: ['sim -- mutants', 'sim -- replica --mutants'],
+  },
+  'kubernetes-full': {
+    summary: 'the full form of the Kubernetes tests',
+    nightly: true,
+    commands: ['suite -- kubernetes'],
+    ...controlPlane,
+  },
+  rehearsal: {
+    summary: 'the production rehearsal, with a new seed',
+    nightly: true,
+    commands: ['chaos -- rehearsal'],
+    tools: ['release', 'kubernetes'],
+  },
+}
+
+const longestFirst = Object.entries(stages)
+  .flatMap(([name, { tests = [] }]) => tests.map((start) => ({ name, start })))
+  .sort((a, b) => b.start.length - a.start.length)
+
+/** The one stage of a test file, given its path from the repository root. The longest match decides. */
+export function stageOf(file) {
+  const path = file.replaceAll(sep, '/')
+  return longestFirst.find(({ start }) => path.startsWith(start))?.name ?? firstStage
+}
