@@ -100,6 +100,10 @@ const groups: Readonly<Record<string, Group>> = {
         'test/bench/go-client/main.ts',
         'Kubernetes loads through the Go client, compared with etcd (needs Go)',
       ],
+      compare: [
+        'test/bench/compare/main.ts',
+        'find where this build is worse than etcd or the last release (needs Go)',
+      ],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       pipeline: ['test/bench/pipeline.ts', 'the write path in one process, without gRPC'],
       'test-server': ['test/bench/test-server.ts', 'the time to start, reset and stop a TestServer'],

@@ -46,6 +46,11 @@ const sources = readdirSync(goModule, { recursive: true, encoding: 'utf8' })
   .sort()
 const binaries = cacheDirectory('bench', ...sources.map((name) => join(goModule, name)))
 
+/** The path of a program of `test/bench/go`, once `buildGenerators` has run. */
+export function goProgram(name: string): string {
+  return join(binaries, name)
+}
+
 /** Builds the generators into the cache, unless these sources have been built before. */
 export function buildGenerators(): void {
   if (isInstalled(binaries)) return

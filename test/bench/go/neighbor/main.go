@@ -20,6 +20,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"keelson.invalid/bench/internal/bulk"
 	"keelson.invalid/bench/internal/report"
 	"keelson.invalid/bench/internal/secure"
 )
@@ -108,9 +109,7 @@ func values(defaultBytes int) []string {
 }
 
 func value(seed, size int) string {
-	bytes := make([]byte, size)
-	rand.New(rand.NewSource(int64(seed))).Read(bytes[:size/2])
-	return string(bytes)
+	return bulk.Value(rand.New(rand.NewSource(int64(seed))), size)
 }
 
 func parallel(count int, work func(worker int)) {

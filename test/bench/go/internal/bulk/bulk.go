@@ -15,9 +15,11 @@ import (
 	"keelson.invalid/bench/internal/report"
 )
 
+// PutsPerTxn stays below etcd's limit of 128 operations.
+const PutsPerTxn = 100
+
 const (
 	workers    = 16
-	putsPerTxn = 100
 	retryDelay = 50 * time.Millisecond
 	// txnTimeout covers all attempts of one transaction.
 	txnTimeout = 2 * time.Minute
@@ -41,12 +43,12 @@ func Fill(clients []*clientv3.Client, count int, seed int64, put func(i int, ran
 		group.Go(func() {
 			random := rand.New(rand.NewSource(seed*workers + int64(worker)))
 			for {
-				first := int(next.Add(putsPerTxn)) - putsPerTxn
+				first := int(next.Add(PutsPerTxn)) - PutsPerTxn
 				if first >= count {
 					return
 				}
 				var puts []clientv3.Op
-				for i := first; i < min(first+putsPerTxn, count); i++ {
+				for i := first; i < min(first+PutsPerTxn, count); i++ {
 					puts = append(puts, put(i, random))
 				}
 				if err := commit(ctx, clients[worker%len(clients)], puts, &failed); err != nil {
@@ -58,6 +60,13 @@ func Fill(clients []*clientv3.Client, count int, seed int64, put func(i int, ran
 	}
 	group.Wait()
 	return Result{report.Since(start, int64(count)), failed.Load()}, context.Cause(ctx)
+}
+
+// Value returns a value of which half is compressible.
+func Value(random *rand.Rand, size int) string {
+	bytes := make([]byte, size)
+	random.Read(bytes[:size/2])
+	return string(bytes)
 }
 
 func commit(ctx context.Context, client *clientv3.Client, puts []clientv3.Op, failed *atomic.Int64) error {
