@@ -11,24 +11,17 @@ import { KvService, RangeRequest } from '../../src/generated/etcdserverpb/kv.ts'
 import { TestClient } from '../support/client.ts'
 import { etcdMissing } from '../support/etcd-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { apiServer } from './api-server.ts'
-import { compaction } from './compaction.ts'
 import { consoleBench } from './console.ts'
 import { failover } from './failover.ts'
 import { fastPath } from './fast-path.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
-import { fill } from './fill.ts'
 import { growth } from './growth.ts'
 import { h2load, type LoadResult, warmUp, writeBody } from './h2load.ts'
-import { kubernetes } from './kubernetes.ts'
 import { leases } from './leases.ts'
-import { longReads } from './long-reads.ts'
 import { overheads } from './overheads.ts'
-import { pastWatches } from './past-watches.ts'
 import { plainHttp } from './plain-http.ts'
 import { serializableReads } from './reads.ts'
 import { regions } from './regions.ts'
-import { snapshotUnderLoad } from './snapshot.ts'
 import { startTimes } from './start-times.ts'
 import { type Subject, startEtcd, startKeelson } from './subjects.ts'
 import { tracing } from './tracing.ts'
@@ -45,41 +38,31 @@ Default workloads. Each is compared with etcd if etcd 3.7 is on the PATH or in t
   reads             serializable reads per CPU second, on one member and on all members
   start             time from startup to the first write: new clusters and restarts, with and without --pre-vote
   failover          time from kill -9 of the leader to the next write; with --nodes 3 or more
-  snapshot          put p99 while the leader sends a 1 GiB snapshot; with --nodes 3 or more
 
-Workloads that run only on request (--only compaction, --only leases and so on):
+Workloads that run only on request (--only growth, --only leases and so on):
 
-  kubernetes        API server traffic, 64 requests in flight across all members: object creation, then node lease
-                    renewals, with three watchers and lists; --neighbours N adds N CPU-bound processes
   overheads         start, memory, snapshot, connections, events, catch-up: a member's costs apart from requests;
                     overheads:start,memory runs only those
   growth            CPU time of single operations with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
-  compaction        latencies of puts while a million revisions are compacted, before and after
   console           a million keys: searches and size queries during puts, and the page in Chromium; without etcd
   fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
                     with --nodes 3 or more, without etcd
   leases            memory of 100,000 leases, renewals per second, and puts while 50,000 leases expire together
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
-  long-reads        latencies of puts while ranges of 5 MB are read
   many-watchers     memory of 100,000 watchers, events to 10,000 watchers of one prefix, with and without slow readers
-  past-watches      latencies of puts, and memory, while forty clients resume watches 60 MB back
   plain-http        puts and reads of --http-api over HTTP/1.1, compared with gRPC; without etcd
-
   tracing           puts per CPU second without traces, with them, and with one put in a hundred traced
-  api-server        10,000 ConfigMaps created and listed by a real kube-apiserver (\`npm run suite -- kubernetes\` builds one)
 
   --nodes N         cluster size; the load goes to the leader (1)
   --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row
   --seconds N       duration of each run (3)
   --rounds N        runs per row; the median is reported (3)
   --starts N        starts of each kind, and failovers (20)
-  --snapshot-mib N  size of the state that is sent (1024)
   --delays LIST     milliseconds between members, one way, for fast-path (10)
   --in-flight LIST  puts in flight, for fast-path (1,512)
-  --beside FOLDER   another build of Keelson, measured too; for tracing, kubernetes and overheads
+  --beside FOLDER   another build of Keelson, measured too; for tracing and overheads
   --profile         leave a CPU profile of Keelson in the current folder
-  --fill N          instead of all that: memory, disk and restart time with N keys of 256 bytes
   --help
 
 Three members on two cores leave little for the load itself: compare ratios, and figures of the same machine.
@@ -91,13 +74,10 @@ const { values: options } = parseArgs({
     rounds: { type: 'string', default: '3' },
     nodes: { type: 'string', default: '1' },
     starts: { type: 'string', default: '20' },
-    'snapshot-mib': { type: 'string', default: '1024' },
     only: { type: 'string', default: '' },
-    neighbours: { type: 'string' },
     delays: { type: 'string', default: '10' },
     'in-flight': { type: 'string', default: '1,512' },
     beside: { type: 'string' },
-    fill: { type: 'string' },
     profile: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -242,33 +222,28 @@ async function long(subjects: Subjects): Promise<void> {
     const subject = subjects[name]
     if (subject === undefined) continue
     console.log(`\n${name}; ${nodesText()}\n`)
-    if (options.only === 'api-server') await apiServer(subject)
-    else if (options.only === 'compaction') await compaction(subject, { revisions: 1_000_000, seconds: 3 * seconds })
-    else if (options.only === 'long-reads') await longReads(subject, join(subjects.directory, 'range'), seconds)
-    else if (options.only === 'many-watchers') await watchers(subject, seconds)
-    else if (options.only === 'past-watches') await pastWatches(subject, seconds)
+    if (options.only === 'many-watchers') await watchers(subject, seconds)
     else await leases(subject, { leases: 100_000, expiring: 50_000, seconds })
   }
 }
 
 /** Benchmarks that run while both servers are up. */
+const askedSections = [
+  { names: works.map(({ name }) => name), run: requests },
+  { names: ['watch, 1,000 watchers'], run: watch },
+  {
+    names: ['reads, serializable'],
+    run: ({ keelson, etcd, directory }: Subjects) =>
+      serializableReads({ keelson, etcd, directory, seconds, key, nodesText: nodesText() }),
+  },
+  {
+    names: ['leases', 'many-watchers'].filter((name) => name === options.only),
+    run: long,
+  },
+].filter(({ names }) => names.some(isAsked))
+
 async function running(): Promise<void> {
-  const sections = [
-    { names: works.map(({ name }) => name), run: requests },
-    { names: ['watch, 1,000 watchers'], run: watch },
-    {
-      names: ['reads, serializable'],
-      run: ({ keelson, etcd, directory }: Subjects) =>
-        serializableReads({ keelson, etcd, directory, seconds, key, nodesText: nodesText() }),
-    },
-    {
-      names: ['api-server', 'compaction', 'leases', 'long-reads', 'many-watchers', 'past-watches'].filter(
-        (name) => name === options.only,
-      ),
-      run: long,
-    },
-  ].filter(({ names }) => names.some(isAsked))
-  if (sections.length === 0) return
+  if (askedSections.length === 0) return
   await using data = await temporaryDirectory()
   const profile = options.profile ? ['--cpu-prof', '--cpu-prof-dir=.'] : []
   const keelson = await startKeelson(nodes, join(data.path, 'keelson'), { nodeArgs: profile })
@@ -280,7 +255,7 @@ async function running(): Promise<void> {
   }
   const directory = join(data.path, 'load')
   await mkdir(directory)
-  for (const { run } of sections) await run({ keelson, etcd, directory })
+  for (const { run } of askedSections) await run({ keelson, etcd, directory })
   await keelson.stop()
   await etcd?.stop()
 }
@@ -292,11 +267,6 @@ function nodesText(): string {
 async function bench(): Promise<void> {
   if (options.only === 'tracing') {
     await tracing({ nodes, seconds, rounds, beside: options.beside, nodesText: nodesText() })
-    return
-  }
-  if (options.only === 'kubernetes') {
-    const neighbours = options.neighbours === undefined ? 0 : number(options.neighbours)
-    await kubernetes({ nodes, seconds, rounds, neighbours, beside: options.beside })
     return
   }
   if (onlyName === 'overheads') {
@@ -324,15 +294,14 @@ async function bench(): Promise<void> {
     await plainHttp({ seconds, rounds })
     return
   }
+  const isKnown = askedSections.length > 0 || ['start', 'failover'].some(isAsked)
+  if (!isKnown) throw new Error(`no workload matches "${options.only}"; see --help`)
   const missing = etcdMissing()
   if (missing !== undefined) console.log(`${missing}; only Keelson is measured`)
   await running()
   if (isAsked('start')) await startTimes({ nodes, starts })
-  if (nodes < 3) return
-  if (isAsked('failover')) await failover(starts)
-  if (isAsked('snapshot')) await snapshotUnderLoad({ mib: number(options['snapshot-mib']) })
+  if (nodes >= 3 && isAsked('failover')) await failover(starts)
 }
 
 if (options.help) console.log(help)
-else if (options.fill !== undefined) await fill(number(options.fill))
 else await bench()
