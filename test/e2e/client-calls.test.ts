@@ -1,11 +1,11 @@
 /** The client's high-level calls against a real member. Outages are simulated by a TCP relay in front of the member. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { after, before, type TestContext, test } from 'node:test'
 import { type CacheChange, Client, compare, type Namespace, op, SessionExpired } from '../../src/client/index.ts'
 import { eventually } from '../support/eventually.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { TcpProxy } from '../support/peer/proxy.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
@@ -26,29 +26,13 @@ before(async () => {
 
 /** Returns a second client, whose connection the test can cut and restore. */
 async function connectThroughRelay(t: TestContext) {
-  const sockets = new Set<Socket>()
-  let online = true
-  const relay = createServer((socket) => {
-    if (!online) return void socket.destroy()
-    const upstream = connect(Number(server.endpoint.split(':')[1]), '127.0.0.1')
-    for (const each of [socket, upstream]) sockets.add(each.on('error', () => each.destroy()))
-    socket.pipe(upstream).pipe(socket)
-  })
-  await once(relay.listen(0, '127.0.0.1'), 'listening')
-  const remote = new Client({ endpoints: `127.0.0.1:${(relay.address() as AddressInfo).port}`, ...timeouts })
-  const cut = (): void => {
-    online = false
-    for (const socket of sockets) socket.destroy()
-  }
-  const restore = (): void => {
-    online = true
-  }
+  const relay = await TcpProxy.start({ host: '127.0.0.1', port: Number(server.endpoint.split(':')[1]) })
+  const remote = new Client({ endpoints: `127.0.0.1:${relay.port}`, ...timeouts })
   t.after(() => {
     remote.close()
-    cut()
-    relay.close()
+    return relay.close()
   })
-  return { remote, cut, restore }
+  return { remote, cut: () => relay.cut(), restore: () => relay.restore() }
 }
 
 const until = (what: string, check: () => boolean | Promise<boolean>) =>

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
-import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import {
@@ -17,6 +16,7 @@ import { S3Store } from '../../src/operations/backup/s3-store.ts'
 import { TestClient } from '../support/client.ts'
 import type { CommandResult } from '../support/etcdctl.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
+import { TcpProxy } from '../support/peer/proxy.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { noS3, S3Server } from './s3-server.ts'
@@ -71,35 +71,22 @@ function put(Key: string, Body: string | Buffer): Promise<unknown> {
   return s3.send(new PutObjectCommand({ Bucket: 'backups', Key, Body }))
 }
 
-/** Forwards connections, and breaks the first one that has carried `breakAfterBytes`. */
+/** Forwards connections, and breaks one of them when the responses reach `breakAfterBytes`. */
 async function breakingProxy(
   target: string,
   breakAfterBytes: number,
-): Promise<{ url: string; broken: () => boolean } & Disposable> {
-  let broken = false
+): Promise<{ url: string; broken: () => boolean } & AsyncDisposable> {
+  let bytes = 0
+  const broken = (): boolean => bytes > breakAfterBytes
   const { hostname, port } = new URL(target)
-  const server = createServer((client) => {
-    const upstream = connect(Number(port), hostname)
-    let bytes = 0
-    upstream.on('data', (piece) => {
-      bytes += piece.length
-      if (!broken && bytes > breakAfterBytes) {
-        broken = true
-        client.destroy()
-      }
-    })
-    client.pipe(upstream).pipe(client)
-    for (const [one, other] of [
-      [client, upstream],
-      [upstream, client],
-    ] as const) {
-      one.on('error', () => other.destroy())
-      one.on('close', () => other.destroy())
-    }
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  return { url, broken: () => broken, [Symbol.dispose]: () => server.close() }
+  const proxy = await TcpProxy.start({ host: hostname, port: Number(port) })
+  proxy.intercept = (chunk, flow) => {
+    flow.deliver(chunk)
+    if (flow.direction === 'toTarget' || broken()) return
+    bytes += chunk.length
+    if (broken()) proxy.breakAll((head) => head === flow.head)
+  }
+  return { url: `http://127.0.0.1:${proxy.port}`, broken, [Symbol.asyncDispose]: () => proxy.close() }
 }
 
 test('--keep: deletes the oldest matching backups after the new one is verified', async () => {
@@ -136,7 +123,7 @@ test('S3: a multipart backup is saved, verified despite a broken connection and 
   for (let i = 0; i < 34; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
   await put('keelson/20250101T000000Z.db', 'old')
   await put('keelson/by-hand.db', 'kept')
-  using proxy = await breakingProxy(endpoint, 5 << 20)
+  await using proxy = await breakingProxy(endpoint, 5 << 20)
   const told = await succeed(['save', 's3://backups/keelson/{time}.db', '--keep=1', `--s3-endpoint=${proxy.url}`])
   assert.ok(proxy.broken())
   const name =

@@ -1,11 +1,10 @@
 /** A slow link with deep buffers. The sender's socket shows no progress, so the receiver has to report it. */
 
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { connect, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
 import { peerLimitsDefault } from '../../src/consensus/peer/peer-limits.ts'
 import { progressHeader } from '../../src/consensus/peer/wire-names.ts'
+import { type Flow, TcpProxy } from '../support/peer/proxy.ts'
 import { SimulatedClock } from '../support/simulated/clock.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { closedAfterTest, TestMember } from './transport-harness.ts'
@@ -17,36 +16,25 @@ const twentySeconds = 'x'.repeat(20 * bytesPerSecond)
 /** Holds the log stream's frames until the test delivers them. All other traffic passes immediately. */
 class SlowLink {
   held = Buffer.alloc(0)
-  #target: Socket | undefined
+  #logStream: Flow | undefined
 
   async listen(path: string, targetPath: string, rewriteHead: (head: string) => string): Promise<void> {
-    const server = createServer((client) => {
-      const target = connect(targetPath)
-      target.pipe(client)
-      for (const event of ['error', 'close']) {
-        client.on(event, () => target.destroy())
-        target.on(event, () => client.destroy())
+    const proxy = await TcpProxy.start({ path: targetPath }, path)
+    closedAfterTest(proxy)
+    proxy.intercept = (chunk, flow) => {
+      const { head, direction } = flow
+      if (chunk.toString('latin1') === head) flow.deliver(Buffer.from(rewriteHead(head), 'latin1'))
+      else if (direction === 'toClient' || !head.includes('kind=log')) flow.deliver(chunk)
+      else {
+        this.#logStream = flow
+        this.held = Buffer.concat([this.held, chunk])
       }
-      client.once('data', (head) => {
-        target.write(rewriteHead(head.toString()))
-        if (head.includes('kind=log')) this.#hold(client, target)
-        else client.pipe(target)
-      })
-    }).listen(path)
-    closedAfterTest({ close: async () => void server.close() })
-    await once(server, 'listening')
+    }
   }
 
   deliver(bytes: number): void {
-    this.#target?.write(this.held.subarray(0, bytes))
+    this.#logStream?.deliver(this.held.subarray(0, bytes))
     this.held = this.held.subarray(bytes)
-  }
-
-  #hold(client: Socket, target: Socket): void {
-    this.#target = target
-    client.on('data', (chunk) => {
-      this.held = Buffer.concat([this.held, chunk])
-    })
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * An in-process TCP proxy between two members, with fault injection.
+ * An in-process TCP proxy in front of a server, with fault injection.
  *
- * As with real TCP, bytes are never lost or changed mid-connection. They are held or delayed, or the connection closes.
+ * As with real TCP, bytes are held or delayed, or the connection closes. Only `intercept` can drop or change them.
  * A partition is `hold('both')`: connections stay open, no data moves, and new connections hang.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -23,17 +23,22 @@ interface Hold {
   readonly only: (head: string, clientPort: number) => boolean
 }
 
-export interface ProxyTarget {
-  readonly host: string
-  readonly port: number
+/** A TCP address or a Unix socket. */
+export type ProxyTarget = { readonly host: string; readonly port: number } | { readonly path: string }
+
+/** One direction of a connection. */
+export interface Flow {
+  readonly head: string
+  readonly direction: Direction
+  deliver(bytes: Buffer): void
 }
 
 /**
  * Node neither resets nor closes a socket whose FIN is being sent, because libuv rejects the reset and nothing retries
- * it. The socket would stay open, and the process would spin forever on exit.
+ * it. The socket would stay open, and the process would spin forever on exit. A Unix socket cannot be reset.
  */
 function reset(socket: Socket): void {
-  if (socket.writableEnded) socket.destroy()
+  if (socket.writableEnded || socket.localPort === undefined) socket.destroy()
   else socket.resetAndDestroy()
 }
 
@@ -55,6 +60,8 @@ export class TcpProxy {
   queueMs: (head: string, direction: Direction, bytes: number) => number = () => 0
   /** Bytes carried by such connections, in both directions. */
   longBytes = 0
+  /** Receives each chunk that is due, and may deliver it later, in parts or changed. */
+  intercept: (chunk: Buffer, flow: Flow) => void = (chunk, flow) => flow.deliver(chunk)
   /** Number of connections accepted. */
   accepted = 0
 
@@ -63,14 +70,14 @@ export class TcpProxy {
     this.#target = target
   }
 
-  /** Listens on loopback, on `port` or a free port. */
-  static async start(target: ProxyTarget, port = 0): Promise<TcpProxy> {
+  /** Listens on a loopback port, by default a free one, or on the path of a Unix socket. */
+  static async start(target: ProxyTarget, address: number | string = 0): Promise<TcpProxy> {
     const server = createServer()
     const proxy = new TcpProxy(server, target)
     server.on('connection', (client) => proxy.#onConnection(client))
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
-      server.listen(port, '127.0.0.1', resolve)
+      server.listen(typeof address === 'string' ? { path: address } : { port: address, host: '127.0.0.1' }, resolve)
     })
     return proxy
   }
@@ -150,6 +157,7 @@ export class TcpProxy {
   /** Forwards one chunk at a time, so that backpressure passes through the proxy. */
   #forward(link: Link, direction: Direction, end: () => void): void {
     const [from, to] = direction === 'toTarget' ? [link.client, link.target] : [link.target, link.client]
+    const deliver = (bytes: Buffer): void => void to.write(bytes)
     const line = new DelayLine()
     const latencyMs = (): number => (this.isLong(link.head) ? this.latencyMs : 0)
     const pass = (forward: () => void): void => {
@@ -166,7 +174,9 @@ export class TcpProxy {
         if (to.destroyed) return
         const isLong = this.isLong(link.head)
         if (isLong) this.longBytes += chunk.length
-        line.add(isLong ? this.latencyMs + this.queueMs(link.head, direction, chunk.length) : 0, () => to.write(chunk))
+        line.add(isLong ? this.latencyMs + this.queueMs(link.head, direction, chunk.length) : 0, () =>
+          this.intercept(chunk, { head: link.head, direction, deliver }),
+        )
         if (to.writableNeedDrain) to.once('drain', () => from.resume())
         else from.resume()
       })
